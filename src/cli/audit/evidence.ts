@@ -39,6 +39,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { logTokenOf, newestLogUrl, resolveTrust, type TrustFlags } from './trust.js'
 import { readRestrictions } from '../../client/changes/index.js'
+import { standingPrefix } from '../../approval/index.js'
 
 export async function exportEvidence(
   session: Session,
@@ -83,6 +84,7 @@ async function sourceOf(session: Session, place: string | undefined): Promise<Ev
     signed: log.signed,
     genesis: genesis as unknown as JsonObject,
     restrictions: () => readRestrictions(client),
+    standingChanges: async () => (await client.listChanges({ prefix: standingPrefix })).value,
     part: (digest) => log.part(digest),
     read: (path) => client.get(path),
     hashes: (index) => log.hashes(BigInt(index)),

@@ -30,10 +30,11 @@ import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { toHex } from '../../signing/index.js'
 import { lateStartOf, leavesBefore, signedAtOf } from './checkpoints.js'
-import { PeriodWrites, type Write } from './period-writes.js'
+import { PeriodWrites, changeOf, type Write } from './period-writes.js'
 import { noReceipt, parseHead, type OpenedHead } from './proof-format.js'
 import { RowMaker, type Row } from './rows.js'
 import { periodText, type Scope } from './scope.js'
+import { standingInLeaves, standingRowOf, type StandingRow } from './standing-approvals.js'
 
 /** What the list and the report show. It does not depend on what the verifier trusts. */
 export interface Evidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
@@ -48,6 +49,10 @@ export interface Evidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
   /** Set if the proof begins with the first leaf of a log that a restore or an upgrade started. */
   readonly lateStart: number | null
   readonly rows: readonly Row[]
+  /** Oldest first. */
+  readonly standing: readonly StandingRow[]
+  /** True if the proof lacks the receipt of a standing approval. */
+  readonly lacksStanding: boolean
   /** False for the proof of an earlier build, whose list must be rebuilt without that column. */
   readonly hasReasons: boolean
 }
@@ -111,11 +116,12 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
   // A trust policy may name no node. The times of the nodes then count only as far as a witness confirms them.
   const confirmed = (cosigned?.cosignatures ?? []).map(({ seconds }) => Number(seconds) * 1000)
   const reached = Math.max(period.lastTime, Math.min(signedAt, maxOf([0, ...confirmed])))
+  const { faults, ...approvals } = readStanding(head, period, { trust, origin })
   const { rows, receipts } = await readRows(
     period.writes,
     next,
     { trust, origin },
-    new RowMaker(head.reasons),
+    new RowMaker(head.reasons, approvals.standing),
   )
   const findings = [
     ...('step' in signers ? [signers] : (cosigned?.findings ?? [])),
@@ -126,6 +132,7 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
     ),
     checkPeriod(head, { older, lateStart, reached }),
     receipts,
+    ...faults,
   ]
   const evidence = {
     scope: { since, until, prefix },
@@ -137,6 +144,7 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
     signedAt,
     lateStart,
     rows,
+    ...approvals,
     outside: period.outside,
     setBacks: period.setBacks,
     hasReasons: head.reasons !== undefined,
@@ -257,6 +265,34 @@ async function readRows(
   return { rows, receipts }
 }
 
+function readStanding(
+  head: OpenedHead,
+  period: PeriodWrites,
+  log: Log,
+): Pick<Evidence, 'standing' | 'lacksStanding'> & { readonly faults: readonly Finding<string>[] } {
+  const lines = head.standing ?? []
+  const missing = new Set(standingInLeaves(period))
+  const rows = new Map<string, StandingRow>()
+  const faults: Finding<string>[] = []
+  for (const line of lines.filter((one) => one !== noReceipt)) {
+    const receipt = receiptIn(line)
+    const fault: Fault | null =
+      receipt?.leaf['origin'] === log.origin
+        ? faultOfReceipt(receipt, log.trust)
+        : ['invalid', 'its receipt is malformed, or of another log']
+    if (fault !== null)
+      faults.push(finding('standing', fault[0], `a standing approval: ${fault[1]}`))
+    if (receipt === null || fault?.[0] === 'invalid') continue
+    missing.delete(changeOf(receipt.leaf as unknown as LeafFields))
+    const row = standingRowOf(receipt, period, head)
+    if (row !== undefined) rows.set(row.changeId, row)
+  }
+  const lacksStanding = missing.size > 0 || lines.includes(noReceipt)
+  if (lacksStanding)
+    faults.push(finding('standing', 'undecided', 'a standing approval has no receipt'))
+  return { standing: [...rows.values()].sort((a, b) => a.from - b.from), lacksStanding, faults }
+}
+
 type Fault = readonly [verdict: Verdict, why: string]
 
 function faultOf(write: Write, receipt: Receipt | null, { trust, origin }: Log): Fault | null {
@@ -267,6 +303,10 @@ function faultOf(write: Write, receipt: Receipt | null, { trust, origin }: Log):
       ? toHex(hashOfLeaf(leaf)) === write.hash
       : leaf['subj'] === `change/${write.changeId}` && leaf['origin'] === origin
   if (!isOwn) return ['invalid', 'the receipt in its place is for something else']
+  return faultOfReceipt(receipt, trust)
+}
+
+function faultOfReceipt(receipt: Receipt, trust: Trust): Fault | null {
   const { verdict, findings, isUnwitnessed } = checkReceipt(receipt, trust)
   // Witnesses need not cosign each receipt: they have cosigned the checkpoint, which has the row's leaf.
   if (verdict === 'valid' || isUnwitnessed) return null

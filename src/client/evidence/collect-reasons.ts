@@ -3,9 +3,8 @@ import type { LeafFields } from '../../audit/index.js'
 import { decodeReceiptFile } from '../../audit/receipt/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { fromBase64, toBase64 } from '../../signing/index.js'
-import { changeOf, PeriodWrites, type Write } from './period-writes.js'
+import { changeOf, type PeriodWrites, type Write } from './period-writes.js'
 import { objectIn } from './proof-format.js'
-import type { Scope } from './scope.js'
 
 /** One reason. Exceeded: its row says that it is not in the proof. See docs/limits.md#evidence. */
 const reasonBytesMax = 64 * 1024
@@ -20,13 +19,12 @@ export interface ReasonSource {
   part(digest: string): Promise<Uint8Array | null>
 }
 
-/** Returns the parts in base64. */
+/** Adds the leaves to `period`, and returns the parts in base64. */
 export async function collectReasons(
   source: ReasonSource,
   leaves: AsyncIterable<{ readonly leaf: LeafFields; readonly index: number }>,
-  scope: Scope,
+  period: PeriodWrites,
 ): Promise<readonly string[]> {
-  const period = new PeriodWrites(scope)
   const proposed = new Map<string, readonly string[] | null>()
   for await (const { leaf, index } of leaves) {
     period.add(leaf, index, () => '')

@@ -1,6 +1,6 @@
 /** The list as CSV (RFC 4180) in which a spreadsheet finds nothing to compute or convert. */
 import { timeText } from '../../base/time-text.js'
-import type { Row } from './rows.js'
+import { isRoutine, type Row } from './rows.js'
 import type { Evidence } from './check-proof.js'
 
 const time = (ms: number | null | undefined): string =>
@@ -42,6 +42,15 @@ const columns: Readonly<Record<string, (row: Row) => string>> = {
   reason: (row) => asText(row.reason),
 }
 
+const routineColumns: typeof columns = {
+  standing_approval: (row) => asText(row.standing?.name ?? ''),
+  standing_change: (row) => change(row.standing?.changeId),
+  standing_approvers: (row) => list(row.standing?.approvers),
+  lasts: (row) => asText(row.lasts ?? ''),
+  ended_at: (row) => time(row.ended?.at),
+  ended_by: (row) => list(row.ended?.by),
+}
+
 /** Words that a spreadsheet turns into a truth value or a date. */
 const converted =
   /^(?:true|false|(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\p{L}*[\s\d./,-]*\d)\s*$/iu
@@ -61,7 +70,8 @@ function lineOf(cells: readonly string[]): string {
 
 /** Yields one line at a time. Without the byte order mark, Excel would not read the file as UTF-8. */
 export function* csvLines({ rows, hasReasons }: Evidence): Generator<string> {
-  const shown = Object.entries(columns).filter(([name]) => hasReasons || name !== 'reason')
+  const all = { ...columns, ...(rows.some(isRoutine) && routineColumns) }
+  const shown = Object.entries(all).filter(([name]) => hasReasons || name !== 'reason')
   yield `\uFEFF${lineOf(shown.map(([name]) => name))}`
   for (const row of rows) yield lineOf(shown.map(([, cell]) => cell(row)))
 }

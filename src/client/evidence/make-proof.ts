@@ -22,9 +22,13 @@ import { evidenceFormat, noReceipt, objectIn, type Head } from './proof-format.j
 import { readCheckOf, type ReadAccess } from './read-check.js'
 import type { Scope } from './scope.js'
 import { collectReasons, type ReasonSource } from './collect-reasons.js'
+import { standingAtStart, standingInLeaves, type StandingChange } from './standing-approvals.js'
 
 /** Receipts that are fetched at once. Each may take 4 MiB of memory. */
 const receiptsAheadMax = 8
+
+/** The receipts of standing approvals together. Exceeded: the report says that some are missing. See docs/limits.md#evidence. */
+const standingBytesMax = 128 * 1024 * 1024
 
 export interface EvidenceSource extends ReadAccess, ReasonSource {
   readonly signed: SignedTree
@@ -33,6 +37,8 @@ export interface EvidenceSource extends ReadAccess, ReasonSource {
   bundle(index: number): Promise<readonly Uint8Array[]>
   /** Returns the concatenated leaf hashes of a full bundle. */
   hashes(index: number): Promise<Uint8Array>
+  /** Returns the changes under /sys/standing/. */
+  standingChanges(): Promise<readonly StandingChange[]>
 }
 
 export interface Making {
@@ -65,6 +71,9 @@ export async function* proofLines(
   const before = (await frontierAt(source, first)).hashes.map(toBase64)
   const checkpoint = renderNote(signed.note)
   const leaves = () => leavesFrom(source, first, checkReadable, onProgress)
+  const period = new PeriodWrites(scope)
+  const reasons = await collectReasons(source, leaves(), period)
+  const standing = await standingReceipts(source, period)
   const head: Head = {
     format: evidenceFormat,
     version,
@@ -73,14 +82,13 @@ export async function* proofLines(
     first,
     before,
     genesis,
-    reasons: await collectReasons(source, leaves(), scope),
+    reasons,
+    ...(standing.length > 0 && { standing }),
   }
   yield JSON.stringify(head)
 
-  const period = new PeriodWrites(scope)
   let latest: string | null = null
-  for await (const { line, leaf, index } of leaves()) {
-    period.add(leaf, index, () => '')
+  for await (const { line, leaf } of leaves()) {
     if (leaf.type === 'activated') latest = changeOf(leaf)
     yield line
   }
@@ -92,6 +100,23 @@ export async function* proofLines(
     yield* await Promise.all(some.map(({ changeId }) => receiptLine(source, changeId)))
     onProgress(`${at + some.length} of ${writes.length} receipts`)
   }
+}
+
+async function standingReceipts(
+  source: EvidenceSource,
+  period: PeriodWrites,
+): Promise<readonly string[]> {
+  const earlier = standingAtStart(await source.standingChanges(), period)
+  const lines: string[] = []
+  let room = standingBytesMax
+  for (const changeId of new Set([...standingInLeaves(period), ...earlier])) {
+    // A restore has suspended those of earlier logs, which have no receipt in this one.
+    const line = await receiptLine(source, changeId)
+    room -= line.length
+    if (room < 0) return [...lines, noReceipt]
+    if (line !== noReceipt) lines.push(line)
+  }
+  return lines
 }
 
 async function* leavesFrom(

@@ -1,5 +1,5 @@
 /** Picks the writes of a period out of consecutive leaves, and follows what became of them. It keeps no other leaf. */
-import { isSystemPath } from '../../approval/index.js'
+import { isSystemPath, isStandingPath } from '../../approval/index.js'
 import type { LeafFields, Unlisted } from '../../audit/index.js'
 import { isUnder, type Scope } from './scope.js'
 
@@ -24,7 +24,8 @@ export type Cause = { readonly person: string } & (
 )
 
 export interface Write {
-  readonly event: (typeof events)[keyof typeof events]
+  /** The `end` of a temporary change has the leaf of a rollback. */
+  readonly event: (typeof events)[keyof typeof events] | 'end'
   readonly changeId: string
   /** False if the nodes acted on a node. No receipt belongs to such a write. */
   readonly isOfChange: boolean
@@ -38,11 +39,23 @@ export interface Write {
   readonly paths: readonly string[] | null
   readonly tier: string
   readonly causes: readonly Cause[]
+  /** For a use: the change that wrote its standing approval. */
+  readonly standing?: string
   ratified?: Act
   /** Set if the deadline for the ratification passed. */
   isOverdue?: true
   /** `changeId` is set if another change rolled it back. */
   rolledBack?: Act & { readonly changeId?: string }
+  /** Set once the end of a temporary change has restored values. */
+  ended?: Act
+}
+
+/** An activation that wrote or removed a standing approval. */
+interface StandingWrite {
+  readonly changeId: string
+  readonly path: string
+  readonly index: number
+  readonly at: number
 }
 
 /** The fields of leaf bodies that are read here. A body that was too large for its leaf has none of them. */
@@ -53,6 +66,7 @@ interface Body {
   readonly counted?: readonly { readonly person: string }[]
   readonly by?: readonly string[]
   readonly tier?: string
+  readonly standing?: string
   readonly to?: string
   readonly code?: string
   readonly person?: string
@@ -67,9 +81,16 @@ export class PeriodWrites {
   readonly outside = { all: 0, system: 0 }
   /** The places where log time went back. */
   readonly setBacks: { readonly from: number; readonly to: number }[] = []
+  /** Those of the period, whatever the prefix. */
+  readonly standingWrites: StandingWrite[] = []
+  /** The log index of the first entry that is not older than the period. */
+  firstIndex = Infinity
   readonly #scope: Scope
   readonly #changes = new Map<string, Write>()
   readonly #causes = new Map<string, readonly Cause[]>()
+  /** The requests to end a change early, with the log index of each. */
+  readonly #endRequests = new Map<string, ReadonlyMap<string, number>>()
+  readonly #ended = new Set<string>()
   #previous: LeafFields | null = null
   #hasBegun = false
 
@@ -85,19 +106,24 @@ export class PeriodWrites {
     const { since, until } = this.#scope
     const { ts, type } = leaf
     if (ts < this.lastTime) this.setBacks.push({ from: this.lastTime, to: ts })
+    if (ts >= since) this.firstIndex = Math.min(this.firstIndex, leaf.ri)
     const isOver = until !== null && ts >= until
     // Once the period has begun, a clock that is set back cannot move a write out of it.
     this.#hasBegun ||= ts >= since && !isOver
     if (this.#hasBegun && !isOver && Object.hasOwn(events, type)) this.#list(leaf, index, hash)
     this.#follow(leaf)
     this.#noteCause(leaf)
+    this.#noteEnd(leaf)
     this.#previous = leaf
   }
 
   #list(leaf: LeafFields, index: number, hash: () => string): void {
-    const { written, unlisted, tier = 'none' }: Body = leaf.body
+    const { written, unlisted, standing, tier = 'none' }: Body = leaf.body
     const { prefix } = this.#scope
     const paths = unlisted ? null : (written?.map(({ path }) => path) ?? null)
+    for (const path of (leaf.type === 'activated' && paths?.filter(isStandingPath)) || []) {
+      this.standingWrites.push({ changeId: changeOf(leaf), path, index: leaf.ri, at: leaf.ts })
+    }
     const { under = '/' } = unlisted ?? {}
     const isInside =
       paths?.some((path) => isUnder(path, prefix)) ??
@@ -107,19 +133,21 @@ export class PeriodWrites {
       if (paths?.some(isSystemPath)) this.outside.system += 1
       return
     }
-    const event = events[leaf.type as keyof typeof events]
+    const end = this.#endIn(leaf)
+    const event = end ? 'end' : events[leaf.type as keyof typeof events]
     const changeId = changeOf(leaf)
     const isOfChange = leaf.subj.startsWith('change/')
-    const write = {
+    const write: Write = {
       event,
       changeId,
       isOfChange,
       leaf: index,
       hash: hash(),
-      ...actOf(leaf),
+      ...(end ?? actOf(leaf)),
+      ...(standing !== undefined && { standing }),
       paths,
       tier,
-      causes: this.#causes.get(changeId) ?? [],
+      causes: end ? [] : (this.#causes.get(changeId) ?? []),
     }
     this.writes.push(write)
     if (event === 'change') this.#changes.set(changeId, write)
@@ -135,6 +163,22 @@ export class PeriodWrites {
     if (leaf.type === 'detected' && trigger !== undefined) note({ person, trigger })
   }
 
+  #noteEnd(leaf: LeafFields): void {
+    const { person = '', decision, code }: Body = leaf.body
+    const changeId = changeOf(leaf)
+    if (leaf.type === 'state' && code === 'ENDED') this.#ended.add(changeId)
+    if (leaf.type !== 'decided' || decision !== 'withdraw') return
+    this.#endRequests.set(changeId, new Map(this.#endRequests.get(changeId)).set(person, leaf.ri))
+  }
+
+  /** The leaf that closes a change as ENDED comes before that of its writes. Too few requests end nothing. */
+  #endIn(leaf: LeafFields): Act | undefined {
+    if (leaf.type !== 'rolled_back' || !this.#ended.has(changeOf(leaf))) return undefined
+    const requests = [...(this.#endRequests.get(changeOf(leaf)) ?? [])]
+    const isEarly = requests.some(([, index]) => index === leaf.ri)
+    return { at: leaf.ts, by: isEarly ? requests.map(([person]) => person) : [] }
+  }
+
   #follow(leaf: LeafFields): void {
     const write = this.#changes.get(changeOf(leaf))
     if (write === undefined) return
@@ -143,11 +187,13 @@ export class PeriodWrites {
     if (leaf.type === 'unratified' || (leaf.type === 'state' && code === 'UNRATIFIED')) {
       write.isOverdue = true
     }
-    if (leaf.type === 'rolled_back') write.rolledBack = actOf(leaf)
+    const end = this.#endIn(leaf)
+    if (end !== undefined) write.ended = end
+    else if (leaf.type === 'rolled_back') write.rolledBack = actOf(leaf)
     // A change of the kind `rollback` closes its target in the leaf after its own activation.
     const before = this.#previous
     const isUndone = leaf.type === 'state' && to === 'ROLLED_BACK' && before?.ri === leaf.ri
-    if (isUndone && before.type === 'activated') {
+    if (isUndone && code !== 'ENDED' && before.type === 'activated') {
       write.rolledBack ??= { ...actOf(before), changeId: changeOf(before) }
     }
   }

@@ -35,6 +35,8 @@ export interface Head extends Scope {
   readonly genesis: JsonObject
   /** The detached parts, in base64, that hold the rows' reasons. Earlier builds neither write nor read them. */
   readonly reasons?: readonly string[]
+  /** The receipts of the standing approvals, each as a line. Absent if there are none. */
+  readonly standing?: readonly string[]
 }
 
 export interface OpenedHead extends Head {
@@ -44,6 +46,9 @@ export interface OpenedHead extends Head {
 
 const isCount = (value: unknown): value is number =>
   typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
+
+const isTexts = (value: unknown): boolean =>
+  Array.isArray(value) && value.every((item) => typeof item === 'string')
 
 export function parseHead(line: string): OpenedHead | null {
   const head = objectIn(line)
@@ -57,8 +62,8 @@ export function parseHead(line: string): OpenedHead | null {
     typeof version === 'string' &&
     isCount(first) &&
     Array.isArray(before) &&
-    Array.isArray(reasons) &&
-    reasons.every((part) => typeof part === 'string') &&
+    isTexts(reasons) &&
+    isTexts(head['standing'] ?? []) &&
     isObject(genesis)
   if (!isWhole) return null
   const hashes = before.map((hash) => fromBase64(String(hash)) ?? new Uint8Array())

@@ -5,8 +5,10 @@ import { timeText } from '../../base/time-text.js'
 import { escapeLine } from '../review/index.js'
 import type { Evidence } from './check-proof.js'
 import { evidenceFiles } from './proof-format.js'
-import type { Row } from './rows.js'
+import { isRoutine, type Row } from './rows.js'
 import { periodText } from './scope.js'
+import { standingText } from '../../describe/index.js'
+import type { StandingRow } from './standing-approvals.js'
 
 export const goesAround =
   'This list cannot show what went around Countersign, such as an edit on a server or a deployment past the gate.'
@@ -16,8 +18,13 @@ export const proofReveals = `${evidenceFiles.proof} has every event of the clust
 export function totalsOf({ rows }: Evidence): readonly (readonly [string, number])[] {
   const changes = rows.filter(({ event }) => event === 'change')
   const count = (test: (row: Row) => boolean): number => changes.filter(test).length
+  const routine = [
+    ['Under a standing approval', count(({ standing }) => standing !== undefined)],
+    ['Temporary', count(({ lasts }) => lasts !== undefined)],
+  ] as const
   return [
     ['Changes', changes.length],
+    ...(rows.some(isRoutine) ? routine : []),
     ['Emergencies', count(({ kind }) => kind === 'emergency')],
     ['Not ratified', count(({ kind, ratified }) => kind === 'emergency' && ratified === undefined)],
     ['Rolled back', count(({ rolledBack }) => rolledBack !== undefined)],
@@ -27,7 +34,12 @@ export function totalsOf({ rows }: Evidence): readonly (readonly [string, number
 }
 
 /** Returns what makes this list cover less than a reader may think. */
-export function cautionsOf({ lateStart, setBacks, rows }: Evidence): readonly string[] {
+export function cautionsOf({
+  lateStart,
+  setBacks,
+  rows,
+  lacksStanding,
+}: Evidence): readonly string[] {
   const missing = rows.filter(({ receipt }) => receipt === 'missing').length
   const restored = (at: number): string =>
     `This log begins at ${timeText(at)}, with a restore or an upgrade. Earlier changes, and changes that a restore lost, are not in it.`
@@ -39,6 +51,7 @@ export function cautionsOf({ lateStart, setBacks, rows }: Evidence): readonly st
         `The cluster's clock was set back from ${timeText(from)} to ${timeText(to)}. Changes near that moment may have wrong times, and be listed in a later period.`,
     ),
     ...(missing === 0 ? [] : [unread]),
+    ...(lacksStanding ? ['Some standing approvals have no receipt, and are not listed.'] : []),
   ]
 }
 
@@ -75,6 +88,7 @@ export function* reportLines(evidence: Evidence): Generator<string> {
     `<dl>${totals.join('')}</dl>`,
     ...[goesAround, ...cautionsOf(evidence)].map((text) => `<p class="caution">${html(text)}</p>`),
     ...proofSection(evidence),
+    ...standingSection(evidence.standing),
     '<h2>The list, oldest first</h2>',
   ]
   for (const line of top) yield `${line}\n`
@@ -106,6 +120,27 @@ function proofSection({ scope, origin, first, size, root, signedAt, outside }: E
   ]
 }
 
+function standingSection(approvals: readonly StandingRow[]): string[] {
+  if (approvals.length === 0) return []
+  return [
+    '<h2>Standing approvals</h2>',
+    '<p>With these, a quorum approved changes in advance. Each use is in the list below. The proof cannot show that none is missing which is older than the period and was not used in it.</p><ul>',
+    ...approvals.map(
+      ({ name, changeId, document, author, approvers, from, replacedAt = null, uses }) => {
+        const facts = [
+          fact('Author', author),
+          fact('Approved by', approvers.join(', ')),
+          timeFact('In effect', from),
+          timeFact('Replaced or removed', replacedAt),
+          fact('Uses', `${uses}, of at most ${document.perDay} a day`),
+        ]
+        return `<li><b>${html(name)}</b>: ${html(standingText(document, timeText))}<br>${facts.filter(Boolean).join('; ')}<br><small><code>${html(changeId)}</code></small></li>`
+      },
+    ),
+    '</ul>',
+  ]
+}
+
 function fact(label: string, text: string): string {
   return text === '' ? '' : `<small>${label}</small> ${html(text)}`
 }
@@ -131,10 +166,12 @@ function rowLine(row: Row): string {
     [
       fact('Author', [row.author, ...row.otherAuthors].join(', ')),
       fact('Approved by', row.approvers.join(', ')),
+      fact('Approved in advance by', row.standing?.approvers.join(', ') ?? ''),
       fact('Requested by', row.requestedBy.join(', ')),
     ],
     [
       fact('Rule', row.rules.join(', ')),
+      fact('Standing approval', row.standing?.name ?? ''),
       fact('Risk', row.risk),
       /^https:/.test(ticket)
         ? `<small>Ticket</small> <a rel="noreferrer" href="${html(ticket)}">${html(ticket)}</a>`
@@ -144,6 +181,8 @@ function rowLine(row: Row): string {
       timeFact('Proposed', row.proposedAt),
       timeFact('Approved', row.approvedAt),
       timeFact('In effect', row.at),
+      fact('For', row.lasts ?? ''),
+      timeFact('Ended', row.ended?.at ?? null),
     ],
     aftermathOf(row),
   ]

@@ -5,6 +5,7 @@ import { fromBase64, type Json } from '../../signing/index.js'
 import { differenceLine, escapeLine, writtenAt, type WrittenContent } from '../review/index.js'
 import type { Write } from './period-writes.js'
 import { openParts } from '../signed-content.js'
+import type { StandingRow } from './standing-approvals.js'
 
 /** Characters of a value, as JSON. Exceeded: the next row lacks it as the old value. See docs/limits.md#evidence. */
 const rememberedLengthMax = 2048
@@ -14,7 +15,7 @@ const reasonMissing = '(signed, but not in the proof)'
 /** A text is empty, and a time null, if it does not apply or the receipt is missing. */
 export interface Row extends Pick<
   Write,
-  'event' | 'changeId' | 'leaf' | 'at' | 'ratified' | 'rolledBack'
+  'event' | 'changeId' | 'leaf' | 'at' | 'ratified' | 'rolledBack' | 'ended'
 > {
   /** `none`: the nodes acted on a node, and no change has a receipt for that. */
   readonly receipt: 'included' | 'missing' | 'none'
@@ -36,6 +37,10 @@ export interface Row extends Pick<
   readonly approvedAt: number | null
   readonly ratification: '' | 'ratified' | 'not ratified yet' | 'not ratified in time'
   readonly rollsBack: string | null
+  /** Set for a use. `approvers` of the row are then only those who approved the use itself. */
+  readonly standing?: Pick<StandingRow, 'name' | 'changeId' | 'approvers'>
+  /** The signed length of a temporary change. */
+  readonly lasts?: string
 }
 
 interface ChangeRecord {
@@ -56,14 +61,17 @@ export class RowMaker {
   /** By a digest that is computed here, so a reason that nobody signed is never found. */
   readonly #reasons: ReadonlyMap<string, Json> | undefined
 
+  readonly #standing: ReadonlyMap<string, StandingRow>
+
   /** Without `reasons`, the rows are those of a build that listed none. */
-  constructor(reasons?: readonly string[]) {
+  constructor(reasons?: readonly string[], standing: readonly StandingRow[] = []) {
+    this.#standing = new Map(standing.map((row) => [row.changeId, row]))
     this.#reasons = reasons && openParts(reasons.flatMap((part) => fromBase64(part) ?? []))
   }
 
   /** `receipt` must have been checked. */
   rowOf(write: Write, receipt: Receipt | null): Row {
-    const bare = bareRow(write)
+    const bare = { ...bareRow(write), ...this.#standingOf(write) }
     if (receipt === null) return bare
     const body = JSON.parse(new TextDecoder().decode(receipt.revision.body)) as ProposeBody
     const { index, counted } = receipt.leaf['body'] as unknown as Activated
@@ -83,7 +91,7 @@ export class RowMaker {
       otherAuthors: (record.authorSet ?? []).filter((id) => id !== body.person).map(escapeLine),
       approvers: counted.map(({ person }) => person),
       rules: rules.map(({ policy, rule }) => `${policy}/${rule.id}`),
-      ticket: escapeLine(body.ticket ?? ''),
+      ticket: escapeLine(body.ticket ?? this.#standing.get(write.standing ?? '')?.ticket ?? ''),
       proposedAt: record.openedAt ?? null,
       approvedAt: record.approvedAt ?? null,
     }
@@ -91,10 +99,17 @@ export class RowMaker {
     return {
       ...row,
       kind: body.kind,
+      ...(body.lasts !== undefined && { lasts: body.lasts }),
       difference: this.#difference(body, receipt, index),
       ratification: body.kind === 'emergency' ? row.ratification || 'not ratified yet' : '',
       rollsBack: body.target?.changeId ?? null,
     }
+  }
+
+  #standingOf({ standing: changeId }: Write): Pick<Row, 'standing'> {
+    if (changeId === undefined) return {}
+    const { name = '(no receipt)', approvers = [] } = this.#standing.get(changeId) ?? {}
+    return { standing: { name, changeId, approvers } }
   }
 
   #reason({ event, causes }: Write, { rationaleDigest }: ProposeBody): string {
@@ -132,7 +147,9 @@ function unlistedPaths(
   { state }: Receipt,
 ): readonly string[] {
   const restored =
-    event === 'rollback' ? recordedRollback(state.records, changeId)?.written : undefined
+    event === 'rollback' || event === 'end'
+      ? recordedRollback(state.records, changeId)?.written
+      : undefined
   return (restored ?? ops).map(({ path }) => path)
 }
 
@@ -148,6 +165,7 @@ function bareRow(write: Write): Row {
     at,
     ...(ratified && { ratified }),
     ...(rolledBack && { rolledBack }),
+    ...(write.ended && { ended: write.ended }),
     kind: '',
     title: '',
     difference: '',
@@ -167,3 +185,7 @@ function bareRow(write: Write): Row {
     ratification: ratified ? 'ratified' : isOverdue ? 'not ratified in time' : '',
   }
 }
+
+/** A list without such rows looks as it did before they existed, so that other builds can still verify it. */
+export const isRoutine = ({ standing, lasts, event }: Row): boolean =>
+  (standing ?? lasts) !== undefined || event === 'end'

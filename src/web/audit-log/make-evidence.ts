@@ -1,5 +1,5 @@
 /** Makes the three files of evidence in the browser, with the code of `countersign audit export --evidence`. */
-import type { Readers } from '../../approval/index.js'
+import { standingPrefix, type Readers } from '../../approval/index.js'
 import { tileAt, tileWidthMax } from '../../audit/index.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -21,6 +21,7 @@ import { fetchBytes, fetchJson, type Settled } from '../http.js'
 import { readToken } from '../keys/read-token.js'
 import { namedRestores } from '../named-restores.js'
 import { ServedLog } from './served-log.js'
+import type { ChangesView } from '../../server/admin/index.js'
 
 export interface MadeEvidence extends Pick<EvidenceCheck, 'verdict' | 'findings'> {
   readonly evidence: Evidence
@@ -75,6 +76,7 @@ async function servedSource(): Promise<EvidenceSource> {
     signed,
     genesis: valueOf(await fetchJson<JsonObject>('/genesis')),
     restrictions: () => restrictionsAfter(''),
+    standingChanges: () => standingChangesBefore(Number.MAX_SAFE_INTEGER),
     read: async (path) =>
       valueOf(await fetchJson(`/values/current?path=${encodeURIComponent(path)}`)),
     hashes: (index) => log.tile({ level: 0, index: BigInt(index), width: tileWidthMax }),
@@ -102,6 +104,12 @@ async function restrictionsAfter(after: string): Promise<readonly Readers[]> {
   const { entries, next } = valueOf(await fetchJson<ReadersPage>(address))
   const later = next === null ? [] : await restrictionsAfter(next)
   return [...entries.map(({ value }) => value), ...later]
+}
+
+async function standingChangesBefore(before: number): Promise<ChangesView['changes']> {
+  const address = `/changes?prefix=${standingPrefix}&before=${before}`
+  const { changes, next } = valueOf(await fetchJson<ChangesView>(address))
+  return [...changes, ...(next === null ? [] : await standingChangesBefore(next))]
 }
 
 function valueOf<T>(answer: Settled<T>): T {
