@@ -28,7 +28,7 @@ import { standingAtStart, standingInLeaves, type StandingChange } from './standi
 const receiptsAheadMax = 8
 
 /** The receipts of standing approvals together. Exceeded: the report says that some are missing. See docs/limits.md#evidence. */
-const standingBytesMax = 128 * 1024 * 1024
+const standingBytesMax = 32 * 1024 * 1024
 
 export interface EvidenceSource extends ReadAccess, ReasonSource {
   readonly signed: SignedTree

@@ -18,6 +18,7 @@ import { day, hour, json, minute, nodeAt } from '../../support/state-machine/har
 import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
+import { RoutineScene, routineHarness } from '../../support/state-machine/routine-scene.js'
 
 type Rows = readonly Readonly<Record<string, string>>[]
 
@@ -55,7 +56,15 @@ async function office(t: Test, harness: ReceiptHarness) {
     access.reads += 1
     return Promise.reject(new CountersignError(access.answer, `Not ${path}.`))
   }
-  const client = { receipt, list, get, close: () => undefined } as unknown as CountersignClient
+  const listChanges = (query: { readonly prefix: string }) =>
+    Promise.resolve({ value: harness.machine.reads.changes({ ...query, limit: 100 }) })
+  const client = {
+    receipt,
+    list,
+    get,
+    listChanges,
+    close: () => undefined,
+  } as unknown as CountersignClient
   const at = (...names: string[]): string => path.join(workingDirectory, ...names)
   return {
     log,
@@ -385,4 +394,48 @@ await t.test('after a restore, the list says where its log begins', async (t) =>
     exit: 9,
     stderr: /begins only/,
   })
+})
+
+await t.test('standing approvals from before the period, their uses, and ends', async (t) => {
+  const harness = routineHarness()
+  const [shop, idle] = [new RoutineScene(harness, 'shop'), new RoutineScene(harness, 'idle')]
+  idle.allow()
+  shop.allow({ perDay: 7 })
+  shop.allow()
+  const approval = shop.last
+  harness.certify()
+  harness.tick(2 * day)
+  const since = ['--since', new Date(harness.now).toISOString().slice(0, 10)]
+  shop.use({ a: 2 }, { lasts: '1h' })
+  shop.after(hour)
+  shop.use({ a: 3 }, { lasts: '1h' })
+  harness.withdraw('dev', shop.last)
+  harness.certify()
+  const { exporting, verifying, rowsIn, at } = await office(t, harness)
+  const made = await exporting('q', ...since)
+  t.equal(made.exit, 0, made.stderr)
+  t.match(made.stdout, /Under a standing approval: 2\. Temporary: 2\..* Rolled back: 0\./)
+  const use = { event: 'change', standing_change: approval, standing_approvers: 'bob, carol' }
+  t.match(await rowsIn('q'), [
+    { ...use, rolled_back_at: /^$/, ended_at: /Z$/, ended_by: /^$/ },
+    { event: 'end' },
+    { ...use, ended_by: 'dev' },
+    { event: 'end', requested_by: 'dev' },
+  ])
+  const listedIn = async (folder: string) =>
+    (await readFile(at(folder, 'report.html'), 'utf8')).match(/(?<=<li><b>)\w+/g)
+  t.strictSame(await listedIn('q'), ['idle', 'shop'], 'also an unused one, but no replaced one')
+  await exporting('shop', ...since, '--prefix', '/shop')
+  t.strictSame(await listedIn('shop'), ['shop'])
+  t.equal((await verifying('q', ...trust)).exit, 0)
+
+  const [first = '', ...rest] = (await readFile(at('q', 'proof.jsonl'), 'utf8')).split('\n')
+  const head = JSON.parse(first) as { readonly standing: readonly string[] }
+  for (const standing of [[], head.standing.map((line) => line.replaceAll('"carol"', '"dave"'))]) {
+    await writeFile(
+      at('q', 'proof.jsonl'),
+      [JSON.stringify({ ...head, standing }), ...rest].join('\n'),
+    )
+    t.match(await verifying('q', ...trust), { exit: 9, stderr: /a standing approval/ })
+  }
 })

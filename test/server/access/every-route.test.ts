@@ -90,7 +90,7 @@ const registered = t.capture(
 )
 
 const [host = ''] = loopbackHosts(1)
-await countersign('init', '--example', '--feature-level=15', `--node=node-1=${host}`)
+await countersign('init', '--example', '--feature-level=16', `--node=node-1=${host}`)
 const config = await loadNodeConfig({
   file: inCluster('nodes', 'node-1', 'node.json'),
   environment: {},
@@ -162,6 +162,7 @@ const tidy = await carry(
 await countersign('rollback', tidy, '--as=alice', '--comment=Back')
 await propose('propose', '--title=Late', '--set=/prod/shop/timeout=8')
 await countersign('rollback', await carry(...hidden('undone')), '--as=alice', '--comment=canary')
+await carry(...hidden('temporary'), '--for=1h')
 await carry(...hidden('urgent'), '--emergency')
 await carry(...hidden('staged'), '--stage=10%:1h', '--stage=100%:1h')
 await carry(...hidden('baking'), '--set=/prod/shop/mode=slow')
