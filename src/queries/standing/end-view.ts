@@ -1,13 +1,15 @@
 /** What readers learn about the end of a temporary change. */
-import { durationMs, isOpen, sortedIds } from '../../approval/index.js'
+import { durationMs, isOpen, isActiveHuman, membersOf, type Id } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { stillRestsOn } from '../../state-machine/rollback/rests-on.js'
 import { hasEnded, isTemporary } from '../../state-machine/state/change-index.js'
 import { inOwnTurn, loadHistory } from '../../state-machine/state/large-change.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
-import { mayAskToEnd } from '../../state-machine/temporary/returning.js'
+import { couldChoose, rollbackLinesOf } from '../../state-machine/temporary/returning.js'
 import type { EndView, TemporaryFacts } from '../views.js'
+import { namedBy } from './standing-view.js'
+import { sortedIds } from '../../approval/governed.js'
 
 export function endView({ reader }: ReadContext, change: ChangeRow): EndView | undefined {
   if (isOpen(change)) {
@@ -31,7 +33,18 @@ export function temporaryFacts(context: ReadContext, change: ChangeRow): Tempora
   const holds = inOwnTurn(state, `held by ${change.changeId}`, paths, () =>
     paths.filter((path) => stillRestsOn(state, activation, path)),
   )
-  const people = isRunning ? [...state.governance.people()].map(({ id }) => id) : []
-  const mayEnd = sortedIds(people.filter((id) => mayAskToEnd(context, change, id)))
+  const mayEnd = isRunning ? whoMayEnd(context, change) : []
   return { ...(holds.length > 0 && { holds }), ...(mayEnd.length > 0 && { mayEnd }) }
+}
+
+/** Asking `mayAskToEnd` would match the rules again for each person. */
+function whoMayEnd(context: ReadContext, change: ChangeRow): readonly Id[] {
+  const { governance } = context.state
+  const approval = governance.standing.get(change.standing ?? '')
+  const named = approval === undefined ? [] : namedBy(approval, governance)
+  const choosers = couldChoose(context, change, named[0] ?? '') ? named : []
+  const others = (rollbackLinesOf(context, change)?.flat() ?? [])
+    .flatMap(({ group }) => [...membersOf(governance, group)])
+    .filter((id) => isActiveHuman(governance.person(id)))
+  return sortedIds(new Set([...choosers, ...others]))
 }

@@ -3,9 +3,10 @@ import {
   isActiveHuman,
   mayUse,
   membersOf,
-  sortedIds,
   type Id,
   type Ms,
+  type Governed,
+  type StandingApproval,
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { Refusal } from '../../base/errors.js'
@@ -20,6 +21,7 @@ import {
 import { standingOfChange, suspendingGroups } from '../../state-machine/standing/suspension.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { StandingView } from '../views.js'
+import { sortedIds } from '../../approval/governed.js'
 
 export function* standingViews(
   current: () => ReadContext,
@@ -52,11 +54,12 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
   const { changeId, suspended } = change
   const now = Math.max(logTime, nowMs)
   const refusal = checkInForce(context, standing, { now })
-  const members = (groups: readonly Id[]): Id[] =>
-    groups.flatMap((group) => [...membersOf(governance, group)])
-  const named = new Set([...document.people, ...members(document.groups)])
   const isStopped = suspended?.why === 'person' || now >= document.until
-  const suspenders = new Set(isStopped ? [] : members(suspendingGroups(context, standing)))
+  const suspenders = new Set(
+    isStopped
+      ? []
+      : suspendingGroups(context, standing).flatMap((group) => [...membersOf(governance, group)]),
+  )
   return {
     name,
     changeId,
@@ -72,9 +75,17 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
     }),
     usesLeft: Math.max(0, document.perDay - usesOn(standing, now)),
     approvers: activation.counted.map(({ person }) => person),
-    people: sortedIds(named).filter((id) => mayUse(document, id, governance)),
+    people: namedBy(document, governance),
     maySuspend: sortedIds(suspenders).filter((id) => isActiveHuman(governance.person(id))),
   }
+}
+
+/** Returns those who may use it, sorted. */
+export function namedBy(approval: StandingApproval, governed: Governed): readonly Id[] {
+  const members = approval.groups.flatMap((group) => [...membersOf(governed, group)])
+  return sortedIds(new Set([...approval.people, ...members])).filter((id) =>
+    mayUse(approval, id, governed),
+  )
 }
 
 function stateOf(refusal: Refusal | null): StandingView['state'] {

@@ -5,9 +5,7 @@ import {
   effectiveRules,
   isRestrictedBy,
   mayUse,
-  membersOf,
   pathsOfStanding,
-  sortedIds,
   standingPathOf,
   standingWrittenBy,
   type EffectiveRule,
@@ -30,6 +28,8 @@ import {
 } from '../../state-machine/standing/in-force.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import { namedBy } from './standing-view.js'
+import { sortedIds } from '../../approval/governed.js'
 
 const namesMax = 5
 const names = (all: readonly string[]): string => firstFew(all, namesMax)
@@ -137,11 +137,6 @@ function shiftOf(context: ReadContext, standing: Standing, after: Governed): Shi
   const rules = effectiveRules(policies, { kind, paths, effect })
   const held = checkStillApproved(context, standing, context.reader.binding(change)) === null
   const holds = checkStillApproved(context, standing, { rules }, after) === null
-  const named = [
-    ...document.people,
-    ...document.groups.flatMap((group) => [...membersOf(after, group)]),
-  ]
-  const isNew = (id: Id): boolean =>
-    mayUse(document, id, after) && !mayUse(document, id, governance)
-  return { name, held, holds, gained: holds && document.choices ? named.filter(isNew) : [] }
+  const choosers = holds && document.choices ? namedBy(document, after) : []
+  return { name, held, holds, gained: choosers.filter((id) => !mayUse(document, id, governance)) }
 }

@@ -17,6 +17,7 @@ import { approverKey } from '../counted-approvals.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { Activation, CountedApproval } from '../events.js'
 import { dayMs, dayOf, type ChangeRow, type Suspension } from '../state/records.js'
+import type { Governed } from '../../approval/governed.js'
 
 export interface Standing {
   readonly name: Id
@@ -68,15 +69,16 @@ function causeText({ why, by = '', changeId = '' }: Suspension): string {
   return `when change ${shortId(changeId)} was ${why === 'rollback' ? 'rolled back' : 'blamed for an incident'}`
 }
 
-/** Counts its approvals again, for the rules of the document or for those of one use. */
+/** Counts its approvals again, for the rules of the document or for those of one use. A review passes the people of after its change. */
 export function checkStillApproved(
   { state, reader, constants }: ReadContext,
   { name, change, activation }: Standing,
-  { rules }: BindingRules,
+  { rules }: Pick<BindingRules, 'rules'>,
+  governance: Governed = state.governance,
 ): Refusal | null {
-  const { governance } = state
   const stillCounts = ({ person, keyId }: CountedApproval): boolean => {
-    const key = approverKey(state, keyId)
+    const [known, document] = [approverKey(state, keyId), governance.key(keyId)]
+    const key = known && document && { ...known, key: document }
     const isEntitled = whyNotEntitled({ person: governance.person(person), key }) === null
     return isEntitled && key !== undefined && isKeyAdmitted(key.key, rules)
   }

@@ -57,7 +57,8 @@ export class ChangeList {
     })
   }
 
-  count(state: ChangeState): number {
+  /** The ENDED changes are also counted among the ROLLED_BACK ones. */
+  count(state: ChangeState | 'ENDED'): number {
     return this.counts.get(state) ?? 0
   }
 
@@ -111,11 +112,13 @@ export class ChangeList {
     if (before?.state === after?.state) return
     if (before !== undefined) this.add(before.state, -1)
     if (after !== undefined) this.add(after.state, 1)
+    if (before?.closed && hasEnded(before)) this.add('ENDED', -1)
+    if (after?.closed && hasEnded(after)) this.add('ENDED', 1)
     for (const key of decisionKeysOf(before)) recordIndex.delete(key)
     for (const key of decisionKeysOf(after)) recordIndex.set(key, '')
   }
 
-  private add(state: ChangeState, more: number): void {
+  private add(state: ChangeState | 'ENDED', more: number): void {
     const count = this.count(state) + more
     this.counts.set(state, count)
     this.recordIndex.set(counted + state, String(count))

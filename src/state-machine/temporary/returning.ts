@@ -121,7 +121,7 @@ export function mayAskToEnd(context: ReadContext, change: ChangeRow, person: Id)
   )
 }
 
-function couldChoose(
+export function couldChoose(
   { state: { governance }, reader }: ReadContext,
   change: ChangeRow,
   person: Id,
@@ -135,7 +135,7 @@ function couldChoose(
 }
 
 /** Returns the `rollback.by` of each rule, or null unless they cover all paths. Documents end early only by a rollback. */
-function rollbackLinesOf({ reader }: ReadContext, change: ChangeRow): Terms['grantBy'] {
+export function rollbackLinesOf({ reader }: ReadContext, change: ChangeRow): Terms['grantBy'] {
   if (change.paths.some(isSystemPath) || reader.body(change).rollback?.plan === 'none') return null
   const { rules, terms, effect } = reader.binding(change)
   const granting = rules.filter(({ rule }) => rule.rollback !== undefined)
