@@ -124,12 +124,10 @@ export class Proofs {
       throw unproven(`${fault?.step ?? ''}: ${fault?.found ?? ''}`)
     }
     const { changeId, index, at, takenBack: rolledBack, laterStages = [] } = change
-    // A rollback may overwrite later choices, which can have stages too.
-    const isOverLater = rolledBack?.written.some((one) => one.previousModRevision > index) === true
     const back = {
       changeId,
       laterStages: [],
-      mayOverwriteRollout: change.laterStages !== undefined || isOverLater,
+      mayOverwriteRollout: change.laterStages !== undefined,
       isRollback: true,
     }
     return {

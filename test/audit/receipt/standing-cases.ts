@@ -20,6 +20,7 @@ import {
 } from '../../support/state-machine/harness.js'
 import { quorum, type ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { stages } from '../../support/state-machine/required-rollouts.js'
+import { asPipeline } from '../../support/state-machine/routine-scene.js'
 import { bodyOf, forged } from '../../system/clients/forged-receipt.js'
 import {
   companyHarness,
@@ -91,7 +92,7 @@ export function chosen(
   return harness.carry({ by: 'bob', standing: 'routine', set, ...more }, []).changeId
 }
 
-export const byAgent = { by: 'agent', sponsor: 'alice' }
+export const byAgent = { ...asPipeline, by: 'agent' }
 
 function formUsed(harness: ReceiptHarness): string {
   harness.carry(approving('images', forms), quorum)
@@ -106,8 +107,9 @@ export function pass(harness: ReceiptHarness, ms: number): void {
 }
 
 function rolledBack(harness: ReceiptHarness, changeId: string): string {
-  const { result } = harness.askRollback('alice', changeId)
-  if (harness.state(changeId) !== 'ROLLED_BACK') throw new Error(JSON.stringify(result))
+  // A document needs two requests.
+  const results = quorum.map((by) => harness.askRollback(by, changeId).result)
+  if (harness.state(changeId) !== 'ROLLED_BACK') throw new Error(JSON.stringify(results))
   return changeId
 }
 
@@ -142,7 +144,7 @@ export async function honestUses() {
     withLaterSponsor: await receiptOf((it) => {
       join(it, 'frank', ['oncall'])
       approved(it, { '/sys/people/agent': json({ ...exampleAgent, sponsor: 'frank' }) })
-      return chosen(it, { [flag]: 'off' }, byAgent)
+      return chosen(it, { [flag]: 'off' }, { ...byAgent, sponsor: 'frank' })
     }),
     underLaterRule: await receiptOf((it) => {
       approved(it, { '/sys/groups/owners': json(group('owners', ['bob', 'carol', 'erin'])) })
@@ -172,27 +174,27 @@ export async function honestUses() {
 }
 
 const both = { [flag]: 'debug', '/prod/new': 1 }
-const leads = (...members: string[]): Values => ({
-  '/sys/groups/leads': json(group('leads', members)),
-})
+
+/** Returns the policy for production with a shorter bake time than that of genesis. */
+export function looser(minutes: number): Values {
+  const propose = { groups: ['operators'], agents: 'sponsored' } as const
+  const fields = { ...withRollback, propose, bake: { for: `${minutes}m` } }
+  return { '/sys/policies/prod': json(policy(rule('prod', ['/prod/**'], fields))) }
+}
+
 const byLeads = { prod: { need: [{ count: 2, group: 'leads' }] } }
 
 /** None of their values comes from a standing approval. */
 export async function honestEnds() {
-  /** Dave is a lead again only because his absence has ended. */
-  const withoutDave = leads('alice', 'bob', 'carol', 'erin')
-  const afterAbsence = (meanwhile: (harness: ReceiptHarness) => unknown) =>
-    receiptOf(
-      (it) => {
-        approved(it, withoutDave, { lasts: '30m' })
-        settle(it)
-        meanwhile(it)
-        pass(it, 3 * hour)
-        return it.carry({ by: 'alice', set: { '/prod/a': 1 } }, ['carol', 'dave']).changeId
-      },
-      companyHarness(byLeads, 16),
-    )
-  const overAbsence = (it: ReceiptHarness): string => approved(it, leads('alice', 'carol', 'erin'))
+  /** The last change is signed under the rule of genesis, which holds again only because a looser one has ended. */
+  const afterLooser = (meanwhile: (harness: ReceiptHarness) => unknown) =>
+    receiptOf((it) => {
+      approved(it, looser(10), { lasts: '30m' })
+      settle(it)
+      meanwhile(it)
+      pass(it, 3 * hour)
+      return approved(it, { '/prod/a': 1 })
+    })
   return {
     running: await receiptOf((it) => approved(it, both, { lasts: '1h' })),
     withoutGrant: await receiptOf(
@@ -220,23 +222,29 @@ export async function honestEnds() {
       off(it)
       return rolledBack(it, under)
     }),
-    groupEnded: await afterAbsence(() => undefined),
-    groupExtended: await afterAbsence((it) => approved(it, withoutDave, { lasts: '1h' })),
-    groupUncovered: await afterAbsence((it) => {
-      approved(it, leads('alice', 'bob', 'carol'), { lasts: '1m' })
+    deletionExtended: await receiptOf((it) => {
+      approved(it, { [flag]: null }, { lasts: '1h' })
+      return ended(it, approved(it, { [flag]: null }, { lasts: '2h' }))
+    }),
+    byTemporaryMember: await receiptOf(
+      (it) => {
+        const leads = group('leads', ['alice', 'bob', 'carol', 'dave', 'erin'])
+        approved(it, { '/sys/groups/leads': json(leads) }, { lasts: '1h' })
+        return ended(it, approved(it, { '/prod/a': 1 }))
+      },
+      companyHarness(byLeads, 16),
+    ),
+    policyEnded: await afterLooser(() => undefined),
+    policyExtended: await afterLooser((it) => approved(it, looser(10), { lasts: '1h' })),
+    policyUncovered: await afterLooser((it) => {
+      approved(it, looser(5), { lasts: '1m' })
       pass(it, hour / 30)
     }),
-    groupRestored: await afterAbsence((it) => rolledBack(it, overAbsence(it))),
-    groupSkipped: await afterAbsence((it) => {
-      const over = overAbsence(it)
+    policyRestored: await afterLooser((it) => rolledBack(it, approved(it, looser(5)))),
+    policySkipped: await afterLooser((it) => {
+      const over = approved(it, looser(5))
       pass(it, hour / 5)
       rolledBack(it, over)
-    }),
-    policyExtended: await receiptOf((it) => {
-      const more = { '/sys/policies/more': json(policy(rule('more', ['/prod/**']))) }
-      approved(it, more, { lasts: '1h' })
-      ended(it, approved(it, more, { lasts: '2h' }))
-      return approved(it, { '/prod/a': 1 })
     }),
   }
 }
