@@ -279,6 +279,7 @@ const changing: CommandRows = {
     summary: 'sign and send a new change',
     examples: [
       'propose --as alice --set /prod/payments/timeout_ms=2500 --title "Raise the timeout"',
+      'propose --as alice --set /prod/payments/log_level=debug --for 2h --title "Find the slow query"',
       'propose --as alice --file change.yaml --yes',
       'propose --as alice --set-file /sys/policies/prod=prod.yaml --reason "Stricter rules"',
       'propose --as alice --set /prod/payments/pool=40 --title "A larger pool" --stage 10%:5m --stage region=eu:10m --stage 100%:15m',
@@ -321,7 +322,7 @@ const changing: CommandRows = {
     load: decision,
   },
   withdraw: {
-    summary: 'close a change that you proposed',
+    summary: 'close a change that you proposed, or end a temporary change early',
     examples: ['withdraw b634 --as alice'],
     load: decision,
   },
@@ -349,6 +350,17 @@ const changing: CommandRows = {
         load: decision,
       },
     },
+  },
+  allow: {
+    summary: 'approve routine changes in advance, so that one person can make them',
+    examples: [
+      'allow checkout-off --as alice --by developers --set /prod/shop/new_checkout=false',
+      'allow scale --as alice --by oncall --set /prod/shop/replicas=2..20',
+      'allow debug --as alice --by developers --set /prod/shop/log_level=debug --for 2h',
+      'allow scale --as alice --renew',
+      'allow',
+    ],
+    load: () => import('./standing/allow.js'),
   },
   freeze: {
     summary: 'block changes for a while, e.g. over holidays or a launch',

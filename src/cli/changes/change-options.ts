@@ -9,6 +9,7 @@ import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
 import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
+import { endOf, splitFor } from './lasts-option.js'
 import { withPromoted, type PromoteOptions } from './promote.js'
 import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
 import {
@@ -104,8 +105,8 @@ export function addChangeOptions(command: Command): Command {
       gather,
     )
     .option(
-      '--for <service>',
-      'a service that can read the values of --seal; repeatable (default: that of the path)',
+      '--for <duration|service>',
+      'how long until the earlier values return: 2h, or ever; with --seal also a service that can read it (default: that of the path); repeatable',
       gather,
     )
     .option(...notSecretOption)
@@ -242,7 +243,8 @@ async function fromOptions(
     } else ops.push(put(at, await dataIn(file)))
   }
   remark(session, remarks)
-  pushAll(ops, await sealOps(options, session))
+  const { services, ...end } = await splitFor(options, session)
+  pushAll(ops, await sealOps({ ...options, for: services }, session))
   if (options.reason !== undefined && options.reasonFile !== undefined) {
     throw usage('Use either --reason or --reason-file, not both.')
   }
@@ -272,6 +274,7 @@ async function fromOptions(
     ...(options.open !== undefined && { open: parseDurationText(options.open) }),
     ...(options.use !== undefined && { use: parseDurationText(options.use) }),
     ...(options.emergency === true && { emergency: true }),
+    ...end,
     ...rollbackOf(options),
     ...definedFields({ sponsor: options.sponsor }),
     ...(Object.keys(provenance).length !== 0 && { provenance }),
@@ -444,6 +447,7 @@ export function decodeChange(document: Json, nowMs: number): ChangeRequest {
     ...(notBefore !== undefined && { notBefore: parseMomentInFile(notBefore, nowMs) }),
     ...(stages.length !== 0 && { stages: stages.map(parseStage) }),
     ...definedFields({ activate }),
+    ...endOf(fields.textOrNone('for')),
     ...rollbackIn(fields.any('rollback')),
     ...provenanceOf(fields.any('provenance')),
   }

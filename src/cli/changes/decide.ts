@@ -20,6 +20,9 @@ import {
   type SubmitResult,
 } from '../../client/index.js'
 import {
+  earlyEndText,
+  meaningOf,
+  suspensionText,
   movedSince,
   plainWords,
   refuseUnread,
@@ -85,6 +88,8 @@ An emergency change takes effect with fewer approvals. Others must ratify it wit
 or it is rolled back. \`countersign status\` lists the emergencies that wait.`,
   reject: `
 A rejection can be a veto, which closes the change. To ask a question, use \`countersign comment\`.`,
+  withdraw: `
+On an active change that was proposed with --for, this brings the earlier values back now.`,
   pause: `
 Readers that already have the change keep it. No others get it until \`stage resume\`.
 To undo the change, use \`rollback\`. Pausing needs the same people as a rollback.`,
@@ -177,7 +182,7 @@ export async function decide(
   if (asks || read.length > 1) await checkAll(decider, read, selection.isGathered)
   const signatory = { ...author, notAfter: await client.notAfter() }
   await show(decider, read, signatory, selection.notes)
-  if (word === 'reject' && asks) {
+  if (commonMeaning(word, read) === 'reject' && asks) {
     session.output.note('To only ask a question, use `countersign comment`.')
   }
   const comment = await commentOf(session, word, options)
@@ -218,6 +223,11 @@ function closedText({ change }: OpenChange): string {
   return `Change ${shortId(change.changeId)} "${escapeLine(change.title)}" was decided or replaced meanwhile, and needs your approval no more.`
 }
 
+function commonMeaning(word: DecisionWord, changes: readonly OpenChange[]): ReturnType<typeof meaningOf> {
+  const [first = word, other] = new Set(changes.map(({ change }) => meaningOf(word, change)))
+  return other === undefined ? first : word
+}
+
 async function signOne(
   decider: Decider,
   found: OpenChange,
@@ -251,14 +261,20 @@ async function reportOne(
   result: SubmitResult,
 ): Promise<void> {
   const { output } = session
-  await reportSubmitted(session, client, result, opened.contentDigest)
+  const after = await reportSubmitted(session, client, result, opened.contentDigest)
+  if (word === 'withdraw' && after?.end?.state === 'running') {
+    output.note('Recorded. It ends early once as many people have asked as a rollback needs.')
+  }
   if (word === 'rollback' && result.state === 'ACTIVE' && change.wayBack !== undefined) {
     output.note('Recorded. The change stays active until enough people ask for the rollback:')
     output.note(`  ${rollbackNeedsText(change.wayBack)}`)
   }
   const running = result.state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
   if (running !== undefined) output.note(running)
-  if (word === 'reject' && result.state !== 'REJECTED') {
+  if (word === 'reject' && change.standingApproval !== undefined) {
+    const name = escapeLine(change.standingApproval.name)
+    output.note(`${name} is suspended. To propose its renewal: countersign allow ${name} --renew`)
+  } else if (word === 'reject' && result.state !== 'REJECTED') {
     output.note(rejectionText(change, author.person))
   }
 }
@@ -310,7 +326,7 @@ async function confirmUnchanged(
         ...(isApproval && { ...gistOf(change), warnings: change.warnings }),
       }
     })
-    await session.confirm(decisionQuestion(word, prompted))
+    await session.confirm(decisionQuestion(commonMeaning(word, shown), prompted))
     const now = await readAll(
       decider,
       shown.map(({ change }) => change.changeId),
@@ -432,6 +448,8 @@ async function show(
   const only = changes.length === 1 ? first?.reviewed : undefined
   for (const found of changes) {
     output.note(decisionSheet(found, options))
+    const meaning = meaningOf(word, found.change)
+    output.note(meaning === 'end' && earlyEndText, meaning === 'suspend' && suspensionText)
     if (only === undefined) output.note(codeLines(found.reviewed, options), '')
   }
   output.note(notes)

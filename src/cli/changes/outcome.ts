@@ -8,6 +8,7 @@ import type { OpenChange } from '../../client/changes/index.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import {
   blockedUndoAdvice,
+  endText,
   movedSince,
   plainWords,
   isDependedOn,
@@ -41,7 +42,7 @@ export async function reportSubmitted(
   const change = await changeAfter(client, result)
   const warnings = definedFields({ warnings: change?.warnings })
   output.result({ ...submittedJson(result, contentDigest), ...warnings, ...json }, () => [
-    stateLine(result.changeId ?? '', result, output.style) +
+    stateLine(result.changeId ?? '', result, output.style, change) +
       (result.repeated ? '  (already sent; this is the original result)' : ''),
   ])
   if (change !== undefined) {
@@ -61,13 +62,19 @@ export async function reportSubmitted(
 }
 
 /** A change in stages and an emergency have next steps of their own. */
-function undoLines({ changeId, wayBack: rollback, rollout, review }: ChangeView): string[] {
+function undoLines(change: ChangeView): string[] {
+  const { changeId, wayBack: rollback, rollout, review, end, mayEnd = [], standing } = change
+  if (end?.state === 'running') {
+    const early = mayEnd.length === 0 ? '' : ` To end it now: countersign withdraw ${shortId(changeId)}`
+    return [`It ${endText(end, timeText)}.${early}`]
+  }
   if (rollback?.state !== 'open' || rollback.asked.length > 0) return []
   if (rollout !== undefined || review !== undefined) return []
   const { until, forMs } = rollback
   const when =
     until === undefined ? `within ${lengthText(forMs / 1000)}` : `until ${timeText(until)}`
-  return [`To undo it ${when}: countersign rollback ${shortId(changeId)}`]
+  const also = standing === undefined ? '' : ', and suspend the standing approval'
+  return [`To undo it ${when}${also}: countersign rollback ${shortId(changeId)}`]
 }
 
 /** The `--json` fields that every signing command prints. */
@@ -153,7 +160,8 @@ export function reportDecisions(
   )
 }
 
-function stateLine(changeId: string, { state, activatedAt }: SubmitResult, style: Style): string {
+function stateLine(changeId: string, { state, activatedAt }: SubmitResult, style: Style, change?: ChangeView): string {
+  if (change?.end?.state === 'ended') return `change ${changeId}  ENDED`
   const at = activatedAt === undefined ? '' : `  at index ${activatedAt}`
   return `change ${changeId}  ${state === undefined ? '' : stateText(state, style)}${at}`
 }

@@ -9,11 +9,13 @@ import {
   type ChangeOptions,
 } from './change-options.js'
 import { needText, plainWords, timelyResult, whyRulesApply } from '../../client/review/index.js'
+import { useLines } from '../present/use.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
 import {
-  composeChange,
+  composeRoutine,
+  isChoice,
   needPreview,
   refusalOfSecrets,
   signedReason,
@@ -56,7 +58,7 @@ export function define(command: Command, open: OpenSession): void {
           : op,
       )
       const request = { ...asked, ops, title }
-      const { message, reviewed: claimed } = await composeChange(client, request, author)
+      const { message, reviewed: claimed, use, remarks } = await composeRoutine(client, request, author)
       const composed = await verifiedSheet(session, claimed)
       const { value: answer, revision } = await needPreview(client, message, signer)
       const preview =
@@ -76,7 +78,7 @@ export function define(command: Command, open: OpenSession): void {
           contentDigest: reviewed.contentDigest,
           shortCode: shortCode(reviewed.contentDigest),
           diff: plainJson(reviewed.diff),
-          ...definedFields(message.body, ['stages']),
+          ...definedFields(message.body, ['stages', 'standing', 'lasts']),
           ...definedFields(answer, ['warnings', 'timing']),
           rules: plainJson(preview.rules),
           rulesDigest: preview.rulesDigest,
@@ -92,7 +94,7 @@ export function define(command: Command, open: OpenSession): void {
           const risk = withoutMaskFindings(preview.risk, refusal === null ? [] : writes)
           const notes = { findings: shownFindings(risk, detail) }
           const review = reviewLines(reviewed, { style, detail, stage: 'preview', notes })
-          const lines = codeLines(reviewed, output)
+          const lines = [...codeLines(reviewed, output), ...remarks, ...useLines(use, message.body)]
           if (preview.result.kind === 'refused') {
             const { code, message: why } = preview.result.refusal
             lines.push(
@@ -103,7 +105,7 @@ export function define(command: Command, open: OpenSession): void {
           } else {
             lines.push(style.green('would be accepted'))
           }
-          for (const { policy, rule } of preview.rules) {
+          for (const { policy, rule } of isChoice(use) ? [] : preview.rules) {
             lines.push(
               `  rule ${escapeLine(policy)}/${escapeLine(rule.id)}: ${needText(rule, tierIn(preview.risk), reviewed.body.kind)}`,
             )

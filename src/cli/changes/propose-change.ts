@@ -22,6 +22,7 @@ import {
   refuseUnchanged,
   refuseUntimely,
   verifiedSheet,
+  isChoice,
   isDrillFolder,
   refuseProductionChange,
   type ChangeRequest,
@@ -30,12 +31,13 @@ import {
 } from '../../client/changes/index.js'
 import type { Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
-import { namesOf } from '../present/diff.js'
-import { joinSections, proposalQuestion, reviewLines } from '../present/review.js'
+import { namesOf, writtenLines } from '../present/diff.js'
+import { decisionQuestion, headLines, joinSections, proposalQuestion, reviewLines } from '../present/review.js'
 import { pathsInFiles } from '../present/file.js'
 import { gistIn, previewLines, shownFindings } from '../present/risk.js'
 import { nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
 import { signingLines } from '../present/signing.js'
+import { useLines } from '../present/use.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -56,13 +58,18 @@ export async function proposeChange(
   const result = await client
     .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
-  const change = await reportSubmitted(session, client, result, reviewed.contentDigest, json)
+  const { remarks = [] } = agreed
+  const change = await reportSubmitted(session, client, result, reviewed.contentDigest, {
+    ...definedFields(message.body, ['standing', 'lasts']),
+    ...(remarks.length > 0 && { remarks }),
+    ...json,
+  })
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
   session.output.note(await rotationLines(client, message.body))
   return [{ changeId: message.body.changeId, of: 'change' }]
 }
 
-interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback'> {
+interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback' | 'lasts'> {
   readonly title: string
   readonly reason: string | undefined
 }
@@ -95,7 +102,10 @@ async function confirmUnchanged(
   let shown = await compose()
   let news: readonly string[] = []
   for (;;) {
-    const reviewed = await verifiedSheet(session, shown.reviewed, !output.json)
+    const isAtOnce = isChoice(shown.use)
+    // The proof of an old value can take seconds. Nobody would read it before an unattended choice is in effect.
+    const isHurried = isAtOnce && !asks
+    const reviewed = await verifiedSheet(session, shown.reviewed, !output.json && !isHurried)
     if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
     const needsTouch = signer.description !== undefined
@@ -103,12 +113,11 @@ async function confirmUnchanged(
     const { schedule, open, use, dependsOn } = shown.message.body
     const isTimed = (schedule ?? open ?? use ?? dependsOn) !== undefined
     const isUnread = !isTimed && (output.json || (needsTouch && !asks))
-    if (needsTouch && !isUnread)
+    const needsPreview = !isUnread && shown.preview === undefined
+    if (needsTouch && needsPreview)
       output.note('Touch your key for the preview. Nothing is proposed yet.')
     // The preview is optional. If it fails, the proposal continues without a risk report.
-    const preview = isUnread
-      ? undefined
-      : await previewMessage(client, shown.message, signer).catch(() => undefined)
+    const preview = needsPreview ? await previewMessage(client, shown.message, signer).catch(() => undefined) : shown.preview
     if (asks && preview?.result.kind === 'refused') {
       output.note(news)
       throw CountersignError.fromRefusal(preview.result.refusal)
@@ -121,17 +130,22 @@ async function confirmUnchanged(
     const remarks = [
       ...ungrantedPlanLines(reviewed.body, preview?.wayBack, style),
       ...nodeWarningLines(preview, style, preview?.risk),
-      ...riskLines(preview, reviewed, output),
+      ...(isAtOnce ? [] : riskLines(preview, reviewed, output)),
+      ...(shown.remarks ?? []).map(style.yellow),
+      ...useLines(shown.use, reviewed.body).map(style.bold),
       ...droppedLines(shown, style),
       ...(news.length === 0 ? [] : ['', ...news]),
     ]
-    output.note(joinSections([reviewLines(reviewed, { style, detail, notes }), remarks], detail))
+    const review = isHurried
+      ? [...headLines(reviewed, { style, detail }), ...writtenLines(reviewed.diff, style)]
+      : reviewLines(reviewed, { style, detail, notes })
+    output.note(joinSections([review, remarks], detail))
     output.note(await signingLines(session, reviewed.body, reviewed))
+    const prompted = { title, warnings: preview?.warnings }
     await session.confirm(
-      proposalQuestion(
-        [{ title, warnings: preview?.warnings, ...gistIn(preview?.risk) }],
-        revision,
-      ),
+      isAtOnce
+        ? decisionQuestion('activate', [prompted])
+        : proposalQuestion([{ ...prompted, ...gistIn(preview?.risk) }], revision),
     )
     const agreed = { ...shown, isPreviewed: preview !== undefined }
     if (!asks) return agreed

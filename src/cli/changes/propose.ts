@@ -7,18 +7,22 @@ import {
   type ChangeOptions,
 } from './change-options.js'
 import {
-  composeChange,
+  composeRoutine,
   mergeRequests,
   readChange,
   Reasons,
   rebaseLayouts,
+  requestOfExtension,
+  type ChangeRequest,
 } from '../../client/changes/index.js'
 import { proposeChange } from './propose-change.js'
 import { thenWait, waitOption, type WaitOptions } from './wait.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
+import { badInput, usage } from '../../base/failures.js'
+import { timeText } from '../../base/time-text.js'
 import { shortId } from '../../base/short-id.js'
-import { escapeLine, objectionIn, withReason } from '../../client/review/index.js'
+import { endText, escapeLine, isRolledBack, objectionIn, withReason } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
@@ -27,6 +31,7 @@ import { proposeByReaders, proposeRewrite } from './propose-several.js'
 interface ProposeOptions extends ChangeOptions, WaitOptions {
   readonly like?: string
   readonly then?: string
+  readonly extend?: string
   readonly rewrite?: readonly string[]
 }
 
@@ -34,6 +39,9 @@ export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
     .addOption(emergencyOption)
     .option('--like <change>', 'copy an earlier change, based on the current values')
+    .addOption(
+      new Option('--extend <change>', 'keep a temporary change for the time of --for, counted from now').conflicts(['like', 'rewrite', 'promote', 'replace']),
+    )
     .option(
       '--rewrite <prefix>',
       'write the current values again, one change for each set of readers; repeatable',
@@ -62,6 +70,7 @@ export function define(command: Command, open: OpenSession): void {
         const ops = await rebaseLayouts(client, opened.body, copy.ops)
         request = mergeRequests({ ...copy, ops }, requested)
       }
+      if (options.extend !== undefined) request = await extending(session, options.extend, requested)
       await thenWait(session, options, async (signing) => {
         if (options.then !== undefined) {
           // Imported lazily, because it loads the gate.
@@ -70,9 +79,36 @@ export function define(command: Command, open: OpenSession): void {
         }
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)
         if (options.promote !== undefined) return proposeByReaders(signing, request, options.title)
-        return proposeChange(signing, () => composeChange(client, request, author))
+        return proposeChange(signing, () => composeRoutine(client, request, author))
       })
     })
+}
+
+async function extending(
+  session: Session,
+  text: string,
+  requested: ChangeRequest,
+): Promise<ChangeRequest> {
+  if (requested.ops.length > 0) {
+    throw usage('--extend alters no value.', 'Propose the other values as a change of their own.')
+  }
+  const client = await session.client()
+  const { change, opened } = await readChange(session, client, text, { showsDiff: false })
+  const [{ end }, id] = [change, shortId(change.changeId)]
+  if (end?.state === 'running') {
+    // Whether it needs stages is decided when it is composed.
+    const { isUnstaged: _isUnstaged, ...same } = await requestOfExtension(client, opened)
+    return mergeRequests(same, requested)
+  }
+  if (end === undefined) {
+    throw badInput(`Change ${id} is no running temporary change.`, '`countersign status` lists those.')
+  }
+  const advice = {
+    planned: `It is not active yet. To alter its length: countersign revise ${id} --for 4h`,
+    extended: 'Extend that one.',
+    ended: `To set its values again: countersign propose --like ${id}`,
+  }
+  throw badInput(`Change ${id} ${endText(end, timeText)}.`, advice[end.state])
 }
 
 /** The copy gets the reason for a change, so its author should also see the reason against it. */
@@ -82,7 +118,7 @@ async function warnOfObjection(
 ): Promise<void> {
   const objection = objectionIn(change)
   if (objection?.kind === 'rejected') output.warn(escapeLine(objection.text))
-  if (change.state !== 'ROLLED_BACK') return
+  if (!isRolledBack(change)) return
   const reasons = new Reasons(await client(), (await cluster()).clusterId)
   const { rollbackReason } = await reasons.ofChange(change.changeId)
   output.warn(

@@ -3,7 +3,7 @@ import { isOpen, replacedBy } from '../../approval/index.js'
 import { nextRevisionOf, requestOf } from '../../client/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
-  composeChange,
+  composeRoutine,
   earlierTierOf,
   findChangeId,
   isReplaceable,
@@ -55,7 +55,7 @@ export function define(command: Command, open: OpenSession): void {
           ...earlierTierOf(change),
           ...(change.kind === 'emergency' && { emergency: true as const }),
         }
-        const composed = await composeChange(
+        const composed = await composeRoutine(
           client,
           options.auto === true ? { ...merged, activate: 'auto' } : merged,
           author,
@@ -72,7 +72,7 @@ const remarks = `
 --set, --delete and --file replace all operations of the change. Without them,
 the operations stay and are based on the current values. Title, reason, ticket
 and the rest stay unless you give new ones. Stages are extended to what the rules
-require for the change's risk.
+require for the change's risk. --for ever removes the end of a temporary change.
 Only the change's authors can revise it. Others use \`countersign propose --like\`.
 Approvals do not carry over: everybody must approve the new revision.
 --code makes sure that you revise the revision that you have read.`

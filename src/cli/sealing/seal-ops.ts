@@ -18,9 +18,8 @@ export async function sealOps(
   { seal = [], for: names = [] }: SealOptions,
   session: Session,
 ): Promise<readonly ProposedOp[]> {
-  if (seal.length === 0 && names.length === 0) return []
+  if (seal.length === 0) return []
   const next = 'Write --seal <path> --for <service>.'
-  if (seal.length === 0) throw usage('--for needs --seal.', next)
   const places = seal.map((text) => {
     const at = text.indexOf('=')
     return at < 0 ? { path: text } : { path: text.slice(0, at), from: text.slice(at + 1) }

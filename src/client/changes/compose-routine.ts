@@ -3,20 +3,58 @@ import type { Stage } from '../../approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { failure } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
+import { shortId } from '../../base/short-id.js'
 import { titleOf, type CountersignClient } from '../index.js'
 import { findUses, type NamedStanding } from '../proposals/standing.js'
 import { escapeSentence, plainWords } from '../review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
+import { unchangedPaths } from './preview.js'
 
 type Next = Parameters<typeof composeChange>[3]
+
+type Routine = ComposedChange & { readonly remarks: readonly string[] }
 
 export async function composeRoutine(
   client: CountersignClient,
   request: ChangeRequest,
   author: Author,
   next?: Next,
-): Promise<ComposedChange & { readonly remarks: readonly string[] }> {
+): Promise<Routine> {
+  const composed = await composeUnderApproval(client, request, author, next)
+  const temporary = await findExtended(client, composed)
+  if (temporary === undefined) return composed
+  const { lasts, stages } = composed.message.body
+  const effect = lasts === undefined ? 'keeps them for ever' : `ends them ${lasts} after it takes effect`
+  const remark = `The temporary change ${escapeSentence(shortId(temporary))} has set these values already. This one ${effect}.`
+  const extension = { ...composed, isRewrite: true as const, remarks: [...composed.remarks, remark] }
+  const hasOwnPlan = request.stages !== undefined && request.isPlanCopied !== true
+  if (stages === undefined || hasOwnPlan) return extension
+  // Values that all units run already need no stages.
+  const plain = await composeUnderApproval(client, { ...request, isUnstaged: true }, author, next)
+  const isAccepted = await author.isAccepted?.(plain.message)
+  return isAccepted === true ? { ...extension, ...plain, remarks: extension.remarks } : extension
+}
+
+/** Returns the id of a running temporary change whose values the proposal only repeats. */
+async function findExtended(
+  client: CountersignClient,
+  { reviewed: { diff } }: ComposedChange,
+): Promise<string | undefined> {
+  if (unchangedPaths(diff).length < diff.length) return undefined
+  const written = new Set(diff.map(({ path }) => path))
+  const { temporary } = (await client.listStanding()).value
+  return temporary.find(
+    ({ end, paths }) => end?.state === 'running' && paths.some((path) => written.has(path)),
+  )?.changeId
+}
+
+async function composeUnderApproval(
+  client: CountersignClient,
+  request: ChangeRequest,
+  author: Author,
+  next?: Next,
+): Promise<Routine> {
   // The client caches the cluster's time, so the search costs no round trip of its own.
   const [found] = await Promise.all([findUses(client, request, author.person), client.notAfter()])
   const remarks: string[] = []

@@ -30,7 +30,7 @@ export interface ProposalRequest {
   /** Makes it a temporary change, which ends this long after it takes effect. */
   readonly lasts?: string
   /** It has no end, whatever `lasts` of an earlier revision or of a standing approval says. */
-  readonly isPermanent?: true
+  readonly isPermanent?: boolean
   /** Paths that the change relies on. A missing revision is looked up. */
   readonly asserts: readonly { readonly path: string; readonly modRevision?: number }[]
   readonly dependsOn: readonly Hex16[]

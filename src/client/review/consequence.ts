@@ -27,6 +27,7 @@ import { escapeLine } from './escape.js'
 import { obstacleText } from './obstacle-text.js'
 import {
   lacksApprovals,
+  meaningOf,
   rejectersOf,
   type ChangeContext,
   type ChangeAction,
@@ -70,7 +71,11 @@ export function consequenceOf(
   timeText: TimeText,
 ): Consequence {
   const asked = { ...context, person, timeText }
-  switch (action) {
+  switch (meaningOf(action, context.change)) {
+    case 'end':
+      return ofEnding(asked)
+    case 'suspend':
+      return consequence('pauses', suspensionText)
     case 'approve':
       return ofApproval(asked)
     case 'reject':
@@ -229,6 +234,17 @@ function ofWithdrawal({ change, person }: Signing): Consequence {
     have === 0 ? [] : [have === 1 ? 'Its approval is lost.' : `Its ${have} approvals are lost.`],
     'It cannot be reopened, only proposed again.',
   )
+}
+
+export const suspensionText =
+  'Nobody can use this standing approval until its quorum renews it. Values that were set under it stay.'
+
+export const earlyEndText = 'The earlier values return at once, except where a later change has written.'
+
+function ofEnding({ change }: Signing): Consequence {
+  const needsOthers = change.rules.some(({ rule }) => rule.rollback?.by.every(({ count }) => count > 1))
+  const others = 'Unless a standing approval names you, that takes as many people as a rollback.'
+  return consequence('rolls-back', 'This ends the change early.', earlyEndText, needsOthers ? others : [])
 }
 
 function ofRatification(asked: Signing): Consequence {

@@ -36,9 +36,9 @@ export {
   type ClaimedDiff,
   type ShownDiff,
 } from '../shown-diff.js'
-export { contentMove, movedSince, questions, type Move, type ShownChange } from './moved-since.js'
+export { contentMove, movedSince, questionOf, questions, type Move, type ShownChange } from './moved-since.js'
 export { compareWithCurrent, openChange, type RequestedChange } from './open-change.js'
-export { consequenceOf, type Consequence } from './consequence.js'
+export { consequenceOf, earlyEndText, suspensionText, type Consequence } from './consequence.js'
 export {
   clusterText,
   rulesText,
@@ -121,7 +121,7 @@ export {
 export {
   lacksApprovals,
   rejectersOf,
-  possibleActions,
+  meaningOf, possibleActions,
   type ChangeContext,
   type ChangeAction,
 } from './possible-actions.js'

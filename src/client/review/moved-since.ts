@@ -5,6 +5,8 @@ import { compareRevisions, differenceText, isSameContent } from './compare-revis
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
+import { meaningOf, type ChangeAction } from './possible-actions.js'
+import { endText } from './standing-state.js'
 import { signedRating } from './risk-texts.js'
 import type { TimeText } from './signed-terms.js'
 
@@ -20,17 +22,16 @@ export interface Move {
   readonly text: string
 }
 
-type Action = keyof typeof questions
-
 /** Returns the differences that prevent signing, the most serious first. Empty if `now` is what was shown. */
 export function movedSince(
   shown: ShownChange,
   now: ShownChange,
-  action: Action,
+  action: ChangeAction,
   timeText: TimeText,
 ): readonly Move[] {
   const content = contentMove(shown, now, timeText)
-  const state = isPossible(action, now.change) ? null : move('state', stateText(now.change))
+  const isSameAct = meaningOf(action, shown.change) === meaningOf(action, now.change)
+  const state = isSameAct && isPossible(action, now.change) ? null : move('state', stateText(now.change, timeText))
   // Policies, risk and rollback depend on the content, so new content makes their differences irrelevant.
   if (content !== null) return state === null ? [content] : [content, state]
   const isApproval = action === 'approve' || action === 'ratify'
@@ -87,8 +88,12 @@ function stageMove(shown: ChangeView, now: ChangeView): Move | null {
   return move('state', 'The next stage began while you were reading.')
 }
 
-function isPossible(action: Action, { state, review, rollout, waiver }: ChangeView): boolean {
-  switch (action) {
+function isPossible(action: ChangeAction, change: ChangeView): boolean {
+  const { state, review, rollout, waiver } = change
+  switch (meaningOf(action, change)) {
+    case 'end':
+    case 'suspend':
+      return true
     case 'approve':
     case 'reject':
     case 'revoke':
@@ -109,7 +114,10 @@ function isPossible(action: Action, { state, review, rollout, waiver }: ChangeVi
   }
 }
 
-function stateText({ state, decisions, actions, rollout, closed }: ChangeView): string {
+function stateText(change: ChangeView, timeText: TimeText): string {
+  const { state, decisions, actions, rollout, closed, end, standingApproval } = change
+  if (end?.state === 'ended' || end?.state === 'extended') return `This change ${endText(end, timeText)}.`
+  if (standingApproval?.state === 'suspended') return 'This standing approval is suspended.'
   const people = (said: readonly { readonly person: string }[]): string =>
     [...new Set(said.map(({ person }) => escapeLine(person)))].join(' and ')
   switch (state) {
@@ -153,4 +161,9 @@ export const questions = {
   pause: 'Pause the rollout of this change?',
   resume: 'Resume the rollout of this change?',
   waive: 'Let this stage pass without reports?',
-} as const
+} as const satisfies Record<ChangeAction, string>
+
+export function questionOf(action: ChangeAction, change: ChangeView): string {
+  const ofActive = { end: 'End this change now?', suspend: 'Suspend this standing approval?' }
+  return { ...questions, ...ofActive }[meaningOf(action, change)]
+}

@@ -3,9 +3,8 @@ import { isOpen, type Id, type ProposeBody } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
 import type { ChangeView } from '../../queries/index.js'
-import type { questions } from './moved-since.js'
 
-export type ChangeAction = keyof typeof questions
+export type ChangeAction = 'approve' | 'reject' | 'revoke' | 'ratify' | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume' | 'waive'
 
 /** A change with its signed content and the members of the groups. */
 export interface ChangeContext {
@@ -43,8 +42,20 @@ export function possibleActions(
     ...offered('pause', steers && (rollout === 'running' || rollout === 'held')),
     ...offered('resume', steers && rollout === 'paused'),
     ...offered('waive', change.waiver?.candidates.includes(person) === true),
+    ...offered('withdraw', change.mayEnd?.includes(person) === true),
+    ...offered('reject', canSuspend(change) && change.standingApproval?.maySuspend.includes(person) === true),
     ...offered('rollback', hasGrant && !rollback.asked.includes(person)),
   ]
+}
+
+/** On an active change, a withdrawal ends it early, and a rejection suspends its standing approval. */
+export function meaningOf(action: ChangeAction, change: ChangeView): ChangeAction | 'end' | 'suspend' {
+  if (action === 'withdraw' && change.end?.state === 'running') return 'end'
+  return action === 'reject' && canSuspend(change) ? 'suspend' : action
+}
+
+function canSuspend({ standingApproval }: ChangeView): boolean {
+  return standingApproval !== undefined && standingApproval.suspended?.why !== 'person'
 }
 
 function canApprove(

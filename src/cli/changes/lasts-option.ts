@@ -1,0 +1,64 @@
+/** `--for`, which makes a change temporary. */
+import { isId, limits } from '../../approval/index.js'
+import { usage } from '../../base/failures.js'
+import { parseDurationText, parseTime } from '../../base/time-text.js'
+import type { ChangeRequest } from '../../client/changes/index.js'
+import { readCurrent } from '../../client/index.js'
+import type { SealOptions } from '../sealing/seal-ops.js'
+import type { Session } from '../session.js'
+
+export const lastsOption = [
+  '--for <duration>',
+  'undo it automatically, this long after it takes effect: 2h, "3 days"',
+] as const
+
+/** Returns undefined for a change without an end. */
+export function parseLasts(text: string): string | undefined {
+  if (text === 'ever') return undefined
+  const ms = parseTime(text)
+  if (ms > 0 && ms <= limits.lastsMsMax) return parseDurationText(text)
+  throw usage('A temporary change lasts from 1 second to 90 days.', 'Write, for example, --for 2h.')
+}
+
+type End = Pick<ChangeRequest, 'lasts' | 'isPermanent'>
+
+export function endOf(text: string | undefined): End {
+  if (text === undefined) return {}
+  const lasts = parseLasts(text)
+  return lasts === undefined ? { isPermanent: true } : { lasts, isPermanent: false }
+}
+
+export function isDuration(text: string): boolean {
+  try {
+    parseTime(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** Beside `--seal`, `--for` also names who can read the secret. A service that is called like a duration wins. */
+export async function splitFor(
+  { seal, for: given = [] }: SealOptions,
+  session: Session,
+): Promise<End & { readonly services: string[] }> {
+  const isService = async (name: string): Promise<boolean> => {
+    const path = `/sys/services/${name}`
+    return isId(name) && (await readCurrent(await session.client(), [path])).entries.has(path)
+  }
+  const services: string[] = []
+  const lengths: string[] = []
+  for (const text of given) {
+    const isLength = text === 'ever' || isDuration(text)
+    if (seal !== undefined && (!isLength || (await isService(text)))) services.push(text)
+    else if (isLength || /^\d/.test(text)) lengths.push(text)
+    else {
+      throw usage(
+        `--for needs --seal, or a duration in place of "${text}".`,
+        'Write --for 2h, or --seal <path> --for <service>.',
+      )
+    }
+  }
+  if (lengths.length > 1) throw usage('A change has only one end.', 'Give --for one duration.')
+  return { services, ...endOf(lengths[0]) }
+}

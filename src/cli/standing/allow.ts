@@ -1,0 +1,105 @@
+import { Option, type Command } from 'commander'
+import { features, hasFeature, isId, standingPathOf, standingPrefix } from '../../approval/index.js'
+import { badInput, failure, usage } from '../../base/failures.js'
+import { readStandingApprovals, type NamedStanding } from '../../client/changes/index.js'
+import { readLevel } from '../../client/index.js'
+import { decide } from '../changes/decide.js'
+import { proposeOps } from '../changes/propose-change.js'
+import type { OpenSession } from '../command-module.js'
+import { putDocument } from '../governed-documents.js'
+import type { Session } from '../session.js'
+import { addTextOptions, countOption, gather, type TextOptions } from '../shared-options.js'
+import { listApprovals, unknownApproval } from './list.js'
+import { defaultDays, defaultPerDay, readTerms, type TermOptions } from './terms.js'
+
+interface Options extends TermOptions, TextOptions {
+  readonly renew?: true
+  readonly suspend?: true
+  readonly remove?: true
+}
+
+const putOptions = ['by', 'set', 'choice', 'form', 'for', 'perDay', 'until', 'stages', 'renew'] as const
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[name]', 'the name of the standing approval; without options, it is shown')
+    .option('--by <name>', 'a group, person or pipeline that may use it; repeatable', gather)
+    .option('--set <path=values>', 'the values of one path, as a list (info,debug) or a range (2..20); repeatable', gather)
+    .option('--choice <settings>', 'paths that are only set together: "/a=1 /b=2"; repeat it for each alternative', gather)
+    .option('--form <target=prefix>', 'for a pipeline: a target and its repository, or a path and the start of its tags; repeatable', gather)
+    .option('--for <duration>', 'each use ends by itself, after at most this long (default: ever)')
+    .option('--per-day <n>', `uses a day, of all people together (default: ${defaultPerDay})`, countOption)
+    .option('--until <time>', `when it expires: a date, or at most 90d (default: ${defaultDays}d)`)
+    .option('--stages', 'a use goes through the stages that the rules require')
+    .option('--no-stages', 'a use reaches all units at once (the default)')
+    .option('--renew', 'propose it again, for as long as before; other options replace its terms')
+    .addOption(
+      new Option('--suspend', 'stop all uses now, without approvals; needs --reason').conflicts([...putOptions, 'remove']),
+    )
+    .addOption(new Option('--remove', 'propose to delete it').conflicts([...putOptions]))
+  addTextOptions(command)
+    .addHelpText('after', remarks)
+    .action(async (typed: string | undefined, options: Options) => {
+      const session = open()
+      // Accept the path too, because a review names the approval by its path.
+      const name = typed?.replace(standingPrefix, '')
+      const acts = options.suspend ?? options.remove ?? putOptions.some((one) => one in options)
+      if (!acts) return listApprovals(session, name)
+      if (name === undefined || !isId(name)) {
+        throw usage(
+          'A standing approval needs a name of lower-case letters, digits and "-".',
+          'Put it first, as in: countersign allow checkout-off ...',
+        )
+      }
+      await session.signer() // Report a missing key first.
+      return act(session, name, options)
+    })
+}
+
+const remarks = `
+A standing approval needs the approvals for its paths and for /sys/, once. After that, \`countersign propose\`
+sets one of its values at once. Without a name, all are listed. See docs/standing-approvals.md.`
+
+async function act(session: Session, name: string, options: Options): Promise<void> {
+  const { title, reason, renew, suspend, remove } = options
+  const all = await readStandingApprovals(await session.client())
+  const earlier = all.find((one) => one.name === name)
+  if (earlier === undefined) {
+    if (renew ?? suspend ?? remove) throw unknownApproval(name, all)
+    await proposeTerms(session, name, options)
+  } else if (renew) await proposeTerms(session, name, options, earlier)
+  else if (suspend) await decide(session, 'reject', [earlier.changeId], options)
+  else if (remove) {
+    const ops = [{ action: 'delete', path: standingPathOf(name) } as const]
+    const request = { ops, title: title ?? `Remove the standing approval ${name}`, reason }
+    await proposeOps(session, request, { name })
+    session.output.note(`To stop its uses now: countersign allow ${name} --suspend --reason "..."`)
+  } else {
+    throw badInput(
+      `The standing approval ${name} already exists.`,
+      'To alter it, add --renew. Otherwise choose another name.',
+    )
+  }
+}
+
+async function proposeTerms(
+  session: Session,
+  name: string,
+  options: Options,
+  earlier?: NamedStanding,
+): Promise<void> {
+  if (!hasFeature(await readLevel(await session.client()), 'standingApprovals')) {
+    throw failure(
+      'FEATURE_LEVEL',
+      `Standing approvals need feature level ${features.standingApprovals}.`,
+      'Raise the level: docs/operating.md#upgrade.',
+    )
+  }
+  const document = await readTerms(session, options, earlier)
+  const request = {
+    ops: [putDocument(standingPathOf(name), document)],
+    title: options.title ?? `${earlier ? 'Renew' : 'Add'} the standing approval ${name}`,
+    reason: options.reason,
+  }
+  await proposeOps(session, request, { name, document })
+}

@@ -1,0 +1,139 @@
+/** Parses what `allow` allows. Values get the type that their path has today. */
+import {
+  deploymentsPrefix,
+  isPath,
+  type AllowedValues,
+  type ArtifactForm,
+} from '../../approval/index.js'
+import { badInput, usage } from '../../base/failures.js'
+import { readCurrent } from '../../client/index.js'
+import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { jsonOrString } from '../changes/change-options.js'
+import type { Session } from '../session.js'
+
+export interface ChoiceOptions {
+  readonly set?: readonly string[]
+  readonly choice?: readonly string[]
+}
+
+export async function readChoices(
+  session: Session,
+  { set = [], choice = [] }: ChoiceOptions,
+): Promise<readonly (readonly AllowedValues[])[]> {
+  const typed = [
+    ...set.map((text) => [splitSetting(text, '--set /some/path=a,b')]),
+    ...choice.map((text) =>
+      splitOutsideJson(text.trim(), /\s/)
+        .filter((part) => part !== '')
+        .map((part) => splitSetting(part, '--choice "/one/path=a /other/path=b"')),
+    ),
+  ]
+  const paths = [...new Set(typed.flat().map(([path]) => path))]
+  const { entries } = await readCurrent(await session.client(), paths)
+  for (const path of paths.filter((one) => !entries.has(one))) {
+    session.output.warn(`${path} has no value today. Check its spelling.`)
+  }
+  const currentAt = (path: string): Json | undefined => {
+    const content = entries.get(path)?.content
+    if (content === undefined || 'value' in content) return content?.value
+    throw badInput(
+      `${path} holds a secret, and a standing approval never covers one.`,
+      'Change it with `countersign propose --seal`.',
+    )
+  }
+  return typed.map((settings) => {
+    if (settings.length === 0 || new Map(settings).size < settings.length) {
+      throw usage(
+        'A choice names each of its paths once.',
+        'Give each alternative a --choice of its own.',
+      )
+    }
+    return settings
+      .map(([path, text]) => parseAllowed(path, text, currentAt(path)))
+      .sort((a, b) => compareCodeUnits(a.path, b.path))
+  })
+}
+
+function parseAllowed(path: string, text: string, current: Json | undefined): AllowedValues {
+  const [, from, to] = /^\s*(-?\d+(?:\.\d+)?)\s*\.\.\s*(-?\d+(?:\.\d+)?)\s*$/.exec(text) ?? []
+  if (from !== undefined && to !== undefined) return parseRange(path, from, to, current)
+  const values = splitOutsideJson(text, /,/).map((word) => parseValue(path, word.trim(), current))
+  return { path, values: [...new Map(values.map((one) => [canonicalText(one), one])).values()] }
+}
+
+function parseRange(
+  path: string,
+  from: string,
+  to: string,
+  current: Json | undefined,
+): AllowedValues {
+  const [min, max] = [Number(from), Number(to)]
+  if (min > max) throw usage(`${path}: the range runs backwards.`, `Write ${to}..${from}.`)
+  const hasFraction = (from + to).includes('.')
+  if (typeof current === 'string' && /^-?\d+$/.test(current) && !hasFraction) {
+    return { path, min, max, type: 'text' }
+  }
+  if (typeof (current ?? 0) !== 'number') {
+    throw badInput(
+      `${path} does not hold such a number today, so this range does not fit it.`,
+      'List the values instead, with commas between them.',
+    )
+  }
+  const isWhole = !hasFraction && Number.isInteger(current ?? 0)
+  return { path, min, max, type: isWhole ? 'integer' : 'number' }
+}
+
+function parseValue(path: string, word: string, current: Json | undefined): Json {
+  const asText = `If the text is meant, put it in double quotes: '${path}=${JSON.stringify(word)}'`
+  if (word === '') throw usage(`${path}: a value is missing.`, asText)
+  const value = jsonOrString(word)
+  if (word.startsWith('"') && value !== word) return value
+  if (/^-?[\d.]+\w*\.\.|^\.\.-?\d/.test(word)) {
+    throw usage(`${path}: a range is two plain numbers, such as 2..20, and stands alone.`, asText)
+  }
+  if (typeof current === 'string') return word
+  if (value === null || typeof (current ?? value) === typeof value) return value
+  const kinds: Readonly<Record<string, string>> = { boolean: 'true or false', number: 'a number' }
+  const kind = kinds[typeof current] ?? 'a JSON list or object'
+  throw badInput(`${path} holds ${kind} today, and ${word} is not that.`, `Write ${kind}. ${asText}`)
+}
+
+/** A name without the first slash is a deployment target, as for `gate --for`. */
+export function parseForm(text: string): ArtifactForm {
+  const whole = text.startsWith('/') ? text : deploymentsPrefix + text
+  const example = '--form staging/shop=registry.example/shop'
+  const [path, prefix] = splitSetting(whole, example)
+  if (prefix.includes('*')) {
+    throw usage('A form has no wildcards.', 'Write only the part that never changes.')
+  }
+  if (path.startsWith(deploymentsPrefix) && /^$|@|[:/]$|:[^/]*$/.test(prefix)) {
+    throw usage('A target needs a repository, without a tag or digest.', `Write ${example}.`)
+  }
+  return { path, prefix }
+}
+
+function splitSetting(text: string, example: string): readonly [path: string, rest: string] {
+  const at = text.indexOf('=')
+  if (at < 0) throw usage(`${text}: a value is missing.`, `Write ${example}.`)
+  const path = text.slice(0, at)
+  if (isPath(path)) return [path, text.slice(at + 1)]
+  throw badInput(
+    `"${path}" is not a path.`,
+    'A standing approval names each path exactly, such as /prod/shop/replicas.',
+  )
+}
+
+/** Splits at a separator, but not inside double quotes or brackets. */
+function splitOutsideJson(text: string, separator: RegExp): readonly string[] {
+  const parts: string[] = []
+  let [depth, start] = [0, 0]
+  for (const { 0: token, index } of text.matchAll(/"(?:[^"\\]|\\.)*"|[^]/g)) {
+    if (token === '[' || token === '{') depth++
+    else if (token === ']' || token === '}') depth--
+    else if (depth === 0 && token.length === 1 && separator.test(token)) {
+      parts.push(text.slice(start, index))
+      start = index + 1
+    }
+  }
+  return [...parts, text.slice(start)]
+}

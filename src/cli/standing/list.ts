@@ -1,0 +1,49 @@
+/** `countersign allow` without options. */
+import type { CountersignError } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import { timeText } from '../../base/time-text.js'
+import { firstFew } from '../../base/wording.js'
+import { standingStateText } from '../../client/review/index.js'
+import { standingText } from '../../describe/index.js'
+import type { StandingView } from '../../queries/index.js'
+import { fact } from '../present/review.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+
+export async function listApprovals(session: Session, name: string | undefined): Promise<void> {
+  const { output } = session
+  const { value, revision } = await (await session.client()).listStanding()
+  const approvals = value.approvals.filter((one) => name === undefined || one.name === name)
+  if (name !== undefined && approvals.length === 0) throw unknownApproval(name, value.approvals)
+  output.result({ approvals, revision }, () =>
+    approvals.length === 0
+      ? ['There are no standing approvals. To add one, see `countersign allow --help`.']
+      : approvals.flatMap((one) => [
+          `${output.style.bold(escapeLine(one.name))}: ${standingStateText(one)}`,
+          `  ${escapeLine(standingText(one.document, timeText))}`,
+          ...(name === undefined ? [] : detailLines(one)),
+        ]),
+  )
+}
+
+function detailLines({ people, approvers, maySuspend, changeId }: StandingView): string[] {
+  const namesText = (names: readonly string[]): string => escapeLine(names.join(', ')) || 'nobody'
+  return [
+    ...fact('may use', namesText(people)),
+    ...fact('may suspend', namesText(maySuspend)),
+    ...fact('approved by', namesText(approvers)),
+    ...fact('all terms', `countersign show ${shortId(changeId)}`),
+  ]
+}
+
+export function unknownApproval(
+  name: string,
+  known: readonly { readonly name: string }[],
+): CountersignError {
+  const others = known.length === 0 ? '' : `These exist: ${firstFew(known, 20, (one) => one.name)}. `
+  return badInput(
+    `There is no standing approval ${name}.`,
+    `${others}One that still waits for approvals is in \`countersign changes --open\`.`,
+  )
+}

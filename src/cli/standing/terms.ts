@@ -1,0 +1,129 @@
+/** Turns the options of `allow` into the document of a standing approval. */
+import { limits, spelledValues, type StandingApproval } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput, usage } from '../../base/failures.js'
+import { splitList } from '../../base/text.js'
+import { refusalOfSecrets, type NamedStanding } from '../../client/changes/index.js'
+import { messageLifeMs } from '../../client/index.js'
+import { momentText, parseMoment } from '../../formats/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { isDuration, parseLasts } from '../changes/lasts-option.js'
+import { readGovernance } from '../governed-documents.js'
+import type { Session } from '../session.js'
+import { parseForm, readChoices, type ChoiceOptions } from './choices.js'
+import { parseTime } from '../../base/time-text.js'
+
+export interface TermOptions extends ChoiceOptions {
+  readonly by?: readonly string[]
+  readonly form?: readonly string[]
+  readonly for?: string
+  readonly perDay?: number
+  readonly until?: string
+  readonly stages?: boolean
+}
+
+const hourMs = 3_600_000
+export const defaultDays = 30
+export const defaultPerDay = 50
+
+/** For a renewal, `earlier` gives every term that the options leave out. */
+export async function readTerms(
+  session: Session,
+  options: TermOptions,
+  earlier: NamedStanding | undefined,
+): Promise<StandingApproval> {
+  const kept = earlier?.document
+  const allowed = await readAllowed(session, options, kept)
+  const hasForms = allowed.forms !== undefined
+  const { people, groups } =
+    options.by === undefined && kept ? kept : await findChoosers(session, options.by ?? [])
+  if (hasForms && (groups.length > 0 || options.stages === false)) {
+    throw usage(
+      'A form is for named pipelines, and their changes keep the required stages.',
+      'Name the pipeline with --by, and leave out groups and --no-stages.',
+    )
+  }
+  const perDay = options.perDay ?? kept?.perDay ?? defaultPerDay
+  if (perDay > limits.usesPerDayMax) throw usage(`--per-day is at most ${limits.usesPerDayMax}.`)
+  return {
+    people,
+    groups,
+    until: await readUntil(session, options.until, earlier),
+    perDay,
+    stages: hasForms || (options.stages ?? kept?.stages === 'required') ? 'required' : 'none',
+    ...definedFields({ lasts: options.for === undefined ? kept?.lasts : parseLasts(options.for) }),
+    ...allowed,
+  }
+}
+
+async function readAllowed(
+  session: Session,
+  options: TermOptions,
+  kept: StandingApproval | undefined,
+): Promise<Pick<StandingApproval, 'choices' | 'forms'>> {
+  const hasChoices = (options.set ?? options.choice) !== undefined
+  if (options.form !== undefined) {
+    if (!hasChoices) return { forms: options.form.map(parseForm) }
+    throw usage('--form cannot go with --set or --choice.', 'Make two standing approvals.')
+  }
+  if (!hasChoices) {
+    if (kept !== undefined) return definedFields(kept, ['choices', 'forms'])
+    throw usage('Nothing to allow was given.', 'Add --set PATH=VALUES, --choice or --form.')
+  }
+  const choices = await readChoices(session, options)
+  const writes = choices
+    .flat()
+    .flatMap((one) => spelledValues(one).map((value) => ({ path: one.path, value })))
+  const secret = await refusalOfSecrets(await session.client(), writes)
+  if (secret === null) return { choices }
+  const next = 'Everybody can read a standing approval. Propose that value as an ordinary change.'
+  throw CountersignError.fromRefusal({ ...secret, details: { next } })
+}
+
+/** `group:NAME` and `person:NAME` tell apart a group and a person of the same name. */
+async function findChoosers(
+  session: Session,
+  given: readonly string[],
+): Promise<Pick<StandingApproval, 'people' | 'groups'>> {
+  const found = await readGovernance(await session.client(), (await session.cluster()).genesis)
+  const known = `Groups: ${found.groups.map(({ name }) => name).join(', ')}. \`countersign people\` lists people and pipelines.`
+  const texts = given.flatMap((text) => splitList(text))
+  if (texts.length === 0) throw usage('Say who may use it.', `Add --by NAME. ${known}`)
+  const [people, groups] = [new Set<string>(), new Set<string>()]
+  for (const text of texts) {
+    const [, kind, name = ''] = /^(?:(group|person):)?(.*)$/s.exec(text) ?? []
+    const isGroup = kind !== 'person' && found.governed.group(name) !== undefined
+    const isPerson = kind !== 'group' && found.governed.person(name)?.status === 'active'
+    if (isGroup && isPerson) {
+      throw usage(`${name} is a group and a person.`, `Write group:${name} or person:${name}.`)
+    }
+    if (isGroup) groups.add(name)
+    else if (isPerson) people.add(name)
+    else throw badInput(`"${text}" is no group, and no active person or pipeline.`, known)
+  }
+  return { people: [...people].sort(compareCodeUnits), groups: [...groups].sort(compareCodeUnits) }
+}
+
+async function readUntil(
+  session: Session,
+  text: string | undefined,
+  earlier: NamedStanding | undefined,
+): Promise<number> {
+  const client = await session.client()
+  const nowMs = (await client.notAfter()) - messageLifeMs
+  // The nodes measure the longest time by their own clocks, which may be behind this one.
+  const safe = (until: number): number => Math.min(until, nowMs + limits.lastsMsMax - hourMs)
+  if (text === undefined) {
+    if (earlier === undefined) return nowMs + defaultDays * 24 * hourMs
+    const { openedAt } = (await client.getChange(earlier.changeId)).value
+    return safe(nowMs + Math.max(hourMs, earlier.document.until - openedAt))
+  }
+  const until = isDuration(text) ? nowMs + parseTime(text) : parseMoment(text, nowMs)
+  if (until <= nowMs) throw badInput(`${momentText(until)} is in the past.`, 'Give a later end.')
+  if (until <= nowMs + limits.lastsMsMax) return safe(until)
+  throw badInput(
+    'A standing approval lasts at most 90 days.',
+    'Write --until 90d, and renew it before then with --renew.',
+  )
+}
