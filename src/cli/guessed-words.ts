@@ -94,6 +94,8 @@ const advice: readonly (readonly [guesses: string, next: string])[] = [
     'pause, resume, rollout',
     `To steer a rollout: ${run('stage pause CHANGE')}, ${run('stage resume CHANGE')}.`,
   ],
+  ['standing, preapprove', `${run('allow')} lists and creates standing approvals.`],
+  ['extend', `To extend a temporary change: ${run('propose --extend CHANGE --for 2h')}.`],
   ['release, ship', `To have an artifact approved: ${run('gate ARTIFACT --for TARGET')}.`],
   [
     'verify',

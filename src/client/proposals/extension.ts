@@ -20,7 +20,7 @@ export async function requestOfExtension(
     client,
     body.ops.map(({ path }) => path),
   )
-  const replaced = diffOps({ ops: body.ops, values }, { entries, base: [] }).find(
+  const replaced = diffOps({ ops: body.ops, values }, { entries }).find(
     ({ before, after }) => (before ?? after) !== undefined && !isSameWritten(before, after),
   )
   if (replaced !== undefined) {

@@ -27,7 +27,8 @@ export async function requestOfInverse(
     )
   }
   if (change.state === 'ROLLED_BACK') {
-    throw new CountersignError('GRANT_USED', 'The change has already been rolled back.', {
+    const what = change.end === undefined ? 'been rolled back' : 'ended'
+    throw new CountersignError('GRANT_USED', `The change has already ${what}.`, {
       details: { changeId },
     })
   }
@@ -74,9 +75,13 @@ export async function requestOfInverse(
 /** Returns the change that brings back what a rollback took away. It has no rollback, which would repeat that one. */
 export async function requestOfUndoneRollback(
   client: Pick<CountersignClient, 'history'>,
-  { changeId, title, state, closed, activation }: ChangeView,
+  { changeId, title, state, closed, activation, end }: ChangeView,
 ): Promise<ProposalRequest> {
   const id = shortId(changeId)
+  if (end?.state === 'ended') {
+    const next = `To set its values again: countersign propose --like ${id}`
+    throw failure('TRANSITION_NOT_ALLOWED', `Change ${id} has ended, and was not rolled back.`, next, { changeId })
+  }
   if (state !== 'ROLLED_BACK' || closed === undefined || activation === undefined) {
     const next = 'Name the change that was rolled back: `countersign changes --state rolled_back`.'
     throw failure('TRANSITION_NOT_ALLOWED', `Change ${id} was not rolled back.`, next, { changeId })

@@ -71,7 +71,8 @@ export function consequenceOf(
   timeText: TimeText,
 ): Consequence {
   const asked = { ...context, person, timeText }
-  switch (meaningOf(action, context.change)) {
+  const meaning = meaningOf(action, context.change)
+  switch (meaning) {
     case 'end':
       return ofEnding(asked)
     case 'suspend':
@@ -92,7 +93,7 @@ export function consequenceOf(
       return ofRollback(asked)
     case 'pause':
     case 'resume':
-      return ofSteering(asked, action)
+      return ofSteering(asked, meaning)
     case 'waive':
       return ofWaiver(asked)
   }
@@ -242,7 +243,7 @@ export const suspensionText =
 export const earlyEndText = 'The earlier values return at once, except where a later change has written.'
 
 function ofEnding({ change }: Signing): Consequence {
-  const needsOthers = change.rules.some(({ rule }) => rule.rollback?.by.every(({ count }) => count > 1))
+  const needsOthers = change.rules.some(({ rule }) => rule.rollback?.plan === 'inverse' && rule.rollback.by.every(({ count }) => count > 1))
   const others = 'Unless a standing approval names you, that takes as many people as a rollback.'
   return consequence('rolls-back', 'This ends the change early.', earlyEndText, needsOthers ? others : [])
 }

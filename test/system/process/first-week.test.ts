@@ -9,9 +9,9 @@ import { openHomes, wordsOf, type Started } from './homes.js'
 
 const page = readRepositoryFile('docs/first-week.md')
 const homes = await openHomes(t)
-const steps = [...page.matchAll(/^([\w-]+)\$ countersign (.*)$/gm)].map(
+const [steps = [], optionalSteps = []] = page.split('## Optional').map((part) => [...part.matchAll(/^([\w-]+)\$ countersign (.*)$/gm)].map(
   ([, who = '', line = '']) => ({ who, line }),
-)
+))
 /** What the addresses and the words in capitals stand for in this run. */
 const actual = new Map(['5', '11', '12', '13'].map((n) => [`10.0.0.${n}`, loopbackHosts(1).join()]))
 /** The last command at each prompt. */
@@ -101,6 +101,14 @@ await t.test('the page works as it is written', async (t) => {
   const written = readFileSync(path.join(homes.folderOf('search'), 'live-values.yaml'), 'utf8')
   t.equal(written, production)
   t.match(await succeeds(type('dave', 'diff /prod/')), 'POOL_SIZE')
+})
+
+await t.test('under the standing approval, one person changes production', async (t) => {
+  for (const { who, line } of optionalSteps) {
+    await (line.startsWith('allow') ? proposes : succeeds)(type(who, line))
+  }
+  t.match(await succeeds(at('dave')), /takes effect at once[^]*ACTIVE/)
+  await at('shop').says(/pool 15/)
 })
 
 const folderOf = (who: string): string =>
