@@ -223,7 +223,10 @@ function closedText({ change }: OpenChange): string {
   return `Change ${shortId(change.changeId)} "${escapeLine(change.title)}" was decided or replaced meanwhile, and needs your approval no more.`
 }
 
-function commonMeaning(word: DecisionWord, changes: readonly OpenChange[]): ReturnType<typeof meaningOf> {
+function commonMeaning(
+  word: DecisionWord,
+  changes: readonly OpenChange[],
+): ReturnType<typeof meaningOf> {
   const [first = word, other] = new Set(changes.map(({ change }) => meaningOf(word, change)))
   return other === undefined ? first : word
 }

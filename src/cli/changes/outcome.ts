@@ -65,7 +65,8 @@ export async function reportSubmitted(
 function undoLines(change: ChangeView): string[] {
   const { changeId, wayBack: rollback, rollout, review, end, mayEnd = [], standing } = change
   if (end?.state === 'running') {
-    const early = mayEnd.length === 0 ? '' : ` To end it now: countersign withdraw ${shortId(changeId)}`
+    const early =
+      mayEnd.length === 0 ? '' : ` To end it now: countersign withdraw ${shortId(changeId)}`
     return [`It ${endText(end, timeText)}.${early}`]
   }
   if (rollback?.state !== 'open' || rollback.asked.length > 0) return []
@@ -160,7 +161,12 @@ export function reportDecisions(
   )
 }
 
-function stateLine(changeId: string, { state, activatedAt }: SubmitResult, style: Style, change?: ChangeView): string {
+function stateLine(
+  changeId: string,
+  { state, activatedAt }: SubmitResult,
+  style: Style,
+  change?: ChangeView,
+): string {
   if (change?.end?.state === 'ended') return `change ${changeId}  ENDED`
   const at = activatedAt === undefined ? '' : `  at index ${activatedAt}`
   return `change ${changeId}  ${state === undefined ? '' : stateText(state, style)}${at}`

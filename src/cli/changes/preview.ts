@@ -58,7 +58,12 @@ export function define(command: Command, open: OpenSession): void {
           : op,
       )
       const request = { ...asked, ops, title }
-      const { message, reviewed: claimed, use, remarks } = await composeRoutine(client, request, author)
+      const {
+        message,
+        reviewed: claimed,
+        use,
+        remarks,
+      } = await composeRoutine(client, request, author)
       const composed = await verifiedSheet(session, claimed)
       const { value: answer, revision } = await needPreview(client, message, signer)
       const preview =

@@ -32,7 +32,13 @@ import {
 import type { Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
 import { namesOf, writtenLines } from '../present/diff.js'
-import { decisionQuestion, headLines, joinSections, proposalQuestion, reviewLines } from '../present/review.js'
+import {
+  decisionQuestion,
+  headLines,
+  joinSections,
+  proposalQuestion,
+  reviewLines,
+} from '../present/review.js'
 import { pathsInFiles } from '../present/file.js'
 import { gistIn, previewLines, shownFindings } from '../present/risk.js'
 import { nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
@@ -117,7 +123,9 @@ async function confirmUnchanged(
     if (needsTouch && needsPreview)
       output.note('Touch your key for the preview. Nothing is proposed yet.')
     // The preview is optional. If it fails, the proposal continues without a risk report.
-    const preview = needsPreview ? await previewMessage(client, shown.message, signer).catch(() => undefined) : shown.preview
+    const preview = needsPreview
+      ? await previewMessage(client, shown.message, signer).catch(() => undefined)
+      : shown.preview
     if (asks && preview?.result.kind === 'refused') {
       output.note(news)
       throw CountersignError.fromRefusal(preview.result.refusal)

@@ -22,7 +22,13 @@ import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import { shortId } from '../../base/short-id.js'
-import { endText, escapeLine, isRolledBack, objectionIn, withReason } from '../../client/review/index.js'
+import {
+  endText,
+  escapeLine,
+  isRolledBack,
+  objectionIn,
+  withReason,
+} from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
@@ -40,7 +46,10 @@ export function define(command: Command, open: OpenSession): void {
     .addOption(emergencyOption)
     .option('--like <change>', 'copy an earlier change, based on the current values')
     .addOption(
-      new Option('--extend <change>', 'keep a temporary change for the time of --for, counted from now').conflicts(['like', 'rewrite', 'promote', 'replace']),
+      new Option(
+        '--extend <change>',
+        'keep a temporary change for the time of --for, counted from now',
+      ).conflicts(['like', 'rewrite', 'promote', 'replace', 'then']),
     )
     .option(
       '--rewrite <prefix>',
@@ -70,7 +79,8 @@ export function define(command: Command, open: OpenSession): void {
         const ops = await rebaseLayouts(client, opened.body, copy.ops)
         request = mergeRequests({ ...copy, ops }, requested)
       }
-      if (options.extend !== undefined) request = await extending(session, options.extend, requested)
+      if (options.extend !== undefined)
+        request = await extending(session, options.extend, requested)
       await thenWait(session, options, async (signing) => {
         if (options.then !== undefined) {
           // Imported lazily, because it loads the gate.
@@ -101,7 +111,10 @@ async function extending(
     return mergeRequests(same, requested)
   }
   if (end === undefined) {
-    throw badInput(`Change ${id} is no running temporary change.`, '`countersign status` lists those.')
+    throw badInput(
+      `Change ${id} is no running temporary change.`,
+      '`countersign status` lists those.',
+    )
   }
   const advice = {
     planned: `It is not active yet. To alter its length: countersign revise ${id} --for 4h`,

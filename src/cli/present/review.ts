@@ -206,7 +206,10 @@ export interface PromptedChange extends RiskGist {
   readonly warnings?: readonly string[] | undefined
 }
 
-export function decisionQuestion(word: keyof typeof wording, changes: readonly PromptedChange[]): string {
+export function decisionQuestion(
+  word: keyof typeof wording,
+  changes: readonly PromptedChange[],
+): string {
   const [verb, tail] = wording[word]
   return questionOf(`${verb} ${namesOf(changes)}${tail}`, changes)
 }
@@ -225,7 +228,9 @@ function questionOf(action: string, changes: readonly PromptedChange[]): string 
   return `${escapeLine(stop)}. ${action} anyway?${others.length === 0 ? '' : worstText(others)}`
 }
 
-const wording: Readonly<Record<DecisionWord | 'end' | 'suspend', readonly [verb: string, tail: string]>> = {
+const wording: Readonly<
+  Record<DecisionWord | 'end' | 'suspend', readonly [verb: string, tail: string]>
+> = {
   approve: ['Approve', ''],
   reject: ['Reject', ''],
   revoke: ['Revoke your approval of', ''],

@@ -18,23 +18,52 @@ interface Options extends TermOptions, TextOptions {
   readonly remove?: true
 }
 
-const putOptions = ['by', 'set', 'choice', 'form', 'for', 'perDay', 'until', 'stages', 'renew'] as const
+const putOptions = [
+  'by',
+  'set',
+  'choice',
+  'form',
+  'for',
+  'perDay',
+  'until',
+  'stages',
+  'renew',
+] as const
 
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[name]', 'the name of the standing approval; without options, it is shown')
     .option('--by <name>', 'a group, person or pipeline that may use it; repeatable', gather)
-    .option('--set <path=values>', 'the values of one path, as a list (info,debug) or a range (2..20); repeatable', gather)
-    .option('--choice <settings>', 'paths that are only set together: "/a=1 /b=2"; repeat it for each alternative', gather)
-    .option('--form <target=prefix>', 'for a pipeline: a target and its repository, or a path and the start of its tags; repeatable', gather)
+    .option(
+      '--set <path=values>',
+      'the values of one path, as a list (info,debug) or a range (2..20); repeatable',
+      gather,
+    )
+    .option(
+      '--choice <settings>',
+      'paths that are only set together: "/a=1 /b=2"; repeat it for each alternative',
+      gather,
+    )
+    .option(
+      '--form <target=prefix>',
+      'for a pipeline: a target and its repository, or a path and the start of its tags; repeatable',
+      gather,
+    )
     .option('--for <duration>', 'each use ends by itself, after at most this long (default: ever)')
-    .option('--per-day <n>', `uses a day, of all people together (default: ${defaultPerDay})`, countOption)
+    .option(
+      '--per-day <n>',
+      `uses a day, of all people together (default: ${defaultPerDay})`,
+      countOption,
+    )
     .option('--until <time>', `when it expires: a date, or at most 90d (default: ${defaultDays}d)`)
     .option('--stages', 'a use goes through the stages that the rules require')
     .option('--no-stages', 'a use reaches all units at once (the default)')
     .option('--renew', 'propose it again, for as long as before; other options replace its terms')
     .addOption(
-      new Option('--suspend', 'stop all uses now, without approvals; needs --reason').conflicts([...putOptions, 'remove']),
+      new Option('--suspend', 'stop all uses now, without approvals; needs --reason').conflicts([
+        ...putOptions,
+        'remove',
+      ]),
     )
     .addOption(new Option('--remove', 'propose to delete it').conflicts([...putOptions]))
   addTextOptions(command)

@@ -95,7 +95,10 @@ function parseValue(path: string, word: string, current: Json | undefined): Json
   if (value === null || typeof (current ?? value) === typeof value) return value
   const kinds: Readonly<Record<string, string>> = { boolean: 'true or false', number: 'a number' }
   const kind = kinds[typeof current] ?? 'a JSON list or object'
-  throw badInput(`${path} holds ${kind} today, and ${word} is not that.`, `Write ${kind}. ${asText}`)
+  throw badInput(
+    `${path} holds ${kind} today, and ${word} is not that.`,
+    `Write ${kind}. ${asText}`,
+  )
 }
 
 /** A name without the first slash is a deployment target, as for `gate --for`. */

@@ -41,7 +41,8 @@ export function unknownApproval(
   name: string,
   known: readonly { readonly name: string }[],
 ): CountersignError {
-  const others = known.length === 0 ? '' : `These exist: ${firstFew(known, 20, (one) => one.name)}. `
+  const others =
+    known.length === 0 ? '' : `These exist: ${firstFew(known, 20, (one) => one.name)}. `
   return badInput(
     `There is no standing approval ${name}.`,
     `${others}One that still waits for approvals is in \`countersign changes --open\`.`,

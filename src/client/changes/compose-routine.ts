@@ -1,15 +1,14 @@
 /** Composes a request as the use of a standing approval if one covers it, and otherwise as an ordinary change. */
-import type { Stage } from '../../approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
-import { failure } from '../../base/failures.js'
+import { failure, ignoreFailure } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { titleOf, type CountersignClient } from '../index.js'
+import { leavesAsItIs } from '../proposals/extension.js'
 import { findUses, type NamedStanding } from '../proposals/standing.js'
 import { escapeSentence, plainWords } from '../review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
-import { unchangedPaths } from './preview.js'
 
 type Next = Parameters<typeof composeChange>[3]
 
@@ -25,13 +24,24 @@ export async function composeRoutine(
   const temporary = await findExtended(client, composed)
   if (temporary === undefined) return composed
   const { lasts, stages } = composed.message.body
-  const effect = lasts === undefined ? 'keeps them for ever' : `ends them ${lasts} after it takes effect`
+  const effect =
+    lasts === undefined ? 'keeps them for ever' : `ends them ${lasts} after it takes effect`
   const remark = `The temporary change ${escapeSentence(shortId(temporary))} has set these values already. This one ${effect}.`
-  const extension = { ...composed, isRewrite: true as const, remarks: [...composed.remarks, remark] }
+  const extension = {
+    ...composed,
+    isRewrite: true as const,
+    remarks: [...composed.remarks, remark],
+  }
   const hasOwnPlan = request.stages !== undefined && request.isPlanCopied !== true
   if (stages === undefined || hasOwnPlan) return extension
   // Values that all units run already need no stages.
-  const plain = await composeUnderApproval(client, { ...request, isUnstaged: true }, author, next)
+  const plain = await composeUnderApproval(
+    client,
+    { ...request, isUnstaged: true },
+    author,
+    next,
+  ).catch(ignoreFailure)
+  if (plain === undefined || plain.use?.name !== composed.use?.name) return extension
   const isAccepted = await author.isAccepted?.(plain.message)
   return isAccepted === true ? { ...extension, ...plain, remarks: extension.remarks } : extension
 }
@@ -41,7 +51,7 @@ async function findExtended(
   client: CountersignClient,
   { reviewed: { diff } }: ComposedChange,
 ): Promise<string | undefined> {
-  if (unchangedPaths(diff).length < diff.length) return undefined
+  if (!diff.every(leavesAsItIs)) return undefined
   const written = new Set(diff.map(({ path }) => path))
   const { temporary } = (await client.listStanding()).value
   return temporary.find(
@@ -92,15 +102,11 @@ async function composeUse(
   author: Author,
   next: Next,
 ): Promise<ComposedChange> {
+  // A choice has no risk tier of its own, and only the stages of the rules, even if it copies an earlier change.
   const { rate: _rate, isAccepted: _isAccepted, ...unrated } = author
-  const attempt = async (asked: ChangeRequest): Promise<ComposedChange> => {
-    const composed = await composeChange(client, asked, isChoice(use) ? unrated : author, next)
-    return { ...composed, use, preview: await author.previewUse?.(composed.message) }
-  }
-  const first = await attempt(request)
-  const result = first.preview?.result
-  if (result?.kind !== 'refused' || result.refusal.code !== 'STAGES_REQUIRED') return first
-  // The plan depends on the risk tier that the standing approval had, and the refusal spells it out.
-  const stages = (result.refusal.details?.['stages'] ?? []) as readonly Stage[]
-  return attempt({ ...request, stages, isPlanCopied: false, isUnstaged: stages.length === 0 })
+  const { stages: _copied, ...unplanned } = request
+  const composed = isChoice(use)
+    ? await composeChange(client, unplanned, unrated, next)
+    : await composeChange(client, request, author, next)
+  return { ...composed, use, preview: await author.previewUse?.(composed.message) }
 }

@@ -3,6 +3,7 @@ import type { Duration } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import type { DiffView } from '../../queries/index.js'
 import { entriesAt } from '../raw.js'
 import { isSameWritten } from '../review/index.js'
 import { diffOps, type OpenedRevision } from '../signed-content.js'
@@ -20,12 +21,15 @@ export async function requestOfExtension(
     client,
     body.ops.map(({ path }) => path),
   )
-  const replaced = diffOps({ ops: body.ops, values }, { entries }).find(
-    ({ before, after }) => (before ?? after) !== undefined && !isSameWritten(before, after),
+  // A path that a later change has written keeps its newer value.
+  const held = new Set(
+    diffOps({ ops: body.ops, values }, { entries })
+      .filter(leavesAsItIs)
+      .map(({ path }) => path),
   )
-  if (replaced !== undefined) {
+  if (held.size === 0) {
     throw badInput(
-      `${replaced.path} no longer has the value of this change, so it cannot be extended.`,
+      'Later changes have replaced all its values, so there is nothing to extend.',
       `To set its values again: countersign propose --like ${shortId(body.changeId)}`,
     )
   }
@@ -33,10 +37,14 @@ export async function requestOfExtension(
   return {
     ...definedFields(earlier, ['reason', 'notSecret', 'ticket']),
     ...definedFields({ lasts }),
-    ops: earlier.ops,
+    ops: earlier.ops.filter(({ path }) => held.has(path)),
     title: body.title,
     asserts: [],
     dependsOn: [],
     isUnstaged: true,
   }
+}
+
+export function leavesAsItIs({ before, after }: DiffView): boolean {
+  return (before ?? after) === undefined || isSameWritten(before, after)
 }

@@ -80,7 +80,12 @@ export async function requestOfUndoneRollback(
   const id = shortId(changeId)
   if (end?.state === 'ended') {
     const next = `To set its values again: countersign propose --like ${id}`
-    throw failure('TRANSITION_NOT_ALLOWED', `Change ${id} has ended, and was not rolled back.`, next, { changeId })
+    throw failure(
+      'TRANSITION_NOT_ALLOWED',
+      `Change ${id} has ended, and was not rolled back.`,
+      next,
+      { changeId },
+    )
   }
   if (state !== 'ROLLED_BACK' || closed === undefined || activation === undefined) {
     const next = 'Name the change that was rolled back: `countersign changes --state rolled_back`.'

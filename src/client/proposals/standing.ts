@@ -148,7 +148,8 @@ function whyTermsDiffer(
   if (request.emergency === true) return 'covers these values without an emergency'
   if (request.rollback !== undefined) return 'covers no rollback plan of your own'
   if (lasts !== undefined) {
-    const isLonger = request.isPermanent === true || durationMs(request.lasts ?? lasts) > durationMs(lasts)
+    const isLonger =
+      request.isPermanent === true || durationMs(request.lasts ?? lasts) > durationMs(lasts)
     if (isLonger) return `covers these values for at most ${lasts}`
   }
   if (forms !== undefined) return undefined

@@ -240,12 +240,21 @@ function ofWithdrawal({ change, person }: Signing): Consequence {
 export const suspensionText =
   'Nobody can use this standing approval until its quorum renews it. Values that were set under it stay.'
 
-export const earlyEndText = 'The earlier values return at once, except where a later change has written.'
+export const earlyEndText =
+  'The earlier values return at once, except where a later change has written.'
 
 function ofEnding({ change }: Signing): Consequence {
-  const needsOthers = change.rules.some(({ rule }) => rule.rollback?.plan === 'inverse' && rule.rollback.by.every(({ count }) => count > 1))
+  const needsOthers = change.rules.some(
+    ({ rule }) =>
+      rule.rollback?.plan === 'inverse' && rule.rollback.by.every(({ count }) => count > 1),
+  )
   const others = 'Unless a standing approval names you, that takes as many people as a rollback.'
-  return consequence('rolls-back', 'This ends the change early.', earlyEndText, needsOthers ? others : [])
+  return consequence(
+    'rolls-back',
+    'This ends the change early.',
+    earlyEndText,
+    needsOthers ? others : [],
+  )
 }
 
 function ofRatification(asked: Signing): Consequence {

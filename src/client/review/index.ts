@@ -36,7 +36,14 @@ export {
   type ClaimedDiff,
   type ShownDiff,
 } from '../shown-diff.js'
-export { contentMove, movedSince, questionOf, questions, type Move, type ShownChange } from './moved-since.js'
+export {
+  contentMove,
+  movedSince,
+  questionOf,
+  questions,
+  type Move,
+  type ShownChange,
+} from './moved-since.js'
 export { compareWithCurrent, openChange, type RequestedChange } from './open-change.js'
 export { consequenceOf, earlyEndText, suspensionText, type Consequence } from './consequence.js'
 export {
@@ -121,7 +128,8 @@ export {
 export {
   lacksApprovals,
   rejectersOf,
-  meaningOf, possibleActions,
+  meaningOf,
+  possibleActions,
   type ChangeContext,
   type ChangeAction,
 } from './possible-actions.js'

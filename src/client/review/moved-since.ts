@@ -31,7 +31,10 @@ export function movedSince(
 ): readonly Move[] {
   const content = contentMove(shown, now, timeText)
   const isSameAct = meaningOf(action, shown.change) === meaningOf(action, now.change)
-  const state = isSameAct && isPossible(action, now.change) ? null : move('state', stateText(now.change, timeText))
+  const state =
+    isSameAct && isPossible(action, now.change)
+      ? null
+      : move('state', stateText(now.change, timeText))
   // Policies, risk and rollback depend on the content, so new content makes their differences irrelevant.
   if (content !== null) return state === null ? [content] : [content, state]
   const isApproval = action === 'approve' || action === 'ratify'
@@ -116,7 +119,8 @@ function isPossible(action: ChangeAction, change: ChangeView): boolean {
 
 function stateText(change: ChangeView, timeText: TimeText): string {
   const { state, decisions, actions, rollout, closed, end, standingApproval } = change
-  if (end?.state === 'ended' || end?.state === 'extended') return `This change ${endText(end, timeText)}.`
+  if (end?.state === 'ended' || end?.state === 'extended')
+    return `This change ${endText(end, timeText)}.`
   if (standingApproval?.state === 'suspended') return 'This standing approval is suspended.'
   const people = (said: readonly { readonly person: string }[]): string =>
     [...new Set(said.map(({ person }) => escapeLine(person)))].join(' and ')

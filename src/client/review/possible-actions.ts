@@ -4,7 +4,17 @@ import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
 import type { ChangeView } from '../../queries/index.js'
 
-export type ChangeAction = 'approve' | 'reject' | 'revoke' | 'ratify' | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume' | 'waive'
+export type ChangeAction =
+  | 'approve'
+  | 'reject'
+  | 'revoke'
+  | 'ratify'
+  | 'withdraw'
+  | 'activate'
+  | 'rollback'
+  | 'pause'
+  | 'resume'
+  | 'waive'
 
 /** A change with its signed content and the members of the groups. */
 export interface ChangeContext {
@@ -43,13 +53,19 @@ export function possibleActions(
     ...offered('resume', steers && rollout === 'paused'),
     ...offered('waive', change.waiver?.candidates.includes(person) === true),
     ...offered('withdraw', change.mayEnd?.includes(person) === true),
-    ...offered('reject', canSuspend(change) && change.standingApproval?.maySuspend.includes(person) === true),
+    ...offered(
+      'reject',
+      canSuspend(change) && change.standingApproval?.maySuspend.includes(person) === true,
+    ),
     ...offered('rollback', hasGrant && !rollback.asked.includes(person)),
   ]
 }
 
 /** On an active change, a withdrawal ends it early, and a rejection suspends its standing approval. */
-export function meaningOf(action: ChangeAction, change: ChangeView): ChangeAction | 'end' | 'suspend' {
+export function meaningOf(
+  action: ChangeAction,
+  change: ChangeView,
+): ChangeAction | 'end' | 'suspend' {
   if (action === 'withdraw' && change.end?.state === 'running') return 'end'
   return action === 'reject' && canSuspend(change) ? 'suspend' : action
 }

@@ -3,34 +3,47 @@ import { readRepositoryFile } from '../../support/repository.js'
 import { shopTeam } from './shop-team.js'
 
 const scale = 'allow scale --by oncall --set /prod/shop/replicas=2..20'
-const setReplicas = (count: number): string => `propose --as dave --set /prod/shop/replicas=${count}`
+const setReplicas = (count: number): string =>
+  `propose --as dave --set /prod/shop/replicas=${count}`
 
 await t.test('the commands of the manual work', async (t) => {
   const { carry, json, valueOf } = await shopTeam(t)
   const page = readRepositoryFile('docs/standing-approvals.md').replaceAll('\\\n', '')
-  const lines = [...page.matchAll(/```sh\n([^]*?)\n```/g)].flatMap(([, block = '']) => block.split('\n'))
+  const lines = [...page.matchAll(/```sh\n([^]*?)\n```/g)].flatMap(([, block = '']) =>
+    block.split('\n'),
+  )
   for (const line of lines) {
-    const [, command = '', ...words] = [...line.matchAll(/"(.*?)"|\S+/g)].map(([all, inner]) => inner ?? all)
+    const [, command = '', ...words] = [...line.matchAll(/"(.*?)"|\S+/g)].map(
+      ([all, inner]) => inner ?? all,
+    )
     if (/--(by|renew|remove)/.test(line)) await carry(command, ...words)
     else t.match(await json(command, ...words, '--as', 'dave'), { ok: true }, line)
   }
   const names = ['new_checkout', 'replicas', 'log_level', 'region']
   t.strictSame(await Promise.all(names.map(valueOf)), [false, 12, 'debug', 'us'])
   t.match((await json('allow scale')).error.message, 'There is no standing approval scale')
-  const mixed = await json('propose --as dave --set /prod/shop/region=eu --set /prod/shop/db_host=db.us.internal')
+  const mixed = await json(
+    'propose --as dave --set /prod/shop/region=eu --set /prod/shop/db_host=db.us.internal',
+  )
   t.equal(mixed.error.code, 'NOT_COVERED', 'alternatives cannot be mixed')
 })
 
 await t.test('the review says what one person can do, and what a renewal alters', async (t) => {
   const { carry, said } = await shopTeam(t)
   const sheet = await said(scale)
-  t.match(sheet, 'any member of oncall may alone set /prod/shop/replicas to a whole number from 2 to 20.')
+  t.match(
+    sheet,
+    'any member of oncall may alone set /prod/shop/replicas to a whole number from 2 to 20.',
+  )
   t.match(sheet, 'oncall today has dave.')
   t.match(sheet, 'skips promotion')
   await carry(scale)
   t.match(await said('allow scale --renew'), 'renewed on the same terms')
   const altered = await said('allow scale --renew --by oncall,bob --set /prod/shop/replicas=2..90')
-  t.match(altered, /now also names bob[^]*before, a use could .* 2 to 20[^]*now a use can .* 2 to 90/)
+  t.match(
+    altered,
+    /now also names bob[^]*before, a use could .* 2 to 20[^]*now a use can .* 2 to 90/,
+  )
   const posing = await said('allow text --by bob --set', '/prod/shop/region=eu. Nobody may use it')
   t.match(posing, /to the listed value\.[^]*eu\. Nobody may use it/)
 })
@@ -39,7 +52,12 @@ await t.test('values take the type that the path has', async (t) => {
   const { carry, json, valueOf } = await shopTeam(t)
   const sets = ['POOL=5..15', 'CACHE=false', 'share=0..1', 'region="a,b",c']
   await carry('allow env --by alice', ...sets.flatMap((one) => ['--set', `/prod/shop/${one}`]))
-  for (const [name, value] of Object.entries({ POOL: '12', CACHE: 'false', share: 0.25, region: 'a,b' })) {
+  for (const [name, value] of Object.entries({
+    POOL: '12',
+    CACHE: 'false',
+    share: 0.25,
+    region: 'a,b',
+  })) {
     await json(`propose --set /prod/shop/${name}=${value}`)
     t.equal(await valueOf(name), value)
   }
@@ -60,9 +78,15 @@ await t.test('a proposal that is no use says why, and is ordinary only with a ti
     t.match((await json(line)).error, { code: 'NOT_COVERED', message: why })
     t.match((await json(`${line} --title More`)).result, { state: 'OPEN', remarks: [why] })
   }
-  t.match((await json('preview --as dave --set /prod/shop/replicas=5')).result, { standing: 'scale', lasts: '2h' })
+  t.match((await json('preview --as dave --set /prod/shop/replicas=5')).result, {
+    standing: 'scale',
+    lasts: '2h',
+  })
   t.equal(await valueOf('replicas'), 4)
-  t.match(await said(setReplicas(5)), /ends +2h after[^]*takes effect at once, for all units[^]*ACTIVE/)
+  t.match(
+    await said(setReplicas(5)),
+    /ends +2h after[^]*takes effect at once, for all units[^]*ACTIVE/,
+  )
 })
 
 await t.test('one person suspends it, and a renewal brings it back', async (t) => {
@@ -77,7 +101,10 @@ await t.test('one person suspends it, and a renewal brings it back', async (t) =
 
 await t.test('a use has the stages of the rules only if its approval asks for them', async (t) => {
   const { carry, said, write } = await shopTeam(t)
-  write('staged.yaml', 'name: staged\nrules:\n  - {id: shop, paths: [/prod/shop/**], stages: ["10%:5m", "100%:5m"]}')
+  write(
+    'staged.yaml',
+    'name: staged\nrules:\n  - {id: shop, paths: [/prod/shop/**], stages: ["10%:5m", "100%:5m"]}',
+  )
   await carry('propose --title Stages --set-file /sys/policies/staged=staged.yaml')
   await carry(scale)
   t.match(await said(setReplicas(5)), /for all units[^]*ACTIVE/)

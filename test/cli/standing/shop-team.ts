@@ -7,8 +7,12 @@ export async function shopTeam(t: Test) {
   const { cs, carry, client } = team
   await carry('person groups alice dave --create developers')
   await carry('person groups dave --create oncall')
-  const settings = 'new_checkout=true replicas=4 log_level=info region=eu db_host=db.eu.internal POOL="10" CACHE="true" share=0.5'
-  await carry('propose --title Shop', ...settings.split(' ').flatMap((one) => ['--set', `/prod/shop/${one}`]))
+  const settings =
+    'new_checkout=true replicas=4 log_level=info region=eu db_host=db.eu.internal POOL="10" CACHE="true" share=0.5'
+  await carry(
+    'propose --title Shop',
+    ...settings.split(' ').flatMap((one) => ['--set', `/prod/shop/${one}`]),
+  )
   await team.pass(20 * 60_000)
 
   const json = async (line: string, ...words: string[]) => (await cs(line, ...words, '--json')).json

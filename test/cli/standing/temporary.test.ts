@@ -21,6 +21,17 @@ await t.test('an extension moves the end, at which the first value returns', asy
   t.notMatch(again, 'was rolled back')
 })
 
+await t.test('an extension leaves a later write alone', async (t) => {
+  const { carry, pass, valueOf } = await shopTeam(t)
+  const first = await carry(`${debug} --set /prod/shop/replicas=8`)
+  await pass(1000)
+  await pass(hour)
+  await carry('propose --title More --set /prod/shop/replicas=9')
+  await carry(`propose --extend ${first} --for 4h`)
+  await pass(2 * hour)
+  t.same([await valueOf('log_level'), await valueOf('replicas')], ['debug', 9])
+})
+
 await t.test('--for ever makes the values permanent', async (t) => {
   const { carry, pass, valueOf } = await shopTeam(t)
   const first = await carry(debug)
