@@ -4,7 +4,7 @@ import { shopTeam } from './shop-team.js'
 
 const scale = 'allow scale --by oncall --set /prod/shop/replicas=2..20'
 const setReplicas = (count: number): string =>
-  `propose --as dave --set /prod/shop/replicas=${count}`
+  `propose --as carol --set /prod/shop/replicas=${count}`
 
 await t.test('the commands of the manual work', async (t) => {
   const { carry, json, valueOf } = await shopTeam(t)
@@ -17,13 +17,13 @@ await t.test('the commands of the manual work', async (t) => {
       ([all, inner]) => inner ?? all,
     )
     if (/--(by|renew|remove)/.test(line)) await carry(command, ...words)
-    else t.match(await json(command, ...words, '--as', 'dave'), { ok: true }, line)
+    else t.match(await json(command, ...words, '--as', 'carol'), { ok: true }, line)
   }
   const names = ['new_checkout', 'replicas', 'log_level', 'region']
   t.strictSame(await Promise.all(names.map(valueOf)), [false, 12, 'debug', 'us'])
   t.match((await json('allow scale')).error.message, 'There is no standing approval scale')
   const mixed = await json(
-    'propose --as dave --set /prod/shop/region=eu --set /prod/shop/db_host=db.us.internal',
+    'propose --as carol --set /prod/shop/region=eu --set /prod/shop/db_host=db.us.internal',
   )
   t.equal(mixed.error.code, 'NOT_COVERED', 'alternatives cannot be mixed')
 })
@@ -35,7 +35,7 @@ await t.test('the review says what one person can do, and what a renewal alters'
     sheet,
     'any member of oncall may alone set /prod/shop/replicas to a whole number from 2 to 20.',
   )
-  t.match(sheet, 'oncall today has dave.')
+  t.match(sheet, 'oncall today has carol.')
   t.match(sheet, 'skips promotion')
   await carry(scale)
   t.match(await said('allow scale --renew'), 'renewed on the same terms')
@@ -78,7 +78,7 @@ await t.test('a proposal that is no use says why, and is ordinary only with a ti
     t.match((await json(line)).error, { code: 'NOT_COVERED', message: why })
     t.match((await json(`${line} --title More`)).result, { state: 'OPEN', remarks: [why] })
   }
-  t.match((await json('preview --as dave --set /prod/shop/replicas=5')).result, {
+  t.match((await json('preview --as carol --set /prod/shop/replicas=5')).result, {
     standing: 'scale',
     lasts: '2h',
   })
@@ -115,12 +115,12 @@ await t.test('a use has the stages of the rules only if its approval asks for th
 await t.test('mistakes are refused with the next step', async (t) => {
   const { carry, said } = await shopTeam(t)
   await carry(scale)
-  const set = 'allow x --by dave --set /prod/shop/'
+  const set = 'allow x --by carol --set /prod/shop/'
   for (const [line, text] of [
     [scale, 'add --renew'],
     ['allow scael --renew', 'These exist: scale'],
-    ['allow --by dave', 'needs a name'],
-    ['allow x --by dave', 'Nothing to allow'],
+    ['allow --by carol', 'needs a name'],
+    ['allow x --by carol', 'Nothing to allow'],
     ['allow x --set /prod/shop/replicas=2', 'Add --by'],
     [`${set}replicas=2 --by nobody`, 'Groups: '],
     [`${set}replicas=20..2`, 'Write 2..20'],
@@ -131,8 +131,8 @@ await t.test('mistakes are refused with the next step', async (t) => {
     [`${set}*=1`, 'names each path exactly'],
     [`${set}replicas=2 --until 91d`, 'at most 90 days'],
     [`${set}replicas=2 --per-day 1001`, 'at most 1000'],
-    ['allow x --by dave --set /sys/cluster/featureLevel=1', 'under /sys/'],
-    ['allow x --by dave --form staging/shop=registry.example/shop:1.2', 'without a tag'],
+    ['allow x --by carol --set /sys/cluster/featureLevel=1', 'under /sys/'],
+    ['allow x --by carol --form staging/shop=registry.example/shop:1.2', 'without a tag'],
   ] as const) {
     t.match(await said(line), text, line)
   }

@@ -1,12 +1,12 @@
-/** The example team with a shop's settings. Alice and Dave are developers, and Dave is on call. */
+/** The example team with a shop's settings. Alice and Carol are developers, and Carol is on call. */
 import type { Test } from 'tap'
 import { exampleTeam } from '../example-team.js'
 
 export async function shopTeam(t: Test) {
   const team = await exampleTeam(t, { certifies: true })
   const { cs, carry, client } = team
-  await carry('person groups alice dave --create developers')
-  await carry('person groups dave --create oncall')
+  await carry('person groups alice carol --create developers')
+  await carry('person groups carol --create oncall')
   const settings =
     'new_checkout=true replicas=4 log_level=info region=eu db_host=db.eu.internal POOL="10" CACHE="true" share=0.5'
   await carry(

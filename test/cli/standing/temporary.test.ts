@@ -48,7 +48,7 @@ await t.test('one person extends a use, and ends it without suspending anything'
   await json(debug)
   const { result } = await json(debug)
   t.match(result, { state: 'ACTIVE', remarks: ['has set these values already'] })
-  t.match(await said(`withdraw ${String(result['changeId'])} --as dave`), /return at once[^]*ENDED/)
+  t.match(await said(`withdraw ${String(result['changeId'])} --as carol`), /return at once[^]*ENDED/)
   t.equal(await valueOf('log_level'), 'info')
   t.match(await said('allow'), 'debug: in force')
 })
