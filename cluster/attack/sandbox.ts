@@ -57,7 +57,7 @@ const rules = [
     ttl: '1h',
     ratify: { need: two, within: '1s', else: 'inverse' },
   },
-  { id: 'texts', paths: ['/texts/**'], propose, need: one },
+  { id: 'texts', paths: ['/staging/**', '/texts/**'], propose, need: one },
 ]
 
 export class Sandbox {
@@ -139,7 +139,12 @@ function genesisOf(signers: ReadonlyMap<string, Signer>): object {
     name: 'sandbox',
     people: [
       ...operators.map((id) => ({ id, kind: 'human' })),
-      { id: 'agent', kind: 'agent', sponsor: 'alice', scope: ['/deployments/**', '/prod/**'] },
+      {
+        id: 'agent',
+        kind: 'agent',
+        sponsor: 'alice',
+        scope: ['/deployments/**', '/prod/**', '/staging/**'],
+      },
     ],
     keys: [...signers].map(([person, { publicKeySpki }]) => ({
       person,
@@ -147,7 +152,7 @@ function genesisOf(signers: ReadonlyMap<string, Signer>): object {
     })),
     groups: [{ name: 'operators', purpose: 'Run the platform', members: operators }],
     policies: { all: { format: 1, rules } },
-    floor: { config: 2, sys: 2, lowRisk: ['/texts/**'] },
+    floor: { config: 2, sys: 2, lowRisk: ['/staging/**', '/texts/**'] },
     coolOff: '0s',
   }
 }

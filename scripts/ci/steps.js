@@ -127,6 +127,8 @@ export const steps = [
     paths: ['package.json', 'package-lock.json', 'scripts/build/', 'scripts/run.js', 'test/system/install/'] },
 
   { name: 'demo', npm: 'run demo', seconds: cost.short, ...stableLeader, always: true },
+  { name: 'day demo', npm: 'run day-demo', seconds: cost.long, ...stableLeader,
+    paths: ['src/state-machine/standing/', 'src/state-machine/temporary/', 'src/client/gate/', 'cluster/demos/day/'] },
   { name: 'incident demo', npm: 'run incident-demo', seconds: cost.short, cores: 1, tools: ['prometheus'],
     paths: [...rollouts, 'cluster/demos/incident/'] },
   { name: 'deploy demo', npm: 'run deploy-demo', seconds: cost.short, ...stableLeader,

@@ -125,6 +125,7 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
     'activation.ts',
     'emergency.ts',
     'rollback/roll-back.ts',
+    'temporary/end.ts',
   ])
   t.same(findCalls(/(?<!function )\brollBack\(context/g), [
     'emergency.ts',

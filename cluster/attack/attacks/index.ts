@@ -41,10 +41,14 @@ import { rewrittenHistory } from './rewritten-history.js'
 import { splitView } from './split-view.js'
 import { swappedDiff } from './swapped-diff.js'
 import { twoFacedLeader } from './two-faced-leader.js'
+import { endlessChange, stretchedChoice, stretchedForm } from './standing.js'
 
 const all: readonly Attack[] = [
   ownApproval,
   lowRisk,
+  stretchedChoice,
+  stretchedForm,
+  endlessChange,
   falseEmergency,
   earlyActivation,
   stalledRollout,
