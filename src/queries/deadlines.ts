@@ -110,10 +110,13 @@ function turningPointsOfRoutine({ state }: ReadContext): readonly Ms[] {
     .map(({ until }) => until)
     .filter((until) => until > logTime)
   if (expiries.length === 0) return ends
-  // A choice does not wait, so no open change brings the Tick that closes its window.
+  // A choice does not wait, so no open change brings the Tick that opens or closes its window.
   const windows = [...governance.policies()].flatMap(({ name: policy, document }) =>
     document.rules.flatMap(
-      (rule) => (rule.windows && windowEnd([{ policy, rule }], logTime)) ?? [],
+      (rule) =>
+        (rule.windows &&
+          (windowEnd([{ policy, rule }], logTime) ?? nextOpening([{ policy, rule }], logTime))) ??
+        [],
     ),
   )
   return [...ends, ...expiries, ...windows, (dayOf(logTime) + 1) * dayMs]

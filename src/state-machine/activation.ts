@@ -38,7 +38,6 @@ import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { findPassedRestrictions } from './readers/widenings.js'
 import { standingWrittenBy } from '../approval/documents/standing.js'
 import { countUse } from './standing/in-force.js'
-import { isTemporary } from './state/change-index.js'
 import { markExtended, planEnd } from './temporary/begin.js'
 import { findExtended } from './temporary/extension.js'
 
@@ -303,7 +302,7 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
     if (change === undefined || !isOpen(change)) continue
     if (overlapping.has(changeId)) {
       const body = reader.body(change)
-      const reason = checkBase(context, body) ?? checkNotExtended(state, written, body)
+      const reason = checkBase(context, body) ?? checkNotDeletedAgain(state, body)
       if (reason === null && findReplaced(state, body) !== undefined) continue
       invariant(reason !== null, 'An open change overlaps an activation and is not stale.')
       transition(context, change, 'STALE', { reason })
@@ -313,11 +312,11 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
   }
 }
 
-/** An extension deletes a path again that does not exist, which moves no revision. */
-function checkNotExtended(state: State, written: WriteScope, open: ProposeBody): Refusal | null {
-  if (!isTemporary(state.changes.get(written.changeId)) || findReplaced(state, open) !== undefined)
+/** A temporary deletion that is extended or uncovered is written again, which moves no revision. */
+function checkNotDeletedAgain(state: State, open: ProposeBody): Refusal | null {
+  if (!hasFeature(state.governance, 'temporaryChanges') || findReplaced(state, open) !== undefined)
     return null
-  return refusal('STALE_BASE', 'A temporary deletion of one of its paths has been extended.', {
+  return refusal('STALE_BASE', 'A temporary deletion of one of its paths was written again.', {
     paths: [],
   })
 }

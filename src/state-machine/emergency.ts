@@ -179,7 +179,7 @@ export function endReviews(context: ApplyContext): void {
  * A change is rolled back only once, so a lapse cannot return later for a value that lies under a rollout or another
  * emergency. Those end first, and the lapse follows at a later Tick. Returns false if this one cannot be ended.
  */
-function endOver(context: ApplyContext, later: ChangeRow, emergency: Hex16): boolean {
+export function endOver(context: ApplyContext, later: ChangeRow, emergency: Hex16): boolean {
   const { state, index } = context
   const { changeId, review, rollout } = later
   if (review !== undefined) {

@@ -26,7 +26,7 @@ import { beginDueStages, startStageTime } from './stages/next-stage.js'
 import { drawFromStamps } from './stages/seed.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
-import { endDue, findDue } from './temporary/end.js'
+import { endDue, findEnding } from './temporary/end.js'
 
 type StampVerdict = { readonly kind: 'ok'; readonly ms: Ms } | Refused
 
@@ -71,7 +71,7 @@ export function advance(context: ApplyContext, ms: Ms, stamps: readonly Envelope
   startTimers(context)
   expire(context)
   drawFromStamps(context, stamps)
-  beginDueStages(context, new Set([...findAboutToEnd(context), ...findDue(state)]))
+  beginDueStages(context, new Set([...findAboutToEnd(context), ...findEnding(context)]))
   endDue(context)
   endReviews(context)
   activateReady(context, state.changeIndex.approved, 'tick')

@@ -73,7 +73,7 @@ const repositoryOf = (service: string): string => `registry.example/${service}`
 
 async function deploy(day: Day, first: number, count: number): Promise<void> {
   const { harness } = day
-  const receipt = `--out=${path.join(harness.directory, 'receipt.json')}`
+  const receipt = `--receipt=${path.join(harness.directory, 'receipt.json')}`
   const builds = Array.from({ length: count }, (_, n) => {
     const service = services[(first + n) % services.length] ?? ''
     const digest = createHash('sha256')

@@ -17,7 +17,7 @@ import type { Activation, Grant } from '../events.js'
 import { freezeObstacle } from '../freezes.js'
 import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
-import { isRollingOut } from '../state/change-index.js'
+import { isRollingOut, isTemporary } from '../state/change-index.js'
 import { lastWriter, type Write, contentAt } from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
@@ -117,9 +117,14 @@ export function coverRestored(
   return { kind: 'covered', writes: withoutIdleDeletions(state, restored) }
 }
 
-/** Deleting a path that does not exist would be a write without a new revision. */
+/** Deleting a path that does not exist would be a write without a new revision. A temporary deletion needs one, to find its path. */
 export function withoutIdleDeletions(state: State, writes: readonly Write[]): readonly Write[] {
-  return writes.filter(({ op, content }) => content ?? state.entries.has(op.path))
+  return writes.filter(
+    ({ op, content, restsOn }) =>
+      content !== undefined ||
+      state.entries.has(op.path) ||
+      (restsOn !== undefined && isTemporary(state.changes.get(restsOn))),
+  )
 }
 
 /** Refuses if a path was written since, because the rollback would undo that write too. */

@@ -16,20 +16,39 @@ import { freezeObstacle } from '../freezes.js'
 import { type Refused, refuse } from '../refused.js'
 import { validRequests } from '../rollback/grant.js'
 import { isOver } from '../rollback/rests-on.js'
-import { isTemporary, isUnfinished } from '../state/change-index.js'
-import type { Accepted, Temporary } from '../state/records.js'
+import { isTemporary, isUnfinished, isRollingOut, isUnderReview } from '../state/change-index.js'
+import type { Accepted, Temporary, ChangeRow } from '../state/records.js'
 import { findReturning, mayAskToEnd, mayEndEarly } from './returning.js'
+import { endOver } from '../emergency.js'
+import { findUnsettledOver } from '../rollback/lapse.js'
 
 /** Returns the temporary changes whose time is over, sorted. */
-export function findDue(state: State): readonly Hex16[] {
+function findDue(state: State): readonly Hex16[] {
   return [...state.changeIndex.temporary].sort(compareCodeUnits).filter((changeId) => {
     const change = state.changes.get(changeId)
     return isTemporary(change) && isOver(state, change)
   })
 }
 
+/** Returns the changes that this Tick ends. They must not begin another stage first. */
+export function findEnding(context: ReadContext): readonly Hex16[] {
+  return findDue(context.state).flatMap((changeId) => [
+    changeId,
+    ...findRolloutsOver(context, changeId).map((one) => one.changeId),
+  ])
+}
+
+/** An end closes the review of an emergency. As at a lapse, no rollout may then keep its value with some readers. */
+function findRolloutsOver(context: ReadContext, changeId: Hex16): readonly ChangeRow[] {
+  const change = context.state.changes.get(changeId)
+  if (!isTemporary(change) || !isUnderReview(change)) return []
+  const over = findUnsettledOver(context.state, change).filter(isRollingOut)
+  return over.length > 0 && findReturning(context, change).writes.length > 0 ? over : []
+}
+
 export function endDue(context: ApplyContext): void {
   for (const changeId of findDue(context.state)) {
+    for (const rollout of findRolloutsOver(context, changeId)) endOver(context, rollout, changeId)
     const change = context.state.changes.get(changeId)
     if (isTemporary(change)) endTemporary(context, change, [])
   }
@@ -100,6 +119,11 @@ function checkEarlyEnd(
   if (!hasKey || !mayAskToEnd(context, change, person.id)) {
     const message = `${person.id} may not end this change early. Ask somebody whom its rules let roll back, or run: countersign rollback ${shortId(changeId)} --propose`
     return refusal('NO_GRANT', message, { changeId })
+  }
+  const [rollout] = findRolloutsOver(context, changeId)
+  if (rollout !== undefined) {
+    const message = `Change ${shortId(rollout.changeId)} is rolling out over this emergency. Let it finish, or roll it back first.`
+    return refusal('ROLLBACK_CONFLICT', message, { changeId: rollout.changeId })
   }
   const { writes, kept } = findReturning(context, change)
   // Otherwise one person could make these values permanent, although the obstacle may be gone in time.

@@ -4,6 +4,7 @@ import { day, hour, minute, outcome } from './harness.js'
 import { twoStages, usualRule, type RoutineStory } from './routine-scene.js'
 import { undoing } from './required-rollouts.js'
 import { emergency } from './emergencies.js'
+import { emergency } from './emergencies.js'
 
 export const temporaryStories: readonly RoutineStory[] = [
   [
@@ -227,6 +228,30 @@ export const temporaryStories: readonly RoutineStory[] = [
         { lasts: '90d1s' },
         { lasts: '90d' },
       ].map((fields) => scene.propose({ a: 2 }, fields))
+    },
+  ],
+  [
+    'a deletion still ends after another has covered it',
+    [
+      [null, 1],
+      [1, 1],
+    ],
+    (scene) => {
+      scene.set({ a: null }, { lasts: '1h' })
+      for (const a of [2, null]) scene.set({ a }, { lasts: '5m' })
+      return [scene.after(10 * minute), scene.after(hour)]
+    },
+  ],
+  [
+    'no rollout keeps the value of an unratified emergency past its end',
+    ['ROLLBACK_CONFLICT', [1, 1]],
+    (scene) => {
+      const { changeId } = scene.harness.carry(
+        { ...emergency(scene.under({ a: 2, b: 2 })), lasts: '1m' },
+        ['bob'],
+      )
+      scene.set({ a: 3 }, { stages: twoStages })
+      return [outcome(scene.harness.withdraw('bob', changeId)), scene.after(2 * hour)]
     },
   ],
 ]
