@@ -4,7 +4,6 @@ import { day, hour, minute, outcome } from './harness.js'
 import { twoStages, usualRule, type RoutineStory } from './routine-scene.js'
 import { undoing } from './required-rollouts.js'
 import { emergency } from './emergencies.js'
-import { emergency } from './emergencies.js'
 
 export const temporaryStories: readonly RoutineStory[] = [
   [
