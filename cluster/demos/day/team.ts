@@ -31,6 +31,7 @@ const rules = [
   {
     id: 'stages',
     paths: ['/prod/**'],
+    bake: { for: '15m', overlap: 'allow', reports: { from: ['units'] } },
     stages: [
       { share: 10, bake: '5m' },
       { share: 100, bake: '15m' },
@@ -59,7 +60,9 @@ export function foundCluster(): Promise<ProcessCluster> {
 export async function setUpTeam(harness: ProcessCluster): Promise<void> {
   await addPerson(harness, 'erin')
   await addPerson(harness, 'pipeline', '--kind=agent', '--sponsor=alice', '--scope=/deployments/**')
+  await addPerson(harness, 'reporter', '--kind=service')
   await harness.carry('Groups', {
+    '/sys/groups/units': { name: 'units', purpose: 'Report their health', members: ['reporter'] },
     '/sys/groups/developers': {
       name: 'developers',
       purpose: 'Write the services',

@@ -4,6 +4,7 @@ import { day, hour, minute, outcome } from './harness.js'
 import { twoStages, usualRule, type RoutineStory } from './routine-scene.js'
 import { undoing } from './required-rollouts.js'
 import { emergency } from './emergencies.js'
+import { glass } from './authority-stories.js'
 
 export const temporaryStories: readonly RoutineStory[] = [
   [
@@ -245,6 +246,7 @@ export const temporaryStories: readonly RoutineStory[] = [
     'no rollout keeps the value of an unratified emergency past its end',
     ['ROLLBACK_CONFLICT', [1, 1]],
     (scene) => {
+      scene.rules(usualRule(), { ...usualRule(), ...glass('**') })
       const { changeId } = scene.harness.carry(
         { ...emergency(scene.under({ a: 2, b: 2 })), lasts: '1m' },
         ['bob'],
