@@ -168,7 +168,7 @@ async function replay(day: Day): Promise<void> {
   narrator.report('all units of cart log at the level info again')
 
   narrator.scene('the day in sum')
-  const { incidents } = await run(day.harness, 'incidents')
+  const { incidents } = await run(day.harness, 'incident', 'list')
   narrator.expect(
     Array.isArray(incidents) && incidents.length === 0,
     'QUIET',
