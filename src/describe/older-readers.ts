@@ -39,16 +39,19 @@ export function whyOlderReadersStop(
 export function warnOfRoutineChange(body: ProposeBody, reader: string): string | undefined {
   const where = whereTheyStop(body)
   if (where === undefined) return undefined
-  return `${reader} runs version 0.3 or older. Such readers and edges ${where}. Upgrade them first (docs/large-changes.md#older-readers).`
+  return `${reader} runs version 0.3 or older. ${where}. Upgrade them first (docs/large-changes.md#older-readers).`
 }
 
 function whereTheyStop({ ops, standing, lasts }: ProposeBody): string | undefined {
   if (ops.some(({ action, path }) => action === 'put' && isStandingPath(path)))
-    return 'stop at the first use of this standing approval on their paths'
+    return 'Such edges stop as soon as this standing approval is active, and such readers at its first use on their paths'
   if (lasts !== undefined && ops.some(({ path }) => isSystemPath(path)))
-    return 'can stop at this temporary change, and at every later change'
-  if (standing !== undefined) return 'stop at a use of a standing approval on their paths'
-  return lasts === undefined ? undefined : 'stop at a temporary change on their paths'
+    return 'Such edges stop at this temporary change, and such readers can stop at every later change'
+  if (standing !== undefined)
+    return 'Such readers stop at a use of a standing approval on their paths'
+  return lasts === undefined
+    ? undefined
+    : 'Such edges stop at a temporary change, and so do such readers of its paths'
 }
 
 const raisesBeyondThem = (op: Op): boolean =>

@@ -47,7 +47,10 @@ await t.test(
       warnOfRoutineChange(harness.proposeBody({ by: 'alice', ...fields }), 'The edge west')
     t.equal(warning({}), undefined)
     t.equal(warning({ set: { '/sys/standing/flags': null } }), undefined)
-    t.match(warning({ set: { '/sys/standing/flags': {} } }), /^The edge west runs .* the first use/)
+    t.match(
+      warning({ set: { '/sys/standing/flags': {} } }),
+      /^The edge west runs .* edges stop as soon as/,
+    )
     t.match(warning({ standing: 'flags' }), 'stop at a use')
     t.match(warning({ lasts: '1h' }), 'stop at a temporary change')
     t.match(warning({ lasts: '1h', set: { '/sys/groups/oncall': {} } }), 'every later change')

@@ -302,18 +302,20 @@ export async function forgedUses(): Promise<readonly ForgedLineage[]> {
     ),
     undecided('a form without its human', forged(form, { approvers: [] }), /reached by nobody/),
     undecided('another repository', edited(form, writing({ [image]: 'shop:1/evil' })), uncovered),
-    ...forgedApprovals(uses),
+    ...(await forgedApprovals(uses)),
     ...(await forgedEnds(uses)),
   ]
 }
 
 /** The quorum has signed something, but not what the use needs. */
-function forgedApprovals({
+async function forgedApprovals({
   choice,
   range,
   form,
   inOldCluster,
-}: Record<'choice' | 'range' | 'form' | 'inOldCluster', Receipt>): readonly ForgedLineage[] {
+}: Record<'choice' | 'range' | 'form' | 'inOldCluster', Receipt>): Promise<
+  readonly ForgedLineage[]
+> {
   const harness = routineHarness()
   const under = (
     use: Receipt,
@@ -338,7 +340,24 @@ function forgedApprovals({
   const narrow = { ...exampleAgent, scope: ['/prod/test/**'] }
   const flagForm = { ...forms, forms: [{ path: flag, prefix: 'o' }] }
   const imageChoice = { ...choices, choices: [[{ path: image, values: ['shop:2'] }]] }
+  const withoutForms = routineHarness({ genesis: { floor } })
+  const ofAgent = await receiptOf((it) => chosen(it, { [flag]: 'off' }, byAgent), withoutForms)
+  const wary = {
+    id: 'wary',
+    paths: [image],
+    risk: { high: { need: [{ count: 2, group: 'admins' }] } },
+  }
+  const risky = forged(after(form, { set: { '/sys/policies/wary': json(policy(wary)) } }), {
+    rules: [...(form.rules as readonly Json[]), { policy: 'wary', rule: wary }],
+    body: { tier: 'high' },
+  })
   return [
+    undecided('a risky form with one human', risky, /not reached by dave/),
+    undecided(
+      'a form that genesis does not allow',
+      under(ofAgent, flagForm, quorum, withoutForms),
+      /genesis of this cluster/,
+    ),
     invalid('an approval by one person', under(choice, choices, ['bob']), /quorum is not reached/),
     undecided(
       'an author who is not named',

@@ -19,13 +19,16 @@ import {
 } from '../../../../src/provisioning/authority.js'
 import { encodeCanonical, type Json } from '../../../../src/signing/index.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
+import { approving, byAgent, forms, pass } from '../../../audit/receipt/standing-cases.js'
 import { upstream, type Upstream } from '../../edge/upstream.js'
 import { until } from '../../../support/in-process-cluster.js'
 import {
+  exampleAgent,
   hour,
   json,
   minute,
   outcome,
+  person,
   policy,
   rule,
   signerOf,
@@ -448,3 +451,42 @@ await t.test('unfinished requests lose their bytes to a review that needs them',
   t.same([answers[0]?.statusCode, answers[0]?.headers['retry-after']], [429, '1'])
   for (const request of unfinished) request.destroy()
 })
+
+await t.test(
+  'it admits a use of a form once its human has approved, and until it ends',
+  async (t) => {
+    const paths = ['/admission/**', '/deployments/**']
+    const harness = new ReceiptHarness(
+      {
+        people: [
+          { ...exampleAgent, scope: paths },
+          person('alice'),
+          person('bob'),
+          person('carol'),
+        ],
+        policies: [{ name: 'deployments', document: policy(rule('deployments', paths)) }],
+        genesis: { floor: { config: 2, sys: 2, lowRisk: paths, lowRiskPipelines: 'allow' } },
+      },
+      16,
+    )
+    harness.tick(minute)
+    const form = { path: '/deployments/prod/shop', prefix: imageOf(1).replace(/[:@].*/, '') }
+    harness.carry(approving('shop', { ...forms, forms: [form] }), ['bob', 'carol'])
+    const use = harness.propose({
+      ...byAgent,
+      standing: 'shop',
+      lasts: '1h',
+      set: approvalsOf([1]),
+    })
+    const { ask, caughtUp } = await webhookBelow(t, await upstream(t, harness))
+    const isAdmitted = async (): Promise<boolean> => {
+      await caughtUp(harness.activated({ [policyPath]: usual }))
+      return (await ask(1)).allowed
+    }
+    t.equal(await isAdmitted(), false)
+    harness.approve('bob', use.changeId)
+    t.equal(await isAdmitted(), true)
+    pass(harness, hour)
+    t.equal(await isAdmitted(), false)
+  },
+)
