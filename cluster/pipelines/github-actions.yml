@@ -1,4 +1,5 @@
 # A deployment that waits for its approvals. Copy it to .github/workflows/deploy.yml (docs/deployments.md).
+# To go through staging first, add a gate with --for staging/payments --then prod/payments (docs/daily-deployments.md).
 #
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster
@@ -33,6 +34,8 @@ jobs:
       IMAGE: ${{ inputs.image }}
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # so that the gate can list the commits for the approvers
       - uses: actions/setup-node@v4
         with:
           node-version: 24

@@ -1,4 +1,5 @@
 # A deployment that waits for its approvals. Copy it into .gitlab-ci.yml (docs/deployments.md).
+# To go through staging first, add a gate with --for staging/payments --then prod/payments (docs/daily-deployments.md).
 #
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster

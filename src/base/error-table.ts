@@ -613,7 +613,7 @@ const rows = {
     { exit: 16 },
   ),
   DEPLOYMENT_SUPERSEDED: conflict(
-    'A later release replaced this one, or it was rolled back. Do not apply it. To go back to it, ask with `countersign gate --again`.',
+    'A newer version replaced this one, or the release was rolled back. Do not apply it. To go back to it, ask with `countersign gate --again`.',
     { exit: 19 },
   ),
   DEPLOYMENT_NOT_APPROVED: conflict(

@@ -300,7 +300,11 @@ const changing: CommandRows = {
   },
   approve: {
     summary: 'review a change and approve exactly this content',
-    examples: ['approve b634 --as bob', 'approve b634 c43f 58cd --as bob'],
+    examples: [
+      'approve b634 --as bob',
+      'approve b634 c43f 58cd --as bob',
+      'approve --all --as bob',
+    ],
     load: decision,
   },
   reject: {
@@ -679,6 +683,7 @@ const deploying: CommandRows = {
     summary: 'in a pipeline: wait until this artifact is approved for this target',
     examples: [
       'gate "$IMAGE@$DIGEST" --for prod/payments --as pipeline',
+      'gate "$IMAGE@$DIGEST" --for staging/shop --then prod/shop --as pipeline',
       'gate payments.tar.gz --for prod/payments --as pipeline --wait 30m',
       'gate shop.yaml --manifest --pin images.txt --for prod/shop --as pipeline',
     ],

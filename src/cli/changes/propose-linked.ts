@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import {
   deploymentsPrefix,
   firstOf,
+  isOpen,
   isPath,
   isSystemPath,
   limits,
@@ -18,8 +19,9 @@ import {
   type ComposedChange,
 } from '../../client/changes/index.js'
 import { requireLinks, Versions, type Version } from '../../client/gate/index.js'
-import { readCurrent, requestOf, valueOf, type ProposedOp } from '../../client/index.js'
+import { readCurrent, requestOf, titleOf, valueOf, type ProposedOp } from '../../client/index.js'
 import { canonicalText, shortCode, type Json } from '../../signing/index.js'
+import { commitLinesOfTags } from '../deployments/commit-list.js'
 import { withdrawOutdated } from '../deployments/withdraw-outdated.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
@@ -87,8 +89,9 @@ export async function proposeLinked(
     const unused = randomBytes(16).toString('hex')
     const changeId = first === undefined ? unused : linkedId(unused, first)
     const dependsOn = first === undefined ? request.dependsOn : [first]
+    const explained = await withCommits(session, request, ops)
     const compose = (): Promise<ComposedChange> =>
-      composeRoutine(client, { ...request, ops, dependsOn }, author, { changeId })
+      composeRoutine(client, { ...explained, ops, dependsOn }, author, { changeId })
     await proposeChange({ ...session, output: { ...output, result } }, compose)
     return changeId
   }
@@ -98,6 +101,28 @@ export async function proposeLinked(
   const second = await findOrPropose(moved, first)
   if (output.json) output.result({ ...changes[0], changes }, () => [])
   return [first, second].map((changeId) => ({ changeId, of: 'change' }))
+}
+
+/** Each costs several runs of git. */
+const tagsSearchedMax = 4
+
+/** Adds the commits between the current image tag and the new one to the reason. */
+async function withCommits(
+  session: Session,
+  request: ChangeRequest,
+  puts: readonly Put[],
+): Promise<ChangeRequest> {
+  const title = titleOf(request)
+  if (title === undefined) return request
+  for (const { path, value } of puts.slice(0, tagsSearchedMax)) {
+    const entry = (await readCurrent(await session.client(), [path])).entries.get(path)
+    const lines = entry
+      ? await commitLinesOfTags(valueOf(entry.content), value, session.environment)
+      : []
+    if (lines.length > 0)
+      return { ...request, title, reason: [request.reason ?? [], lines].flat().join('\n') }
+  }
+  return request
 }
 
 function plainPuts({ ops, emergency, replaces, lasts, rollback }: ChangeRequest): readonly Put[] {
@@ -160,17 +185,19 @@ async function findWriter(session: Session, puts: readonly Put[]): Promise<Hex16
   return new Set(writers).size === 1 ? writers[0] : undefined
 }
 
-/** Values that were proposed before those that wait come from an old job that runs again. */
+/** Values that were proposed before the latest ones come from an old job that runs again. A human may mean to go back. */
 async function refuseRerun(versions: Versions, person: string, ops: readonly Put[]): Promise<void> {
-  const own = { person, ops, base: [] }
-  const [newest] = await versions.list(own, openStates)
+  const all = await versions.list({ person, ops, base: [] })
+  const newest = all.find(
+    ({ change }) => isOpen(change) || (change.state === 'ACTIVE' && change.sponsor !== undefined),
+  )
   if (newest === undefined || writes(newest, ops)) return
-  if (!(await versions.list(own)).some((one) => writes(one, ops))) return
+  if (!all.slice(all.indexOf(newest)).some((one) => writes(one, ops))) return
   const { changeId, title } = newest.change
   throw failure(
     'DEPLOYMENT_SUPERSEDED',
-    `These values were proposed before, and newer ones wait in change ${shortId(changeId)}: "${title}".`,
-    `To go back on purpose, first run: countersign withdraw ${shortId(changeId)}`,
+    `These values were proposed before, and change ${shortId(changeId)} has newer ones: "${title}".`,
+    'To go back on purpose, propose them for each environment by itself, without --then.',
     { changeId },
   )
 }

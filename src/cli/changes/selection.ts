@@ -12,6 +12,7 @@ import {
   type Skipped,
 } from '../../client/review/index.js'
 import type { DecisionWord } from '../present/review.js'
+import { gistOf } from '../present/risk.js'
 import { escapeLine } from '../terminal-text.js'
 import { isCodeOf } from './short-codes.js'
 
@@ -116,7 +117,14 @@ const idOf = ({ change }: OpenChange): string => shortId(change.changeId)
 /** The sheets of many changes fill several screens, so the question follows a list of them. */
 function overviewLines(groups: readonly (readonly OpenChange[])[]): readonly string[] {
   if (groups.length === 0) return []
-  return ['This covers:', ...groups.map((group) => `  ${entryText(group)}`)]
+  return ['This covers:', ...groups.map((group) => `  ${entryText(group)}${riskText(group)}`)]
+}
+
+function riskText(group: readonly OpenChange[]): string {
+  const ratings = group.map(({ change }) => gistOf(change).rating)
+  const worst = (['high', 'medium'] as const).find((rating) => ratings.includes(rating))
+  if (worst !== undefined) return `  (${worst} risk)`
+  return ratings.includes(undefined) ? '  (no risk report yet)' : ''
 }
 
 function entryText(group: readonly OpenChange[]): string {

@@ -34,6 +34,37 @@ export async function commitLines(
   return linesBetween(current?.source, read.release.source, environment)
 }
 
+/** The same for a setting whose old and new value are image tags that name commits or git tags. */
+export async function commitLinesOfTags(
+  before: unknown,
+  after: unknown,
+  environment: CliEnvironment,
+): Promise<readonly string[]> {
+  const [from, to] = await Promise.all(
+    [before, after].map((value) => findCommit(value, environment)),
+  )
+  return from && to ? linesBetween({ commit: from }, { commit: to }, environment) : []
+}
+
+async function findCommit(
+  value: unknown,
+  { workingDirectory, variables }: CliEnvironment,
+): Promise<string | undefined> {
+  if (typeof value !== 'string' && typeof value !== 'number') return undefined
+  const tag = /(?:^|:)(\w[\w.-]{0,127})$/.exec(String(value))?.[1]
+  if (tag === undefined) return undefined
+  const git = gitIn(workingDirectory, variables)
+  for (const name of [
+    `refs/tags/${tag}`,
+    `refs/tags/v${tag}`,
+    ...(/[0-9a-f]{7,64}$/.exec(tag) ?? []),
+  ]) {
+    const found = await git.run(['rev-parse', '--verify', `${name}^{commit}`]).catch(ignoreFailure)
+    if (found !== undefined) return found.trim()
+  }
+  return undefined
+}
+
 const isCommit = (text: string): boolean => /^[0-9a-f]{7,64}$/.test(text)
 
 /** Returns false too if the working directory is no clone with both commits. */

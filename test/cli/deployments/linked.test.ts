@@ -48,8 +48,12 @@ const targets = '--for staging/shop --then prod/shop'
 const both = (name: string, more = ''): Promise<Ran> => gate(`${imageOf(name)} ${targets} ${more}`)
 const prod = (name: string, more = ''): Promise<Ran> =>
   gate(`${imageOf(name)} --for prod/shop ${more}`)
-const tag = (value: string): Promise<Ran> =>
-  as('ci', `propose --set /staging/shop/TAG=${value} --then /prod/ --title ${value} --model none`)
+const tag = (value: string, how?: How): Promise<Ran> =>
+  as(
+    'ci',
+    `propose --set /staging/shop/TAG=${value} --then /prod/ --title ${value} --model none`,
+    how,
+  )
 
 /** All changes, the oldest first. */
 const rows = () => client.machine.reads.changes({ limit: 100 }).toReversed()
@@ -197,6 +201,7 @@ await t.test(
     await as('carol', 'approve --all')
     t.match(await tag('v2'), { exit: 0 })
     await stand()
+    t.match(await tag('v1'), { exit: 19 })
     t.equal(states(), 'WITHDRAWN WITHDRAWN ACTIVE ACTIVE')
     t.match(await client.get('/prod/shop/TAG'), { value: { content: { value: 'v2' } } })
   },
@@ -254,6 +259,13 @@ await t.test(
         .map(({ approvals }) => approvals),
       [1, 0, 0],
     )
+
+    git('tag v1.5')
+    await tag(`sha-${first?.slice(0, 7) ?? ''}`)
+    await review()
+    await stand()
+    await tag('shop:1.5', { environment: env })
+    t.match((await typed('bob', `show ${id(-1)}`)).stdout, /Commits since[^]*Retry[^]*Round/)
   },
 )
 
