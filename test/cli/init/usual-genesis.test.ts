@@ -43,6 +43,18 @@ await t.test('what init makes is summed up on one screen', async (t) => {
   }
 })
 
+await t.test('founders see that a pipeline may need one human, and can decline that', async (t) => {
+  t.match(
+    briefGenesisLines(usual).join('\n'),
+    /a pipeline change .*\/deployments\/staging\/.* with 1 approval/,
+  )
+  for (const [at, option] of ['--no-low-risk-pipelines', '--feature-level 15'].entries()) {
+    const genesis = await founded(`declined-${at}`, `--pipelines --low-risk /staging/ ${option}`)
+    t.same(genesis.floor, { config: 2, sys: 2, lowRisk: ['/staging/**'] })
+    t.match(briefGenesisLines(genesis)[0], /^Rules /)
+  }
+})
+
 await t.test('anything else is shown whole', (t) => {
   const replacing = (old: string, text: string) =>
     JSON.parse(JSON.stringify(usual).replace(old, text)) as Genesis
