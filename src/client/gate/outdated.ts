@@ -2,10 +2,9 @@
 import { firstOf, isOpen, openStates, type Hex16, type Id } from '../../approval/index.js'
 import { minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import { membersOf } from '../../base/unknown-json.js'
 import type { CountersignClient } from '../index.js'
-import { deploymentIn, revocationIn } from '../review/index.js'
-import { entryIn, objectionFor } from './deployment-status.js'
+import { buildIn, deploymentIn, revocationIn } from '../review/index.js'
+import { objectionFor } from './deployment-status.js'
 import type { Obstacle, Unrequested } from './subject.js'
 import type { Version, Versions } from './versions.js'
 
@@ -23,16 +22,16 @@ export async function findNewerWaiting(
   { person, first, isAncestor }: Job,
 ): Promise<Obstacle | null> {
   const ops = writes.map(({ path, value }) => ({ action: 'put', path, value }) as const)
-  const own = { person, ops, base: writes }
+  const own = { person, ops, base: writes, first, build: buildIn(writes[0]?.value) }
   const [rival] = isRenewal ? [] : await versions.rivals(own, openStates)
   if (rival === undefined) return null
-  const [ours, theirs] = [commitIn(writes[0]?.value), commitOf(rival)]
+  const [ours, theirs] = [own.build.commit, rival.build.commit]
   const earlier: Version[] = []
   for (const id of [first, attempt?.changeId])
     if (id !== undefined) earlier.push(await versions.read(id))
   if (ours !== undefined && theirs !== undefined && ours !== theirs) {
     if (await isAncestor(ours, theirs)) return supersededBy(rival, 'waits')
-    for (const one of await versions.list(own)) if (commitOf(one) === ours) earlier.push(one)
+    for (const one of await versions.list(own)) if (one.build.commit === ours) earlier.push(one)
   }
   const askedIndex = minOf([Infinity, ...earlier.map((one) => one.askedIndex)])
   return askedIndex < rival.askedIndex ? supersededBy(rival, 'waits') : null
@@ -47,14 +46,15 @@ export async function findOvertaker(
   changeId: Hex16,
   hasWaited: boolean,
 ): Promise<Obstacle | null> {
+  const own = await versions.read(changeId)
   const {
     change,
     opened: { body },
-  } = await versions.read(changeId)
+  } = own
   if (deploymentIn(body) === null || (!hasWaited && firstOf(body) === undefined)) return null
   const until = hasWaited ? Infinity : (change.activatedIndex ?? 0)
-  const [newer] = await versions.rivals(
-    body,
+  const [newer] = await versions.rivalsOf(
+    own,
     ['ACTIVE'],
     ({ openedIndex, activatedIndex = 0 }) =>
       openedIndex > change.openedIndex && activatedIndex <= until,
@@ -65,17 +65,6 @@ export async function findOvertaker(
 function supersededBy({ change: { changeId, title } }: Version, how: string): Obstacle {
   const text = `A newer version ${how}, in change ${shortId(changeId)}: "${title}".`
   return { kind: 'superseded', changeId, text }
-}
-
-function commitOf({ opened }: Version): string | undefined {
-  // The path of a release sorts before those of its images.
-  const content = entryIn(opened, opened.body.ops[0]?.path ?? '')?.content
-  return commitIn(content && 'value' in content ? content.value : undefined)
-}
-
-function commitIn(value: unknown): string | undefined {
-  const { commit } = membersOf(membersOf(value)['source'])
-  return typeof commit === 'string' ? commit : undefined
 }
 
 /** Returns why nothing can follow this change any more, or null. */

@@ -6,7 +6,15 @@ import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary, ChangeView } from '../../queries/index.js'
 import { openRevision, readLevel, type CountersignClient, type OpenedRevision } from '../index.js'
-import { areOfOneBuild, groupLinked, replacedComment, versionKey } from '../review/index.js'
+import {
+  areDifferentBuilds,
+  buildIn,
+  groupLinked,
+  replacedComment,
+  versionKey,
+  type Build,
+} from '../review/index.js'
+import { entryIn } from './deployment-status.js'
 
 export interface VersionContext {
   readonly client: CountersignClient
@@ -18,6 +26,7 @@ export interface VersionContext {
 export interface Version {
   readonly change: ChangeView
   readonly opened: OpenedRevision
+  readonly build: Build
   /** When its job first asked. For the second of two linked changes, that was with the first. */
   readonly askedIndex: Revision
 }
@@ -29,7 +38,7 @@ const versionsReadMax = 30
 
 export class Versions {
   readonly #context: VersionContext
-  /** The command has `--then`. Without it, only a pipeline's proposals from different commits count as versions. */
+  /** The command has `--then`. */
   readonly #isLinking: boolean
 
   constructor(context: VersionContext, isLinking: boolean) {
@@ -44,7 +53,10 @@ export class Versions {
     const id = firstOf(opened.body)
     const first =
       id === undefined ? undefined : await client.getChange(id).catch(ignoring('NOT_A_READER'))
-    return { change, opened, askedIndex: (first?.value ?? change).openedIndex }
+    // The path of a release sorts before those of its images.
+    const content = entryIn(opened, opened.body.ops[0]?.path ?? '')?.content
+    const build = buildIn(content && 'value' in content ? content.value : undefined)
+    return { change, opened, build, askedIndex: (first?.value ?? change).openedIndex }
   }
 
   /** Returns the author's latest changes for the same thing, the newest first. */
@@ -72,13 +84,29 @@ export class Versions {
   }
 
   /** As `list`, but only those that compete with this proposal. */
-  async rivals(...query: Parameters<Versions['list']>): Promise<readonly Version[]> {
-    const [own] = query
-    return (await this.list(...query)).filter(
-      ({ opened: { body } }) =>
-        this.#isLinking ||
-        firstOf(body) !== undefined ||
-        (body.sponsor !== undefined && !areOfOneBuild(own, body)),
+  async rivals(
+    own: Proposed & { readonly build: Build; readonly first: Hex16 | undefined },
+    states: readonly ChangeState[],
+    isWanted?: (row: ChangeSummary) => boolean,
+  ): Promise<readonly Version[]> {
+    if (this.#isLinking || own.first !== undefined) return this.list(own, states, isWanted)
+    // Scripts have always been able to let several digests wait, so only what is plainly another version competes.
+    const { commit, name = '' } = own.build
+    if (commit === undefined && !/\d/.test(name)) return []
+    return (await this.list(own, states, isWanted)).filter(
+      ({ change, build }) => change.sponsor !== undefined && areDifferentBuilds(own.build, build),
+    )
+  }
+
+  rivalsOf(
+    { change, opened: { body }, build }: Version,
+    states: readonly ChangeState[],
+    isWanted: (row: ChangeSummary) => boolean = () => true,
+  ): Promise<readonly Version[]> {
+    return this.rivals(
+      { ...body, build, first: firstOf(body) },
+      states,
+      (row) => row.changeId !== change.changeId && isWanted(row),
     )
   }
 
@@ -93,7 +121,7 @@ export class Versions {
   ): Promise<readonly string[]> {
     const { changeId, openedIndex } = own.change
     const comment = replacedComment(changeId)
-    const rivals = await this.rivals(own.opened.body, states, (row) => row.changeId !== changeId)
+    const rivals = await this.rivalsOf(own, states)
     const said: string[] = []
     for (const { change, askedIndex } of rivals) {
       if (askedIndex >= (goesBack ? openedIndex : own.askedIndex)) continue

@@ -8,7 +8,7 @@ import { groupLinked, whyStranded } from './linked-changes.js'
 import { possibleActions, rejectersOf } from './possible-actions.js'
 import { signedRating } from './risk-texts.js'
 import { shownReport } from './shown-report.js'
-import { areOfOneBuild, versionKey } from './versions.js'
+import { areDifferentBuilds, buildIn, deploymentIn, versionKey } from './versions.js'
 
 interface Found {
   readonly change: ChangeView
@@ -58,11 +58,13 @@ function whyFutile(
 ): string | undefined {
   const stranded = whyStranded(change)
   if (stranded !== undefined) return escapeLine(stranded)
+  const digest = deploymentIn(body)
   const newer = versions.findLast(
     (other) =>
       other.change.openedIndex > change.openedIndex &&
       other.opened.body.person === body.person &&
-      !areOfOneBuild(body, other.opened.body),
+      (digest === null ||
+        areDifferentBuilds(buildIn(digest), buildIn(deploymentIn(other.opened.body)))),
   )
   return newer && `Change ${shortId(newer.change.changeId)} is a newer version of it.`
 }

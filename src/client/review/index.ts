@@ -2,13 +2,15 @@
 export { planBatch, type Batch, type Skipped } from './batch.js'
 export { groupLinked, linkedTitle, linkText, whyStranded } from './linked-changes.js'
 export {
-  areOfOneBuild,
+  areDifferentBuilds,
+  buildIn,
   deploymentIn,
   replacedComment,
   replacementOf,
   strandedComment,
   versionKey,
   withdrawalComment,
+  type Build,
 } from './versions.js'
 export { escapeJson, escapeLine, escapeLines, escapeSentence, revealingJson } from './escape.js'
 export {

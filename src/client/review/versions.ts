@@ -1,5 +1,6 @@
 /** Decides whether two proposals are versions of one thing, so that the newer makes the older pointless. */
 import type { Hex16, ProposeBody } from '../../approval/index.js'
+import { membersOf } from '../../base/unknown-json.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { approvedBy, type Deployment } from '../deployments/index.js'
@@ -26,10 +27,25 @@ export function versionKey({ ops, base }: Pick<ProposeBody, 'ops' | 'base'>): st
   return `${target} ${productOf(artifact)}`
 }
 
-/** One commit can build several artifacts with like names, such as `app:jdk17` and `app:jdk21`. */
-export function areOfOneBuild(one: Writes, other: Writes): boolean {
-  const [a, b] = [one, other].map((writes) => deploymentIn(writes)?.source?.commit)
-  return a !== undefined && a === b
+/** What tells one version from another. Only a single digest has a name. */
+export interface Build {
+  readonly commit: string | undefined
+  readonly name: string | undefined
+}
+
+/** Takes the value of a digest's approval or of a release. */
+export function buildIn(value: unknown): Build {
+  const { artifact, source } = membersOf(value)
+  const [commit, name] = [membersOf(source)['commit'], artifact].map((one) =>
+    typeof one === 'string' ? one : undefined,
+  )
+  return { commit, name }
+}
+
+/** Commits decide if both have one, because one commit can build artifacts with like names, such as `db:15` and `db:16`. */
+export function areDifferentBuilds(one: Build, other: Build): boolean {
+  const hasCommits = one.commit !== undefined && other.commit !== undefined
+  return hasCommits ? one.commit !== other.commit : one.name !== other.name
 }
 
 /** Drops the version from an image's tag or a file's name: `shop:1.4-arm64` is `shop:1.5-arm64`, but not `shop:1.5-amd64`. */

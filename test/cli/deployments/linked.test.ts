@@ -4,8 +4,10 @@ import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { parseDocument } from 'yaml'
+import { encodeDetached, payloadType, signBody } from '../../../src/signing/index.js'
+import { readKeyFile } from '../../../src/signing/key-file.js'
 import { loneMachine, tick, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 
@@ -26,10 +28,13 @@ await writeFile(inFolder('founding.yaml'), draft.toString())
 await offline('init --genesis-file founding.yaml')
 
 let client: LoneMachine
-t.beforeEach(async () => {
+
+/** Each test has a cluster of its own. A hook of the root would reach the other files of this process. */
+async function inNewCluster(name: string, body: (t: Test) => Promise<void>): Promise<void> {
   client = await loneMachine(directory)
   await tick(client, directory)
-})
+  await t.test(name, body)
+}
 
 type How = Partial<TerminalOptions>
 const typed = (person: string, line: string, how: How = {}): Promise<Ran> =>
@@ -79,7 +84,7 @@ async function manifest(file: string, ...names: string[]): Promise<string> {
   return `${file} --manifest`
 }
 
-await t.test(
+await inNewCluster(
   'each person approves once, by either id, and production follows staging',
   async (t) => {
     t.match(await Promise.all([both('shop:1'), both('shop:1')]), [{ exit: 15 }, { exit: 15 }])
@@ -94,7 +99,7 @@ await t.test(
   },
 )
 
-await t.test('a short code covers only its own change', async (t) => {
+await inNewCluster('a short code covers only its own change', async (t) => {
   await both('shop:1')
   await as('bob', `approve ${id(0)} --code ${rows()[0]?.contentDigest ?? ''}`)
   t.same(
@@ -103,7 +108,7 @@ await t.test('a short code covers only its own change', async (t) => {
   )
 })
 
-await t.test('one rejection closes both, and one --again asks for both', async (t) => {
+await inNewCluster('one rejection closes both, and one --again asks for both', async (t) => {
   await both('shop:1')
   await as('bob', `reject ${id(1)} --reason no`)
   t.match([await both('shop:1'), await prod('shop:1')], [{ exit: 12 }, { exit: 12 }])
@@ -115,7 +120,7 @@ await t.test('one rejection closes both, and one --again asks for both', async (
   t.equal(states(), 'REJECTED REJECTED OPEN OPEN')
 })
 
-await t.test(
+await inNewCluster(
   'after a rollback in staging, the second gate fails however often it runs',
   async (t) => {
     await both('shop:1')
@@ -128,7 +133,7 @@ await t.test(
   },
 )
 
-await t.test(
+await inNewCluster(
   'a newer version replaces the one that waits, and an old job only on purpose',
   async (t) => {
     await both('shop:1', '--commit 1111111')
@@ -142,7 +147,7 @@ await t.test(
   },
 )
 
-await t.test(
+await inNewCluster(
   'other products, variants and artifacts of the same commit wait side by side',
   async (t) => {
     for (const name of ['shop:1-arm64', 'shop:1-amd64', 'till:1-arm64', 'shop:2-arm64'])
@@ -153,7 +158,7 @@ await t.test(
   },
 )
 
-await t.test(
+await inNewCluster(
   'an approved digest goes on, but its job fails if a newer one has overtaken it',
   async (t) => {
     await both('shop:1')
@@ -167,7 +172,7 @@ await t.test(
   },
 )
 
-await t.test(
+await inNewCluster(
   'releases differ by namespace, and the next one follows an approved one',
   async (t) => {
     const options = `${targets} --namespace test --then-namespace live`
@@ -190,7 +195,7 @@ await t.test(
   },
 )
 
-await t.test(
+await inNewCluster(
   'a tag that is a setting goes the same way, and needs two humans in staging too',
   async (t) => {
     for (const value of ['v1', 'v2', 'v2'])
@@ -207,26 +212,29 @@ await t.test(
   },
 )
 
-await t.test('a form lets staging through with one human, until it is suspended', async (t) => {
-  await as('alice', 'allow shop --by ci --form /deployments/staging/shop=registry.example/shop')
-  t.match((await as('bob', 'approve --all')).json, {
-    result: { changes: { length: 0 }, leftOut: [{ why: /\/sys\// }] },
-  })
-  await review(id(0))
-  await both('shop:1')
-  await as('bob', `approve ${id(1)}`)
-  t.equal(states(), 'ACTIVE ACTIVE OPEN')
-  await as('carol', `approve ${id(1)}`)
-  await both('shop:2')
-  await as('dave', 'allow shop --suspend --reason doubt')
-  await both('shop:2')
-  await as('bob', 'approve --all')
-  t.equal(states(), 'ACTIVE ACTIVE APPROVED OPEN OPEN')
-  await as('carol', 'approve --all')
-  t.equal(states(), 'ACTIVE ACTIVE APPROVED ACTIVE APPROVED')
-})
+await inNewCluster(
+  'a form lets staging through with one human, until it is suspended',
+  async (t) => {
+    await as('alice', 'allow shop --by ci --form /deployments/staging/shop=registry.example/shop')
+    t.match((await as('bob', 'approve --all')).json, {
+      result: { changes: { length: 0 }, leftOut: [{ why: /\/sys\// }] },
+    })
+    await review(id(0))
+    await both('shop:1')
+    await as('bob', `approve ${id(1)}`)
+    t.equal(states(), 'ACTIVE ACTIVE OPEN')
+    await as('carol', `approve ${id(1)}`)
+    await both('shop:2')
+    await as('dave', 'allow shop --suspend --reason doubt')
+    await both('shop:2')
+    await as('bob', 'approve --all')
+    t.equal(states(), 'ACTIVE ACTIVE APPROVED OPEN OPEN')
+    await as('carol', 'approve --all')
+    t.equal(states(), 'ACTIVE ACTIVE APPROVED ACTIVE APPROVED')
+  },
+)
 
-await t.test(
+await inNewCluster(
   '--all shows the commits, asks once, and signs nothing that came meanwhile',
   async (t) => {
     const env = { PATH: process.env['PATH'] ?? '' }
@@ -269,7 +277,7 @@ await t.test(
   },
 )
 
-await t.test(
+await inNewCluster(
   '--all leaves out emergencies, rejected changes and the older of two values',
   async (t) => {
     for (const set of ['a=1', 'a=2', 'b=1 --emergency', 'c=1'])
@@ -280,7 +288,39 @@ await t.test(
   },
 )
 
-await t.test('mistaken options propose nothing', async (t) => {
+await inNewCluster('high risk in production keeps both changes out of --all', async (t) => {
+  await both('shop:1')
+  const signer = await readKeyFile(path.join(directory, 'nodes/node-1/analyser.key.pem'))
+  const { clusterId, appliedIndex: basedOn } = client.machine.status()
+  const { changeId, revision, contentDigest } = (await client.getChange(id(1))).value
+  const part = encodeDetached({ tier: 'high' }, '11'.repeat(16))
+  const head = {
+    v: 1,
+    clusterId,
+    person: 'analyser',
+    keyId: signer.keyId,
+    notAfter: await client.notAfter(),
+  }
+  const body = {
+    ...head,
+    changeId,
+    revision,
+    contentDigest,
+    basedOn,
+    tier: 'high',
+    reportDigest: part.digest,
+  }
+  await client.attachRisk({
+    envelope: signBody(payloadType('risk'), body, signer),
+    detached: [part.bytes],
+  })
+  await review()
+  t.equal(states(), 'OPEN OPEN')
+  await review(id(0))
+  t.equal(states(), 'ACTIVE APPROVED')
+})
+
+await inNewCluster('mistaken options propose nothing', async (t) => {
   for (const line of [
     `gate ${imageOf('shop:1')} --for prod/shop --then prod/shop`,
     `gate ${imageOf('shop:1')} ${targets} --then-namespace live`,
