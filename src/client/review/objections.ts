@@ -64,8 +64,15 @@ export function reasonLine(reason: string): string {
   return `${line.slice(0, commentCharactersMax).replace(/\p{Cs}$/u, '')}…`
 }
 
-export function revocationIn({ changeId, author, approvers, content }: HistoryView): Objection {
+export function revocationIn({
+  changeId,
+  author,
+  approvers,
+  content,
+  isEnd,
+}: HistoryView): Objection {
   const id = shortId(changeId)
+  if (isEnd) return { kind: 'revoked', changeId, text: `The temporary change ${id} has ended.` }
   const people = approvers.join(', ')
   const how =
     author === ''
