@@ -21,6 +21,8 @@ import { Overview } from './views/overview.js'
 
 // These views are loaded on first use, so that the first paint waits only for the lists.
 const Change = onDemand(async () => (await import('./views/change.js')).Change)
+const Batch = onDemand(async () => (await import('./batch/batch.js')).Batch)
+const Standing = onDemand(async () => (await import('./standing/standing.js')).Standing)
 const Incident = onDemand(async () => (await import('./views/incident.js')).Incident)
 const Incidents = onDemand(async () => (await import('./views/incidents.js')).Incidents)
 const Audit = onDemand(async () => (await import('./views/audit.js')).Audit)
@@ -52,6 +54,10 @@ function View({ route }: { readonly route: Route }) {
       return <Changes query={route.query} />
     case 'change':
       return <Change key={route.id} id={route.id} />
+    case 'review':
+      return <Batch />
+    case 'standing':
+      return <Standing query={route.query} />
     case 'values':
       return <Values query={route.query} />
     case 'value':

@@ -11,6 +11,8 @@ type ItemView = 'change' | 'node' | 'incident' | 'join'
 const listViews = [
   'nodes',
   'changes',
+  'review',
+  'standing',
   'values',
   'value',
   'propose',

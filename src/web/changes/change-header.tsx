@@ -39,7 +39,7 @@ export function ChangeHeader({ shown }: { readonly shown: OpenedChange }) {
 }
 
 /** The environment comes from the signed paths, because a title can claim any. */
-function Folders({ diff }: Pick<OpenedChange, 'diff'>) {
+export function Folders({ diff }: Pick<OpenedChange, 'diff'>) {
   const folders = useMemo(() => writtenFolders(diff.map(({ path }) => path)), [diff])
   return (
     <>
@@ -58,10 +58,12 @@ export function reasonStart(reason: string): string {
   return /^(.{0,100}\n.{1,100}|.{0,200})/u.exec(reason)?.[0] ?? ''
 }
 
+export const missingReason = 'The reason is not available. Only its hash is signed.'
+
 function Reason({ text }: { readonly text: string | undefined }) {
   const [isWhole, setWhole] = useState(false)
   if (text === undefined) {
-    return <p class="change-reason">The reason is not available. Only its hash is signed.</p>
+    return <p class="change-reason">{missingReason}</p>
   }
   const start = reasonStart(text)
   const isLong = start !== text

@@ -54,7 +54,7 @@ function List({ concerns }: { readonly concerns: readonly Concern[] }) {
   )
 }
 
-function setbacks(change: ChangeView): readonly Concern[] {
+export function setbacks(change: ChangeView): readonly Concern[] {
   if (!isOpen(change)) return []
   const { checks = [], sources = [] } = change
   const failed = checks.filter(({ state }) => state === 'failed').map(({ name }) => name)

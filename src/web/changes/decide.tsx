@@ -186,7 +186,7 @@ function NextChange({ change: { changeId, state } }: { readonly change: ChangeVi
   )
 }
 
-function resultText({ state, activatedAt, index }: Submitted): string {
+export function resultText({ state, activatedAt, index }: Submitted): string {
   if (activatedAt !== undefined) return `Signed. It took effect at log index ${activatedAt}.`
   const outcome =
     state === undefined ? '' : ` The change is ${state.toLowerCase().replaceAll('_', ' ')}.`

@@ -2,7 +2,7 @@ import { isOpen } from '../../approval/index.js'
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
 import { escapeLine, revokedKeyText, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import { fetchJson } from '../http.js'
+import { fetchJson, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
@@ -20,9 +20,19 @@ export const nodeChanges: ObjectionSource = {
   },
 }
 
+export type EarlierAnswer = Answer<Awaited<ReturnType<typeof earlierObjections>>>
+
 /** What speaks against signing, apart from the content. */
-export function Objections({ shown }: { readonly shown: OpenedChange }) {
-  const { change } = shown
+export function Objections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+  const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
+  const earlier = useSettled(
+    () => earlierObjections(nodeChanges, change, opened.body),
+    [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),
+  )
+  return <ObjectionList change={change} earlier={earlier} />
+}
+
+export function ObjectionList({ change, earlier }: Pick<OpenedChange, 'change'> & { readonly earlier: EarlierAnswer }) {
   const revoked = revokedKeyText(change)
   const awaitsReport = isOpen(change) && change.tier !== 'none' && shownReport(change) === undefined
   return (
@@ -38,17 +48,12 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
           No risk report yet. If you approve now, you have to approve again when it arrives.
         </Notice>
       )}
-      <EarlierObjections shown={shown} />
+      <EarlierObjections answer={earlier} />
     </>
   )
 }
 
-function EarlierObjections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
-  const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
-  const answer = useSettled(
-    () => earlierObjections(nodeChanges, change, opened.body),
-    [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),
-  )
+function EarlierObjections({ answer }: { readonly answer: EarlierAnswer }) {
   if (answer.kind === 'failed') {
     return (
       <Notice tone="warn">

@@ -49,6 +49,14 @@ export async function delivered({ diff, rollbackDiff }: Diffs, clusterId: string
   }
 }
 
+/** Verifies the old values of a change, and for one that is in review adds what layouts make of it. */
+export async function verifiedDiffs(given: OpenedChange): Promise<Diffs> {
+  const { base, clusterId, kind } = given.opened.body
+  const diff = await verifyDiff({ ...given, base }, clusterId)
+  const plain = { diff, rollbackDiff: given.rollbackDiff }
+  return isShownAsDiff(given.change.state, kind) ? delivered(plain, clusterId) : plain
+}
+
 /** How long the page waits for proofs before it shows the new values in full. */
 const patienceMs = 3000
 
@@ -67,9 +75,7 @@ export function useVerified(given: OpenedChange): OpenedChange | null {
   useEffect(() => {
     let isWanted = true
     const timer = window.setTimeout(() => setWaiting(false), patienceMs)
-    void verifyDiff({ ...given, base: body.base }, body.clusterId).then(async (diff) => {
-      const plain = { diff, rollbackDiff: given.rollbackDiff }
-      const diffs = isCurrent ? await delivered(plain, body.clusterId) : plain
+    void verifiedDiffs(given).then((diffs) => {
       if (!isWanted) return
       setVerified({ key, diffs })
       setWaiting(false)

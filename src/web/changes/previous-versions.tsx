@@ -5,20 +5,30 @@ import { Source } from '../parts/release-diff.js'
 import { listChanges, nodeValues, useSettled } from '../values/node-values.js'
 import type { OpenedChange } from './open-answer.js'
 
-export function PreviousVersions({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+export type Versions = Awaited<ReturnType<typeof previousVersions>>
+
+export function readVersions({ change, opened }: OpenedChange): Promise<Versions> {
+  return previousVersions({ ...nodeValues, listChanges }, change, opened.body)
+}
+
+export function PreviousVersions({ shown }: { readonly shown: OpenedChange }) {
+  const { change, opened } = shown
   const answer = useSettled(
-    () => previousVersions({ ...nodeValues, listChanges }, change, opened.body),
+    () => readVersions(shown),
     [opened.contentDigest, change.state, useSigner()?.keyId].join(),
   )
   if (answer.kind !== 'ready' || answer.value.length === 0) return null
   return (
     <Panel title="Previous version">
-      {answer.value.map(({ text, source: facts }, at) => (
+<VersionList versions={answer.value} />
+</Panel>)
+}
+
+export function VersionList({ versions }: { readonly versions: Versions }) {
+  return versions.map(({ text, source: facts }, at) => (
         <div key={at} class="diff-document">
           <p>{text}</p>
           {facts.length > 0 && <Source facts={facts} />}
         </div>
-      ))}
-    </Panel>
-  )
+      ))
 }

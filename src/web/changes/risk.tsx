@@ -1,12 +1,30 @@
 /** The summary of a risk report. `Differences` shows the findings about a path beside their lines. */
 import type { ComponentChildren } from 'preact'
-import { basisFacts, escapeLine, unevaluatedTexts, verdictText } from '../../client/review/index.js'
+import { basisFacts, escapeLine, findingsOfChecks, findingsOfMarks, shownReport, signedRating, unevaluatedTexts, verdictText } from '../../client/review/index.js'
 import type { Finding, RiskReport } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'
 import { RiskFindings, toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
+import type { OpenedChange } from './open-answer.js'
+
+/** Returns all that is shown beside the lines of a change's difference. */
+export function findingsOf({ change, opened, report }: OpenedChange): readonly Finding[] {
+  return [...(report?.findings ?? []), ...findingsOfChecks(change), ...findingsOfMarks(opened.rationale)]
+}
+
+/** The rating of a change in a line, and the findings that its difference does not show. */
+export function RiskLine({ shown: { change, report } }: { readonly shown: OpenedChange }) {
+  const signed = shownReport(change)
+  if (signed === undefined) return <p class="quiet">It has no risk report.</p>
+  if (report === null) return <WithoutDetails rating={signedRating(signed)} />
+  return <Verdict report={report} paths={change.paths} label={`${report.rating} risk`} />
+}
+
+export function WithoutDetails({ rating }: { readonly rating: string }) {
+  return <p>The risk is {rating}. The details of the report are not available.</p>
+}
 
 export function RiskSummary({
   report,
@@ -18,25 +36,12 @@ export function RiskSummary({
   /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
-  const { rating, basis, findings, omitted, reasons, wayBack: rollback } = report
-  const verdict = verdictText(report)
+  const { rating, basis, reasons } = report
   const unevaluated = unevaluatedTexts(basis)
   const facts = basisFacts(basis)
-  const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
   return (
     <Panel title="Risk" class="risk" actions={children}>
-      <p>
-        <Badge tone={toneOfRating[rating]}>{rating}</Badge>{' '}
-        <span>
-          {verdict !== undefined && `${capitalised(verdict)}. `}
-          {findings.length > 0 && countText(findings)}
-          {omitted > 0 && ` ${omitted} more are not in the report.`}
-        </span>
-      </p>
-      <RiskFindings findings={findings.filter((finding) => !isBeside(finding))} hasPaths />
-      {rollback.stays.length > 0 && (
-        <p>A rollback cannot restore {rollback.stays.map(escapeLine).join(', ')}.</p>
-      )}
+<Verdict report={report} paths={paths} label={rating} />
       {facts.length + reasons.length > 0 && (
         <details>
           <summary>What the report went by</summary>
@@ -58,6 +63,25 @@ export function RiskSummary({
       )}
     </Panel>
   )
+}
+
+function Verdict({report, paths, label}: {readonly report: RiskReport; readonly paths: readonly string[]; readonly label: string}) {
+const { rating, findings, omitted, wayBack: rollback } = report
+const verdict = verdictText(report)
+  const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
+return (<>      <p>
+        <Badge tone={toneOfRating[rating]}>{label}</Badge>{' '}
+        <span>
+          {verdict !== undefined && `${capitalised(verdict)}. `}
+          {findings.length > 0 && countText(findings)}
+          {omitted > 0 && ` ${omitted} more are not in the report.`}
+        </span>
+      </p>
+      <RiskFindings findings={findings.filter((finding) => !isBeside(finding))} hasPaths />
+      {rollback.stays.length > 0 && (
+        <p>A rollback cannot restore {rollback.stays.map(escapeLine).join(', ')}.</p>
+      )}
+</>)
 }
 
 function countText(findings: readonly Finding[]): string {

@@ -33,8 +33,8 @@ interface Signing {
   readonly logTimeMs: number
   /** The expiry that the person was shown. Default: a day from now. */
   readonly notAfter?: number
-  /** The effect that the person was shown. Nothing is signed if the effect has changed since. */
-  readonly effect?: Consequence['effect']
+  /** The effect that the person was shown. Nothing is signed if it is now another, or none of a list. */
+  readonly effect?: Consequence['effect'] | readonly Consequence['effect'][]
 }
 
 export type Signed =
@@ -74,9 +74,8 @@ function isMoved({ shown, action }: Signing, now: OpenedChange): boolean {
 }
 
 function hasOtherEffect({ action, signer, effect }: Signing, now: OpenedChange): boolean {
-  return (
-    effect !== undefined && effect !== consequenceOf(action, now, signer.person, momentText).effect
-  )
+  if (effect === undefined) return false
+  return ![effect].flat().includes(consequenceOf(action, now, signer.person, momentText).effect)
 }
 
 async function readNow(

@@ -10,6 +10,9 @@ import { Notice, Panel } from '../parts/layout.js'
 import { Age, useNow } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 
+/** Must match the node's `changesListedMax`. */
+export const waitingShownMax = 200
+
 interface ListProps {
   readonly list: WaitingList
   /** True if the longest list that the node allows was requested. */
@@ -29,8 +32,11 @@ export function WaitingForYou({
   const toAcknowledge = keys.filter(({ state }) => state === 'pending').length
   const requests = useJoinRequests(person)
   const ownCount = own.count + rollouts.count + toAcknowledge + requests.length
+  const isBatch =
+    own.count > own.changes.length || own.changes.filter(({ needs }) => needs === 'approval').length > 1
   return (
-    <Panel title="Waiting for you" count={ownCount} class="overview-own">
+    <Panel title="Waiting for you" count={ownCount} class="overview-own"
+      actions={isBatch && <a class="button first" href={linkTo(['review'])}>Review all</a>}>
       {keys.map((key) => (
         <NewKey key={key.keyId} standing={key} isOpen={key.keyId === openKeyId} />
       ))}

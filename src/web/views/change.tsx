@@ -4,8 +4,6 @@ import { isOpen } from '../../approval/index.js'
 import {
   contentMove,
   escapeLine,
-  findingsOfChecks,
-  findingsOfMarks,
   shownReport,
   signedRating,
 } from '../../client/review/index.js'
@@ -28,7 +26,7 @@ import { changePath, openAnswer, type OpenedChange } from '../changes/open-answe
 import { Outcome } from '../changes/outcome.js'
 import { PathComments } from '../changes/path-comments.js'
 import { PreviousVersions } from '../changes/previous-versions.js'
-import { RiskSummary } from '../changes/risk.js'
+import { findingsOf, RiskSummary, WithoutDetails } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
 import { Timing } from '../changes/timing.js'
@@ -181,7 +179,7 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
   if (report === null) {
     return (
       <Panel title="Risk" actions={source}>
-        <p>The risk is {signedRating(signed)}. The details of the report are not available.</p>
+        <WithoutDetails rating={signedRating(signed)} />
       </Panel>
     )
   }
@@ -196,11 +194,7 @@ function Values({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened, diff, moved, report } = shown
   const { missing } = opened
   const findings = useMemo(
-    () => [
-      ...(report?.findings ?? []),
-      ...findingsOfChecks(change),
-      ...findingsOfMarks(opened.rationale),
-    ],
+    () => findingsOf(shown),
     [report, change, opened],
   )
   const mayComment = useMayComment(change)

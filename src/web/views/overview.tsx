@@ -4,7 +4,7 @@ import { ChangeTable, decided } from '../changes/change-table.js'
 import { Alarms } from '../find/alarms.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useSearch, type SearchResult } from '../find/search.js'
-import { WaitingForAnybody, WaitingForOthers, WaitingForYou } from '../find/waiting.js'
+import { WaitingForAnybody, WaitingForOthers, WaitingForYou, waitingShownMax } from '../find/waiting.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { ClusterPanel } from '../nodes/cluster-panel.js'
@@ -18,8 +18,6 @@ import { FreezeNotice } from '../timeline/freezes.js'
 const Timeline = onDemand(async () => (await import('../timeline/timeline.js')).Timeline)
 
 const waitingShown = 8
-/** Must match the node's `changesListedMax`. */
-const waitingShownMax = 200
 const decidedShown = 8
 
 export function Overview({ query }: { readonly query: Query }) {

@@ -1,0 +1,72 @@
+/** Reads all that a person sees of the changes that wait for them. It is read once, so nothing joins the list unseen. */
+import { pushAll } from '../../base/lists.js'
+import { earlierObjections } from '../../client/in-browser.js'
+import { escapeLine, groupLinked, planBatch, possibleActions } from '../../client/review/index.js'
+import type { WaitingAnswer, WaitingRow } from '../../server/admin/index.js'
+import { nodeChanges, type EarlierAnswer } from '../changes/objections.js'
+import { verifiedDiffs } from '../changes/old-values.js'
+import { readOpened, type OpenedChange } from '../changes/open-answer.js'
+import { readVersions, type Versions } from '../changes/previous-versions.js'
+import { waitingShownMax } from '../find/waiting.js'
+import { fetchJson } from '../http.js'
+import type { Signer } from '../keys/signer.js'
+import { routeWith } from '../routes.js'
+import { settle, valueIn } from '../values/node-values.js'
+
+export interface BatchChange extends OpenedChange {
+  readonly versions: Versions
+  readonly earlier: EarlierAnswer
+}
+
+/** One change, or the staging and production changes of one artifact. */
+export type Entry = readonly BatchChange[]
+
+export interface LeftOut {
+  readonly changes: readonly Pick<WaitingRow, 'changeId' | 'title'>[]
+  /** Safe to print. */
+  readonly why: string
+}
+
+export interface LoadedBatch {
+  /** In the order of signing. */
+  readonly entries: readonly Entry[]
+  readonly leftOut: readonly LeftOut[]
+  /** True if more changes wait than one review holds. */
+  readonly hasMore: boolean
+}
+
+const entriesMax = 50
+
+export async function loadBatch({ person, clusterId }: Signer): Promise<LoadedBatch> {
+  const route = routeWith('/waiting', { person, limit: waitingShownMax })
+  const { own } = valueIn(await fetchJson<WaitingAnswer>(route, { cache: 'no-store' }))
+  const found: OpenedChange[] = []
+  const leftOut: LeftOut[] = []
+  for (const changes of groupLinked(own.changes.filter(({ needs }) => needs === 'approval'))) {
+    const read = await settle(() =>
+      Promise.all(changes.map(async ({ changeId }) => valueIn(await readOpened({ changeId, clusterId }, person)))),
+    )
+    if (read.kind === 'failed') leftOut.push({ changes, why: escapeLine(read.failure.message) })
+    else pushAll(found, read.value.filter((one) => possibleActions(one, person).includes('approve')))
+  }
+  const plan = planBatch(found, person)
+  const entries: Entry[] = []
+  for (const group of plan.groups.slice(0, entriesMax)) {
+    entries.push(await Promise.all(group.map(completed)))
+  }
+  for (const { group, why } of plan.leftOut) {
+    leftOut.push({ changes: group.map(({ opened }) => opened.body), why })
+  }
+  const hasMore = plan.groups.length > entriesMax || own.count > own.changes.length
+  return { entries, leftOut, hasMore }
+}
+
+async function completed(given: OpenedChange): Promise<BatchChange> {
+  const [diffs, versions, earlier] = await Promise.all([
+    verifiedDiffs(given),
+    settle(() => readVersions(given)),
+    settle(() => earlierObjections(nodeChanges, given.change, given.opened.body)),
+  ])
+  // The previous version only informs, so a reader who may not see it can still decide.
+  return { ...given, ...diffs, earlier, versions: versions.kind === 'ready' ? versions.value : [] }
+}
