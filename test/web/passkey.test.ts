@@ -8,6 +8,7 @@ import type { Json } from '../../src/signing/index.js'
 import { otherOrigins, scopeOf } from '../../src/web/keys/passkey-origins.js'
 import { json, StateMachineHarness } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
+import { allow, flag } from './routine-harness.js'
 import { pageHarnessOf } from './signing-harness.js'
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
@@ -90,6 +91,26 @@ await t.test('a security key is created, registered, and approves with a touch',
   t.match(harness.change(changeId), { state: 'ACTIVE' })
   t.equal(harness.change(changeId).decisions.at(-1)?.envelope.keyId, key.keyId)
   t.equal((await touches()) - before, 1, 'one touch')
+
+  await t.test('a standing approval is used with one touch', async (t) => {
+    allow(harness, 'checkout')
+    await go('/standing')
+    const earlier = await touches()
+    await button(page, 'Set to false').click()
+    await page.getByText('Signed and active.').waitFor()
+    t.same([harness.value(flag), (await touches()) - earlier], [false, 1])
+  })
+
+  await t.test('a batch takes one touch for each change', async (t) => {
+    for (const path of ['/prod/one', '/prod/two'])
+      harness.propose({ by: 'alice', set: { [path]: 1 } })
+    await go('/review')
+    await page.getByText('Your passkey asks 2 times').waitFor()
+    const earlier = await touches()
+    await button(page, 'Sign: approve 2 of 2').click()
+    await page.getByText('Approved 2 of 2.').waitFor()
+    t.equal((await touches()) - earlier, 2)
+  })
 
   await t.test('a copy of it with an older counter is refused', async (t) => {
     const { credentials } = await devtools.send('WebAuthn.getCredentials', { authenticatorId })

@@ -92,7 +92,7 @@ await t.test('from a spike, one click to what changed and one to roll it back', 
   await page.goBack()
   await page
     .getByRole('list', { name: 'Changes before' })
-    .getByText('rolled back since')
+    .getByText('no longer active')
     .first()
     .waitFor()
   t.strictSame(complaints, [])

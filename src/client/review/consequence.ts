@@ -286,7 +286,7 @@ function ofRatification(asked: Signing): Consequence {
 }
 
 function ofRollback(asked: Signing): Consequence {
-  const { steps = [], stays = [], asked: others = [] } = asked.change.wayBack ?? {}
+  const { steps = [], stays = [], suspends, asked: others = [] } = asked.change.wayBack ?? {}
   const missing = lackingForGrant(asked, others)
   if (missing !== null)
     return consequence('recorded', `Nothing changes yet. The rollback needs ${missing}.`)
@@ -294,6 +294,9 @@ function ofRollback(asked: Signing): Consequence {
     'rolls-back',
     `This rolls back ${counted(steps.length, 'value')} at once, without further approvals.`,
     stays.length === 0 ? [] : [`It does not restore ${stays.map(escapeLine).join(', ')}.`],
+    suspends === undefined
+      ? []
+      : [`It suspends these standing approvals: ${suspends.map(escapeLine).join(', ')}.`],
     [keepsRunningText(asked.change.paths) ?? []].flat(),
   )
 }

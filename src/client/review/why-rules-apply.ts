@@ -3,6 +3,7 @@ import {
   Effect,
   featureLevelMax,
   isLayoutPath,
+  isStandingPath,
   isSystemPath,
   ruleMatches,
 } from '../../approval/index.js'
@@ -17,6 +18,11 @@ export function whyRulesApply({
   const governed = { featureLevel: featureLevelMax, policies: () => [] }
   return rules.flatMap(({ policy, rule }) => {
     if (paths.some((path) => ruleMatches(rule, path))) return []
+    if (paths.some(isStandingPath)) {
+      return escapeLine(
+        `The rule ${policy}/${rule.id} applies because it covers what this standing approval can set.`,
+      )
+    }
     if (paths.some(isSystemPath)) {
       return escapeLine(
         `The rule ${policy}/${rule.id} applies because this change gives somebody access to restricted values.`,

@@ -22,7 +22,8 @@ import type { State } from '../../state-machine/state/state.js'
 import type { RollbackStep, RollbackView } from '../views.js'
 import { actingTriggers } from './acting-triggers.js'
 import { suspendedByRollback } from '../standing/standing-warnings.js'
-import { hasEnded } from '../../state-machine/state/change-index.js'
+import { findReturning } from '../../state-machine/temporary/returning.js'
+import { hasEnded, isTemporary } from '../../state-machine/state/change-index.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -48,7 +49,16 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
     found.kind === 'refused' ? (overRollout(context, change) ?? found.refusal).message : ''
   const state = found.kind === 'covered' ? 'open' : 'closed'
   const { grant } = found.kind === 'covered' ? found : activation
-  if (grant === undefined) return { ...nothing, state, why, first }
+  // A temporary change can be ended without a grant, and its signer is shown which values return.
+  const ending =
+    state === 'closed' && isTemporary(change) ? findReturning(context, change).writes : []
+  if (grant === undefined) {
+    const steps = ending.map(({ op }): RollbackStep => ({
+      path: op.path,
+      does: op.action === 'put' ? 'restores' : 'deletes',
+    }))
+    return { ...nothing, steps: withSkips(context.state, steps, ending), state, why, first }
+  }
   const until = grantUntil(change, grant)
   const planned = shown(context, change, { ...grant, stays: [...grant.stays, ...over] })
   const writes = found.kind === 'covered' ? found.writes : []
@@ -57,7 +67,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   const suspends = state === 'open' ? suspendedByRollback(context.state, change.paths) : []
   return {
     ...planned,
-    steps: withSkips(context.state, planned.steps, writes),
+    steps: withSkips(context.state, planned.steps, [...writes, ...ending]),
     state,
     why,
     first: first.filter((id) => state !== 'open' || !context.state.changes.get(id)?.isChoice),

@@ -73,7 +73,7 @@ export interface ChangeAnswer {
 /** An item of `details.candidates` in UNKNOWN_CHANGE, when several ids begin with the given digits. */
 export type ChangeCandidate = Pick<
   ChangeView,
-  'changeId' | 'title' | 'state' | 'author' | 'openedAt'
+  'changeId' | 'title' | 'state' | 'author' | 'openedAt' | 'end'
 >
 
 const changeSchema = {
@@ -140,8 +140,8 @@ function candidatesFor(
   idPrefix: string,
 ): Steps<readonly ChangeCandidate[]> {
   return changesPage(now, { idPrefix, limit: candidatesMax }, (summary) => {
-    const { changeId, title, state, author, openedAt } = summary
-    return { changeId, title, state, author, openedAt }
+    const { changeId, title, state, author, openedAt, end } = summary
+    return { changeId, title, state, author, openedAt, ...(end && { end }) }
   })
 }
 

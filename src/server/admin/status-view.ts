@@ -71,7 +71,12 @@ export interface StatusView extends PassedOn {
   /** Log time (the cluster's clock, as recorded in the Raft log), in milliseconds since the Unix epoch. */
   readonly logTimeMs: number
   readonly peers: readonly PeerView[]
-  readonly changes: { readonly open: number; readonly byState: Readonly<Record<string, number>> }
+  readonly changes: {
+    readonly open: number
+    readonly byState: Readonly<Record<string, number>>
+    /** How many of the ROLLED_BACK ones are temporary changes that have ended. Absent if none. */
+    readonly ended?: number
+  }
   readonly raft: Pick<
     RaftStatus,
     'votedFor' | 'transferTarget' | 'uncommittedBytes' | 'pendingReads'
@@ -175,7 +180,11 @@ export function statusView(
     stateDigest: machine.stateDigest,
     logTimeMs: machine.logTime,
     peers: status.links.map((link) => peerView(status, link, clock)),
-    changes: { open: openChanges(machine.changesByState), byState: machine.changesByState },
+    changes: {
+      open: openChanges(machine.changesByState),
+      byState: machine.changesByState,
+      ...(machine.endedChanges !== undefined && { ended: machine.endedChanges }),
+    },
     unratified: machine.unratified,
     rollouts: machine.rollouts,
     refusals: machine.refusals,

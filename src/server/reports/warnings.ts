@@ -32,13 +32,15 @@ export function* warnedChange(
   const isOver = rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)
   const stages = isOver ? [] : rollout.plan
   const open = state === 'OPEN' || state === 'APPROVED' ? revisions.at(-1) : undefined
+  // The page uses a standing approval without a preview, so the approval keeps its warning.
+  const ahead = change.standingApproval === undefined ? open : revisions.at(-1)
   const warnings = [
     ...(change.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
     ...(open && port.firstValues
       ? yield* port.firstValues.warningsAbout(open.envelope, change)
       : []),
-    ...(open ? warnOfOlderReaders(now(), port, open.envelope, rules) : []),
+    ...(ahead ? warnOfOlderReaders(now(), port, ahead.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
     ...(open && change.kind !== 'config'
       ? warnOfOwnVeto(now(), decodeProposal(open.envelope)?.ops ?? [], rules)

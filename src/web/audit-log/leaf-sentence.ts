@@ -42,10 +42,12 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
     `${text(person)} ${tier === 'low' ? 'signs a risk report' : `reports ${text(tier)} risk`}`,
   checked: ({ name, outcome, person }) =>
     `${text(person)} reports that the check ${text(name)} ${outcome === 'pass' ? 'passed' : 'failed'}`,
-  state: ({ to, message }) =>
-    `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
-  activated: ({ written, unlisted, counted }) =>
-    `it takes effect: ${pathsIn(written, unlisted)}${byPeople('approved', counted)}`,
+  state: ({ to, code, message }) =>
+    code === 'ENDED'
+      ? 'the temporary change has ended'
+      : `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
+  activated: ({ written, unlisted, counted, standing }) =>
+    `it takes effect: ${pathsIn(written, unlisted)}${byPeople('approved', counted)}${standing === undefined ? '' : ', under a standing approval'}`,
   tallied: ({ person, verdict, stage, applied, reached }) =>
     verdict === 'select'
       ? `${text(person)} proposes the units of stage ${Number(stage) + 1}`
@@ -60,10 +62,14 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
   staged: ({ stage, stages }) => `stage ${Number(stage) + 1} of ${text(stages)} begins`,
   paused: ({ by }) =>
     names(by) === ''
-      ? 'it is paused: an emergency change overwrote it'
+      ? 'it is paused: an emergency change or the use of a standing approval overwrote it'
       : `it is paused by ${names(by)}`,
   resumed: ({ by }) => `it is resumed by ${names(by)}`,
-  rolled_back: ({ counted }) => `it is rolled back${byPeople('requested', counted)}`,
+  // The leaf of the new state says whether a temporary change has ended or an emergency has lapsed.
+  rolled_back: ({ counted }) =>
+    names(counted) === ''
+      ? 'the earlier values return'
+      : `it is rolled back${byPeople('requested', counted)}`,
   detected: ({ person, trigger, action }) =>
     `${text(person)} blames it for ${text(trigger)} and asks to ${action === 'freeze' ? 'freeze its paths' : 'roll it back'}`,
   frozen: ({ counted }) => `its paths are frozen${byPeople('requested', counted)}`,

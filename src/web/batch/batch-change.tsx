@@ -1,6 +1,12 @@
 /** One change of a batch. No dialog follows, so nothing that is signed is folded. */
 import { counted } from '../../base/wording.js'
-import { consequenceOf, escapeLine, rulesText, timingText } from '../../client/review/index.js'
+import {
+  consequenceOf,
+  escapeLine,
+  linkText,
+  rulesText,
+  timingText,
+} from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import { Folders, missingReason } from '../changes/change-header.js'
 import { Checks } from '../changes/checks.js'
@@ -8,7 +14,7 @@ import { setbacks } from '../changes/concerns.js'
 import { furtherTerms, PlannedWrites, TermLine, termRows } from '../changes/conditions.js'
 import { resultText } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
-import { ObjectionList } from '../changes/objections.js'
+import { NodeWarnings } from '../changes/objections.js'
 import { VersionList } from '../changes/previous-versions.js'
 import { findingsOf, RiskLine } from '../changes/risk.js'
 import type { Signed } from '../changes/sign-shown.js'
@@ -34,19 +40,27 @@ interface Props {
 }
 
 export function ChangeInBatch({ shown, first, person, result }: Props) {
-  const { change, opened, diff, earlier, versions } = shown
+  const { change, opened, diff, versions } = shown
   const { body } = opened
   const terms = furtherTerms(body)
-  const isRepeated = shown !== first && opened.rationale !== undefined && opened.rationale === first.opened.rationale
+  const isRepeated =
+    shown !== first && opened.rationale !== undefined && opened.rationale === first.opened.rationale
   const link = linkTo(['changes', body.changeId])
+  const follows = linkText(body)
   const comments = change.comments?.length ?? 0
   return (
     <div class="batch-change">
-      {body.title !== first.opened.body.title && <h3><UserText of={body.title} /></h3>}
+      {body.title !== first.opened.body.title && (
+        <h3>
+          <UserText of={body.title} />
+        </h3>
+      )}
       <p class="row quiet">
         <Folders diff={diff} />
         {body.kind !== 'config' && <span class="tag">{body.kind}</span>}
-        <span>{escapeLine(body.person)}, <Age ms={change.openedAt} /></span>
+        <span>
+          {escapeLine(body.person)}, <Age ms={change.openedAt} />
+        </span>
         <Id of={body.changeId} to={link} />
         <TermLine body={body} field="ticket" />
         {comments > 0 && <a href={link}>{counted(comments, 'comment')}</a>}
@@ -56,9 +70,12 @@ export function ChangeInBatch({ shown, first, person, result }: Props) {
           <UserProse of={opened.rationale?.trim() ?? missingReason} />
         </div>
       )}
-      <ObjectionList change={change} earlier={earlier} />
+      {follows !== undefined && <p>{follows}</p>}
+      <NodeWarnings change={change} />
       {setbacks(change).map(({ label, text }) => (
-        <Notice key={label} tone="warn">{capitalised(label)}: {escapeLine(text)}</Notice>
+        <Notice key={label} tone="warn">
+          {capitalised(label)}: {escapeLine(text)}
+        </Notice>
       ))}
       <SinceRevision shown={shown} />
       <Differences diff={diff} findings={findingsOf(shown)} />
@@ -84,7 +101,9 @@ function Effect({ shown, person, result }: Omit<Props, 'first'>) {
   const { text, waitsFor } = consequenceOf('approve', shown, person, momentText)
   return (
     <>
-      <Notice>{text} {waitsFor ?? timingText(shown.change)}</Notice>
+      <Notice>
+        {text} {waitsFor ?? timingText(shown.change)}
+      </Notice>
       {result !== undefined && <FailureNote failure={result.failure} />}
     </>
   )

@@ -1,6 +1,7 @@
 /** The review of all changes that wait for the person, with one button that approves them. */
 import { useState } from 'preact/hooks'
 import { counted } from '../../base/wording.js'
+import { linkedTitle } from '../../client/review/index.js'
 import type { Signed } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
@@ -8,7 +9,6 @@ import type { Obstacle } from '../keys/obstacles.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { Empty, FailureNote, Loading } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
-import { capitalised } from '../parts/phrases.js'
 import { TitleLink, UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
 import { useSettled } from '../values/node-values.js'
@@ -58,8 +58,12 @@ function LeftOutList({ items }: { readonly items: readonly LeftOut[] }) {
       <ul class="stack" aria-label="Not in this review">
         {items.map(({ changes, why }, at) => (
           <li key={at}>
-            {changes.map((change) => <p key={change.changeId}><TitleLink of={change} /></p>)}
-            <p class="quiet">{capitalised(why)}</p>
+            {changes.map((change) => (
+              <p key={change.changeId}>
+                <TitleLink of={change} />
+              </p>
+            ))}
+            <p class="quiet">{why}</p>
           </li>
         ))}
       </ul>
@@ -67,7 +71,11 @@ function LeftOutList({ items }: { readonly items: readonly LeftOut[] }) {
   )
 }
 
-function Review({ batch: { entries, hasMore }, signer, again }: RoundProps & { readonly batch: LoadedBatch }) {
+function Review({
+  batch: { entries, hasMore },
+  signer,
+  again,
+}: RoundProps & { readonly batch: LoadedBatch }) {
   const [unticked, setUnticked] = useState<readonly Entry[]>([])
   const [results, setResults] = useState<ReadonlyMap<string, Signed>>(new Map())
   const [attempts, setAttempts] = useState(0)
@@ -78,9 +86,12 @@ function Review({ batch: { entries, hasMore }, signer, again }: RoundProps & { r
   const obstacleTo = useObstacles()
   const obstacle = obstacleTo('approve')
   const obstacleOf = (entry: Entry): Obstacle | null =>
-    obstacle === null ? (entry.map(({ change }) => obstacleTo('approve', change)).find(Boolean) ?? null) : null
+    obstacle === null
+      ? (entry.map(({ change }) => obstacleTo('approve', change)).find(Boolean) ?? null)
+      : null
   const resultOf = ({ change }: Entry[number]) => results.get(change.changeId)
-  const unsignedOf = (entry: Entry): Entry => entry.filter((one) => resultOf(one)?.kind !== 'signed')
+  const unsignedOf = (entry: Entry): Entry =>
+    entry.filter((one) => resultOf(one)?.kind !== 'signed')
   const ticked = entries.filter((entry) => !unticked.includes(entry) && obstacleOf(entry) === null)
   const unsigned = ticked.map(unsignedOf).filter(({ length }) => length > 0)
   const toSign = unsigned.filter((entry) => entry.every((one) => resultOf(one)?.kind !== 'moved'))
@@ -96,7 +107,9 @@ function Review({ batch: { entries, hasMore }, signer, again }: RoundProps & { r
     setAttempts(attempts + 1)
   }
   const toggle = (entry: Entry): void =>
-    setUnticked(unticked.includes(entry) ? unticked.filter((one) => one !== entry) : [...unticked, entry])
+    setUnticked(
+      unticked.includes(entry) ? unticked.filter((one) => one !== entry) : [...unticked, entry],
+    )
   return (
     <>
       {entries.map((entry, at) => {
@@ -106,15 +119,26 @@ function Review({ batch: { entries, hasMore }, signer, again }: RoundProps & { r
           <article key={at} class="panel batch-entry">
             <h2>
               <label>
-                <input type="checkbox" checked={ticked.includes(entry)}
-                  disabled={isSending || obstacleOf(entry) !== null || unsignedOf(entry).length === 0}
-                  onChange={() => toggle(entry)} />
-                <UserText of={first.opened.body.title} />
+                <input
+                  type="checkbox"
+                  checked={ticked.includes(entry)}
+                  disabled={
+                    isSending || obstacleOf(entry) !== null || unsignedOf(entry).length === 0
+                  }
+                  onChange={() => toggle(entry)}
+                />
+                <UserText of={linkedTitle(entry.map(({ change }) => change))} />
               </label>
             </h2>
             <CannotSign obstacle={obstacleOf(entry)} />
             {entry.map((shown) => (
-              <ChangeInBatch key={shown.change.changeId} shown={shown} first={first} person={signer.person} result={resultOf(shown)} />
+              <ChangeInBatch
+                key={shown.change.changeId}
+                shown={shown}
+                first={first}
+                person={signer.person}
+                result={resultOf(shown)}
+              />
             ))}
           </article>
         )
@@ -124,20 +148,34 @@ function Review({ batch: { entries, hasMore }, signer, again }: RoundProps & { r
         {hasMore && <Notice>More changes wait. They follow in the next review.</Notice>}
         <p role="status">
           {results.size > 0 && `Approved ${ticked.length - unsigned.length} of ${ticked.length}.`}
-          {results.size > 0 && !isSending && unsigned.length > 0 && ' See above for why the rest is not signed.'}
+          {results.size > 0 &&
+            !isSending &&
+            unsigned.length > 0 &&
+            ' See above for why the rest is not signed.'}
         </p>
         {isStuckBy(obstacle, isSending) ? <Unconfirmed /> : <CannotSign obstacle={obstacle} />}
         <p class="buttons">
           {toSign.length > 0 && (
-            <button type="button" class="first" disabled={obstacle !== null || isSending} onClick={() => void sign()}>
+            <button
+              type="button"
+              class="first"
+              disabled={obstacle !== null || isSending}
+              onClick={() => void sign()}
+            >
               {isSending ? 'Signing …' : `Sign: approve ${toSign.length} of ${entries.length}`}
             </button>
           )}
-          {attempts > 0 && !isSending && <button type="button" onClick={again}>Review what waits now</button>}
+          {attempts > 0 && !isSending && (
+            <button type="button" onClick={again}>
+              Review what waits now
+            </button>
+          )}
         </p>
         <p class="quiet small">
           {signsAs}
-          {signer.passkey !== undefined && toSign.length > 0 && ` Your passkey asks ${counted(toSign.flat().length, 'time')}, once for each change.`}
+          {signer.passkey !== undefined &&
+            toSign.length > 0 &&
+            ` Your passkey asks ${counted(toSign.flat().length, 'time')}, once for each change.`}
         </p>
       </section>
     </>

@@ -1,9 +1,9 @@
 /** Reads all that a person sees of the changes that wait for them. It is read once, so nothing joins the list unseen. */
 import { pushAll } from '../../base/lists.js'
 import { earlierObjections } from '../../client/in-browser.js'
-import { escapeLine, groupLinked, planBatch, possibleActions } from '../../client/review/index.js'
+import { escapeLine, groupLinked, planBatch } from '../../client/review/index.js'
 import type { WaitingAnswer, WaitingRow } from '../../server/admin/index.js'
-import { nodeChanges, type EarlierAnswer } from '../changes/objections.js'
+import { nodeChanges } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { readVersions, type Versions } from '../changes/previous-versions.js'
@@ -15,7 +15,6 @@ import { settle, valueIn } from '../values/node-values.js'
 
 export interface BatchChange extends OpenedChange {
   readonly versions: Versions
-  readonly earlier: EarlierAnswer
 }
 
 /** One change, or the staging and production changes of one artifact. */
@@ -37,17 +36,24 @@ export interface LoadedBatch {
 
 const entriesMax = 50
 
-export async function loadBatch({ person, clusterId }: Signer): Promise<LoadedBatch> {
+export async function loadBatch(signer: Signer): Promise<LoadedBatch> {
+  const { person } = signer
   const route = routeWith('/waiting', { person, limit: waitingShownMax })
-  const { own } = valueIn(await fetchJson<WaitingAnswer>(route, { cache: 'no-store' }))
+  const { own, others } = valueIn(await fetchJson<WaitingAnswer>(route, { cache: 'no-store' }))
   const found: OpenedChange[] = []
   const leftOut: LeftOut[] = []
-  for (const changes of groupLinked(own.changes.filter(({ needs }) => needs === 'approval'))) {
-    const read = await settle(() =>
-      Promise.all(changes.map(async ({ changeId }) => valueIn(await readOpened({ changeId, clusterId }, person)))),
-    )
+  const asked = own.changes.filter(({ needs }) => needs === 'approval')
+  for (const changes of groupLinked(asked)) {
+    const read = await settle(() => Promise.all(changes.map((row) => withObjections(row, signer))))
     if (read.kind === 'failed') leftOut.push({ changes, why: escapeLine(read.failure.message) })
-    else pushAll(found, read.value.filter((one) => possibleActions(one, person).includes('approve')))
+    else pushAll(found, read.value)
+  }
+  // A change that the person has approved already may be the newer version of one that still waits for them.
+  for (const row of others.changes) {
+    const isLater = asked.some(
+      ({ author, openedIndex }) => author === row.author && openedIndex < row.openedIndex,
+    )
+    if (isLater && row.approvedBy.includes(person)) found.push(await withObjections(row, signer))
   }
   const plan = planBatch(found, person)
   const entries: Entry[] = []
@@ -61,12 +67,22 @@ export async function loadBatch({ person, clusterId }: Signer): Promise<LoadedBa
   return { entries, leftOut, hasMore }
 }
 
+async function withObjections(
+  { changeId }: WaitingRow,
+  { person, clusterId }: Signer,
+): Promise<OpenedChange & { readonly objections: readonly unknown[] }> {
+  const found = valueIn(await readOpened({ changeId, clusterId }, person))
+  return {
+    ...found,
+    objections: await earlierObjections(nodeChanges, found.change, found.opened.body),
+  }
+}
+
 async function completed(given: OpenedChange): Promise<BatchChange> {
-  const [diffs, versions, earlier] = await Promise.all([
+  const [diffs, versions] = await Promise.all([
     verifiedDiffs(given),
     settle(() => readVersions(given)),
-    settle(() => earlierObjections(nodeChanges, given.change, given.opened.body)),
   ])
   // The previous version only informs, so a reader who may not see it can still decide.
-  return { ...given, ...diffs, earlier, versions: versions.kind === 'ready' ? versions.value : [] }
+  return { ...given, ...diffs, versions: versions.kind === 'ready' ? versions.value : [] }
 }

@@ -1,5 +1,10 @@
 /** Approves the changes of a batch one after the other, each exactly as it was shown or not at all. */
-import { consequenceOf, movedSince, type Consequence } from '../../client/review/index.js'
+import {
+  consequenceOf,
+  movedSince,
+  planBatch,
+  type Consequence,
+} from '../../client/review/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { signShown, type Signed } from '../changes/sign-shown.js'
 import type { Signer } from '../keys/signer.js'
@@ -13,27 +18,48 @@ interface BatchSigning {
   readonly onResult: (changeId: string, result: Signed) => void
 }
 
-export async function signBatch(entries: readonly Entry[], { onResult, ...signing }: BatchSigning): Promise<void> {
+export async function signBatch(
+  entries: readonly Entry[],
+  { onResult, ...signing }: BatchSigning,
+): Promise<void> {
   for (const entry of entries) {
     for (const shown of entry) {
-      const { effect } = consequenceOf('approve', shown, signing.signer.person, momentText)
-      const result = await signShown({ ...signing, action: 'approve', shown, comment: '', effect: alike(effect) })
+      const result = await signShown({
+        ...signing,
+        action: 'approve',
+        shown,
+        comment: '',
+        isStillWanted: (now) => whyUnsigned(shown, now, signing.signer.person) === undefined,
+      })
       onResult(shown.change.changeId, result)
       // Somebody who cancels their passkey wants no further prompts, and a silent node would fail the rest too.
-      if (result.kind === 'failed' && (result.failure.code === 'CANCELLED' || result.failure.retryable)) return
+      if (
+        result.kind === 'failed' &&
+        (result.failure.code === 'CANCELLED' || result.failure.retryable)
+      )
+        return
       // Production is not approved without its staging change.
       if (result.kind !== 'signed') break
     }
   }
 }
 
-/** An earlier approval of the same batch can start or end a wait. The person knew that theirs is the last one. */
-function alike(effect: Consequence['effect']): readonly Consequence['effect'][] {
-  return effect === 'approves' || effect === 'activates' ? ['approves', 'activates'] : [effect]
-}
-
-export function whyUnsigned(shown: OpenedChange, now: OpenedChange, person: string): string {
+/** Returns undefined if the change is still what was shown, and still belongs in a batch. */
+export function whyUnsigned(
+  shown: OpenedChange,
+  now: OpenedChange,
+  person: string,
+): string | undefined {
   const moves = movedSince(shown, now, 'approve', momentText)
   if (moves.length > 0) return moves.map(({ text }) => text).join(' ')
-  return `The change has moved on while you were reading. ${consequenceOf('approve', now, person, momentText).text}`
+  const { groups, leftOut } = planBatch([now], person)
+  if (groups.length === 0) return leftOut[0]?.why ?? 'It no longer needs an approval from you.'
+  const was = consequenceOf('approve', shown, person, momentText)
+  const is = consequenceOf('approve', now, person, momentText)
+  // Only becoming the last approval counts, because an earlier one of the same batch can start or end a wait.
+  return isLast(is) && !isLast(was)
+    ? `Somebody else has approved while you were reading. ${is.text}`
+    : undefined
 }
+
+const isLast = ({ effect }: Consequence): boolean => effect !== 'recorded'

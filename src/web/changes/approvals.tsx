@@ -19,6 +19,7 @@ import type { ChangeView, Explanation } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'
+import { UnderStanding } from '../parts/routine-tags.js'
 import { Age, Time, useNow } from '../parts/time.js'
 import { Signatures } from './change-table.js'
 import { ChangeLinks } from './conditions.js'
@@ -64,6 +65,12 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
           <RequiredApprovals {...review} verb="ratify" />
           {review.why !== '' && <Notice tone="warn">{escapeLine(plainWords(review.why))}</Notice>}
         </section>
+      )}
+      {change.standing !== undefined && activation.standing !== undefined && (
+        <p>
+          It took effect <UnderStanding name={change.standing} />, which change{' '}
+          <ChangeLinks ids={[activation.standing]} /> approved.
+        </p>
       )}
       <Signed title="Approved by" people={activation.counted.map(({ person }) => person)} />
       {review?.state === 'ratified' && <Signed title="Ratified by" people={review.floor.by} />}

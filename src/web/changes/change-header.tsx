@@ -1,11 +1,15 @@
 /** What stands above the difference of a change: what it is, where it writes, who wants it and why. */
 import { useMemo, useState } from 'preact/hooks'
+import { standingWrittenBy } from '../../approval/index.js'
 import { firstFew } from '../../base/wording.js'
 import { escapeLine } from '../../client/review/index.js'
+import { standingText } from '../../describe/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
+import { momentText } from '../parts/moments.js'
 import { toneOfRating } from '../parts/risk-findings.js'
+import { EndTag } from '../parts/routine-tags.js'
 import { Age } from '../parts/time.js'
 import { UserProse, UserText } from '../parts/user-text.js'
 import { Deadline } from './approvals.js'
@@ -16,9 +20,11 @@ import { foldersMax, writtenFolders } from './written-folders.js'
 export function ChangeHeader({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened, diff, report } = shown
   const { body } = opened
+  const approval = standingWrittenBy(body.ops)
   return (
     <PageHeader title={<UserText of={body.title} />}>
-      <StateBadge state={change.state} />
+      {approval !== undefined && <p class="standing-lead">{standingText(approval, momentText)}</p>}
+      <StateBadge of={change} />
       <Folders diff={diff} />
       {body.kind !== 'config' && (
         <span class={body.kind === 'emergency' ? 'tag warn' : 'tag'}>{body.kind}</span>
@@ -31,6 +37,7 @@ export function ChangeHeader({ shown }: { readonly shown: OpenedChange }) {
       </span>
       {body.revision > 1 && <span>Revision {body.revision}</span>}
       <Deadline change={change} />
+      <EndTag end={change.end} />
       <Id of={body.changeId} />
       <TermLine body={body} field="ticket" />
       {body.rationaleDigest !== undefined && <Reason text={opened.rationale?.trim()} />}

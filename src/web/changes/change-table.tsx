@@ -4,6 +4,7 @@ import { checkSummaryText, escapeLine } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'
+import { EndTag } from '../parts/routine-tags.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'
@@ -76,6 +77,8 @@ function Named({
       <span class="changes-title">
         <TitleLink of={{ changeId, title }} />
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
+        {change.standing !== null && <span class="tag">standing approval</span>}
+        <EndTag end={change.end} />
         {tag !== undefined && <span class={tag}>{risk?.rating} risk</span>}
         {blocking.length > 0 && (
           <span class={blocking.some(({ state }) => state === 'failed') ? 'tag bad' : 'tag'}>
@@ -105,10 +108,10 @@ function Approvals({ change }: { readonly change: ChangeRow }) {
 
 const rollingOut: ReadonlySet<string> = new Set(['running', 'held', 'paused'])
 
-export function State({ change: { state, rollout } }: { readonly change: ChangeRow }) {
+export function State({ change: { state, end, rollout } }: { readonly change: ChangeRow }) {
   return (
     <>
-      <StateBadge state={state} />
+      <StateBadge of={{ state, end }} />
       {rollout !== null && rollingOut.has(rollout.state) && (
         <span class="quiet" title="Share of the units that have this change.">
           {' '}

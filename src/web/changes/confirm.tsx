@@ -8,9 +8,10 @@ import {
   escapeLine,
   isDescribed,
   isSpelledOut,
+  meaningOf,
   movedSince,
   pathText,
-  questions,
+  questionOf,
   rulesText,
   shownReport,
   signedRating,
@@ -37,7 +38,7 @@ import { Differences } from './differences.js'
 import { Objections } from './objections.js'
 import { useRollbackWrites } from './old-values.js'
 import type { OpenedChange } from './open-answer.js'
-import { actionLabels, signShown } from './sign-shown.js'
+import { actionLabel, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 import { Timing } from './timing.js'
 
@@ -137,7 +138,7 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
       onClose={() => close(null, written())}
     >
       <form onSubmit={submitTo(() => canSign && submit())}>
-        <h2 id="question">{questions[action]}</h2>
+        <h2 id="question">{questionOf(action, shown.change)}</h2>
         <Subject {...{ action, shown }} />
         <div id="consequence" class="notice" aria-live="polite" hidden={moves.length > 0}>
           {predicted.current.effect !== first.current && (
@@ -183,7 +184,9 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
         ) : (
           <p class="buttons">
             <button type="submit" class="first" disabled={!canSign}>
-              {isSending && !isStuck ? 'Signing …' : `Sign: ${actionLabels[action].toLowerCase()}`}
+              {isSending && !isStuck
+                ? 'Signing …'
+                : `Sign: ${actionLabel(action, shown).toLowerCase()}`}
             </button>
             <button type="button" onClick={leave}>
               {isStuck ? 'Close' : 'Cancel'}
@@ -196,7 +199,8 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
 }
 
 function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
-  const { opened, diff } = shown
+  const { change, opened, diff } = shown
+  const isEnd = meaningOf(action, change) === 'end'
   return (
     <div class="change-subject">
       <strong>
@@ -204,7 +208,11 @@ function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
       </strong>
       <TermLine body={opened.body} field="ticket" />
       {!approves(action) && <TermLine body={opened.body} field="target" />}
-      {action === 'rollback' ? <Restored shown={shown} /> : <Written diff={diff} />}
+      {action === 'rollback' || isEnd ? (
+        <Restored shown={shown} isEnd={isEnd} />
+      ) : (
+        <Written diff={diff} />
+      )}
       {approves(action) && <AlsoSigned shown={shown} />}
       <p class="signed-code">
         <code>{shortCode(opened.contentDigest)}</code>
@@ -256,8 +264,10 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
 }
 
 /** Shows the writes of a rollback in full, because the page behind the dialog shows only the change itself. */
-function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
-  const { items, doubt } = useRollbackWrites(shown)
+function Restored({ shown, isEnd }: Pick<ConfirmProps, 'shown'> & { readonly isEnd: boolean }) {
+  const { items: all, doubt } = useRollbackWrites(shown)
+  const held = new Set(shown.change.holds)
+  const items = isEnd ? all.filter(({ path }) => held.has(path)) : all
   const fitsList =
     items.length <= pathsMax &&
     items.every(
@@ -265,7 +275,9 @@ function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
     )
   return (
     <>
-      <p>The rollback sets:</p>
+      <p>
+        {isEnd ? 'The end' : 'The rollback'} sets{items.length === 0 ? ' nothing.' : ':'}
+      </p>
       {fitsList ? <Paths diff={items} /> : <Differences diff={items} />}
       {doubt !== undefined && <Notice tone="warn">{doubt}</Notice>}
     </>

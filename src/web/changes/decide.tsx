@@ -1,6 +1,12 @@
 import { useEffect, useState } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
-import { consequenceOf, possibleActions, type ChangeAction } from '../../client/review/index.js'
+import {
+  consequenceOf,
+  meaningOf,
+  possibleActions,
+  shownState,
+  type ChangeAction,
+} from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
@@ -9,7 +15,7 @@ import { linkTo } from '../routes.js'
 import { commentFieldId, useMayComment } from './comment-form.js'
 import { Confirm } from './confirm.js'
 import type { OpenedChange } from './open-answer.js'
-import { actionLabels } from './sign-shown.js'
+import { actionLabel } from './sign-shown.js'
 
 export interface DecideProps {
   /** The change as the user sees it. */
@@ -38,7 +44,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
   const isKeyUsable = useKeyObstacle() === null
   const [pending, setPending] = useState<PendingAction | null>(null)
   const [comment, setComment] = useState('')
-  const [done, setDone] = useState<Submitted | null>(null)
+  const [done, setDone] = useState<string | null>(null)
   const { change, opened } = shown
   // The result of a signature belongs to the revision that was signed.
   useEffect(() => {
@@ -71,7 +77,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
       : null)
   return (
     <section class="decide" aria-label={`Sign as ${signer.person}`}>
-      <p role="status">{done !== null && resultText(done)}</p>
+      <p role="status">{done}</p>
       {lead === undefined && awaitsPeople && done === null && hint !== null && (
         <p class="quiet">{hint}</p>
       )}
@@ -91,9 +97,14 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
             setPending({ action, shown })
           }}
         >
-          {actionLabels[action]}
+          {actionLabel(action, shown)}
         </button>
       ))}
+      {change.end?.state === 'running' && change.holds !== undefined && (
+        <a class="button" href={linkTo(['propose'], { extend: change.changeId })}>
+          Extend …
+        </a>
+      )}
       <TalkButtons shown={shown} />
       {!allowed.includes('rollback') && <NextChange change={change} />}
       {pending !== null && (
@@ -103,7 +114,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
           close={(result, kept) => {
             setPending(null)
             setComment(kept)
-            setDone(result)
+            setDone(result && (routineResultText(pending, result) ?? resultText(result)))
           }}
           onReview={(now, written) => {
             setPending(null)
@@ -165,12 +176,14 @@ function whyNoApproval(
   return null
 }
 
-const worthAnotherTry: ReadonlySet<ChangeView['state']> = new Set([
-  ...(['STALE', 'EXPIRED', 'VOIDED', 'REJECTED', 'WITHDRAWN'] as const),
+const worthAnotherTry: ReadonlySet<string> = new Set([
+  ...(['STALE', 'EXPIRED', 'VOIDED', 'REJECTED', 'WITHDRAWN', 'ENDED'] as const),
 ])
 
 /** Links to the actions that need a new change: a rollback, or proposing again. */
-function NextChange({ change: { changeId, state } }: { readonly change: ChangeView }) {
+function NextChange({ change }: { readonly change: ChangeView }) {
+  const { changeId } = change
+  const state = shownState(change)
   if (state === 'ACTIVE') {
     return (
       <a class="button" href={linkTo(['rollback'], { change: changeId })}>
@@ -184,6 +197,14 @@ function NextChange({ change: { changeId, state } }: { readonly change: ChangeVi
       Propose again
     </a>
   )
+}
+
+/** The state in the answer would call an end a rollback, and a suspended approval active. */
+function routineResultText(
+  { action, shown }: PendingAction,
+  { index }: Submitted,
+): string | undefined {
+  return meaningOf(action, shown.change) === action ? undefined : `Signed, log index ${index}.`
 }
 
 export function resultText({ state, activatedAt, index }: Submitted): string {

@@ -71,7 +71,7 @@ function stepsOf(shown: OpenedChange): readonly Step[] {
     ...change.actions.map((action): Step => {
       const { index, at, person } = action
       const waived = waivedStageText(action)
-      const what = waived === undefined ? words[action.action] : `asked ${waived}`
+      const what = waived === undefined ? wordFor(change, action.action, index) : `asked ${waived}`
       return { index, at, person, what, comment: verifiedComment(action) }
     }),
     ...(change.comments ?? []).map((comment) => commentStep(change, comment)),
@@ -117,6 +117,13 @@ const words = {
   resume: 'asked to resume it',
 } as const
 
+/** Once a change is active, a withdrawal ends it and a rejection suspends its standing approval. */
+function wordFor({ activation }: ChangeView, act: keyof typeof words, index: number): string {
+  const isAfter = activation !== undefined && index > activation.index
+  if (isAfter && act === 'withdraw') return 'asked to end it early'
+  return isAfter && act === 'reject' ? 'suspended it' : words[act]
+}
+
 function decisionStep(change: ChangeView, view: DecisionView): Step {
   const { index, at, person, decision, revision, counts } = view
   const why = whyNotCounted(view)?.replace(/\.$/, '')
@@ -125,7 +132,7 @@ function decisionStep(change: ChangeView, view: DecisionView): Step {
     index,
     at,
     person,
-    what: words[decision] + which,
+    what: wordFor(change, decision, index) + which,
     comment: verifiedComment(view),
     tone: decision === 'reject' ? 'bad' : counts && decision !== 'revoke' ? 'good' : undefined,
     remark: why && `It does not count: ${why}.`,
@@ -152,7 +159,7 @@ function commentStep(change: ChangeView, view: CommentView): Step {
   return { index, at, person, what, comment, remark }
 }
 
-function outcomeSteps({ activation, rollout, closed, state }: ChangeView): readonly Step[] {
+function outcomeSteps({ activation, rollout, closed, state, end }: ChangeView): readonly Step[] {
   const steps: Step[] = []
   if (activation !== undefined) {
     const { index, at } = activation
@@ -161,6 +168,10 @@ function outcomeSteps({ activation, rollout, closed, state }: ChangeView): reado
   for (const { stage, index, at } of rollout?.moves ?? []) {
     const planned = rollout?.plan[stage]
     if (planned !== undefined) steps.push({ index, at, what: `Reached ${stageText(planned)}` })
+  }
+  if (end?.state === 'ended' || end?.state === 'extended') {
+    const what = end.state === 'ended' ? 'Ended' : 'Extended by another change'
+    return [...steps, { index: closed?.index ?? Infinity, at: end.endedAt ?? 0, what }]
   }
   // A withdrawal has its own line.
   if (closed !== undefined && state !== 'WITHDRAWN') {

@@ -2,7 +2,7 @@ import { isOpen } from '../../approval/index.js'
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
 import { escapeLine, revokedKeyText, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import { fetchJson, type Answer } from '../http.js'
+import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
@@ -20,19 +20,17 @@ export const nodeChanges: ObjectionSource = {
   },
 }
 
-export type EarlierAnswer = Answer<Awaited<ReturnType<typeof earlierObjections>>>
-
 /** What speaks against signing, apart from the content. */
-export function Objections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
-  const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
-  const earlier = useSettled(
-    () => earlierObjections(nodeChanges, change, opened.body),
-    [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),
+export function Objections({ shown }: { readonly shown: OpenedChange }) {
+  return (
+    <>
+      <NodeWarnings change={shown.change} />
+      <EarlierObjections shown={shown} />
+    </>
   )
-  return <ObjectionList change={change} earlier={earlier} />
 }
 
-export function ObjectionList({ change, earlier }: Pick<OpenedChange, 'change'> & { readonly earlier: EarlierAnswer }) {
+export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
   const revoked = revokedKeyText(change)
   const awaitsReport = isOpen(change) && change.tier !== 'none' && shownReport(change) === undefined
   return (
@@ -48,12 +46,16 @@ export function ObjectionList({ change, earlier }: Pick<OpenedChange, 'change'> 
           No risk report yet. If you approve now, you have to approve again when it arrives.
         </Notice>
       )}
-      <EarlierObjections answer={earlier} />
     </>
   )
 }
 
-function EarlierObjections({ answer }: { readonly answer: EarlierAnswer }) {
+function EarlierObjections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+  const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
+  const answer = useSettled(
+    () => earlierObjections(nodeChanges, change, opened.body),
+    [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),
+  )
   if (answer.kind === 'failed') {
     return (
       <Notice tone="warn">

@@ -4,15 +4,22 @@ import { keepsRunningText } from '../../describe/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
   curedText,
+  endText,
   escapeLine,
   isExplainedByUnits,
+  keptText,
   plainWords,
+  replacementOf,
   selectionText,
   stageText,
   waiverNeedsText,
 } from '../../client/review/index.js'
 import type { ChangeView, RolloutView } from '../../queries/index.js'
+import { Notice } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
+import { shortTimeText } from '../parts/units.js'
+import { linkTo } from '../routes.js'
+import { ApprovalState } from '../standing/approval-state.js'
 import { ReceiptButton } from '../values/receipt-button.js'
 import { Obstacles } from './approvals.js'
 import { ChangeLinks } from './conditions.js'
@@ -21,13 +28,17 @@ import { Proof } from './proof.js'
 
 export function Outcome({ shown }: { readonly shown: OpenedChange }) {
   const { change } = shown
-  const { activation, closed, rollout, state } = change
+  const { activation, closed, rollout, state, end, standingApproval } = change
+  const isOver = end?.state === 'ended' || end?.state === 'extended'
   if (activation === undefined && closed === undefined) return null
+  const replacement = replacementOf(change)
   const writers = overtakenBy(shown)
   const running = state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
   return (
     <section class="change-outcome">
-      {closed === undefined ? (
+      {isOver ? (
+        <h2>It {endText(end, shortTimeText)}</h2>
+      ) : closed === undefined ? (
         <h2>
           Took effect <Age ms={activation?.at ?? 0} />
         </h2>
@@ -36,13 +47,30 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
           {state === 'ROLLED_BACK' ? 'Rolled back' : 'Closed without effect'} <Age ms={closed.at} />
         </h2>
       )}
-      {closed?.reason !== undefined && (
+      {!isOver && closed?.reason !== undefined && (
         <p>
           {escapeLine(plainWords(closed.reason.message))}{' '}
           <code class="quiet small">{escapeLine(closed.reason.code)}</code>
         </p>
       )}
+      {end?.extendedBy !== undefined && (
+        <p>
+          See <ChangeLinks ids={[end.extendedBy]} />.
+        </p>
+      )}
+      {end?.kept !== undefined && <Notice tone="warn">{keptText(end.kept)}</Notice>}
+      {standingApproval !== undefined && (
+        <p class="row">
+          <ApprovalState approval={standingApproval} />
+          <a href={linkTo(['standing'], { q: standingApproval.name })}>See its values</a>
+        </p>
+      )}
       {running !== undefined && <p>{running}</p>}
+      {replacement !== undefined && (
+        <p>
+          Replaced by <ChangeLinks ids={[replacement]} />.
+        </p>
+      )}
       {writers.length > 0 && (
         <p>
           Last written by <ChangeLinks ids={writers} />.
@@ -81,7 +109,7 @@ function Rollout({
   const selected = selectionText(rollout)
   return (
     <>
-      <p>{rolloutText(rollout)}</p>
+      <p>{rolloutText(rollout, change)}</p>
       {cured !== undefined && <p>{cured}</p>}
       <ol class="change-stages">
         {plan.map((each, at) => (
@@ -107,8 +135,9 @@ function Rollout({
   )
 }
 
-function rolloutText({ state, stage, stages }: RolloutView): string {
+function rolloutText({ state, stage, stages }: RolloutView, { end }: ChangeView): string {
   if (state === 'everywhere') return 'It has reached all units.'
-  if (state === 'ended') return 'It was rolled back before its last stage.'
+  if (state === 'ended')
+    return `It ${end === undefined ? 'was rolled back' : 'ended'} before its last stage.`
   return `Stage ${stage + 1} of ${stages}, ${state === 'held' ? 'on hold' : state}.`
 }

@@ -20,15 +20,16 @@ export function PreviousVersions({ shown }: { readonly shown: OpenedChange }) {
   if (answer.kind !== 'ready' || answer.value.length === 0) return null
   return (
     <Panel title="Previous version">
-<VersionList versions={answer.value} />
-</Panel>)
+      <VersionList versions={answer.value} />
+    </Panel>
+  )
 }
 
 export function VersionList({ versions }: { readonly versions: Versions }) {
   return versions.map(({ text, source: facts }, at) => (
-        <div key={at} class="diff-document">
-          <p>{text}</p>
-          {facts.length > 0 && <Source facts={facts} />}
-        </div>
-      ))
+    <div key={at} class="diff-document">
+      <p>{text}</p>
+      {facts.length > 0 && <Source facts={facts} />}
+    </div>
+  ))
 }

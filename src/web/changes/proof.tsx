@@ -101,6 +101,7 @@ function differenceFrom(
     ['title', shown.title, proven.title],
     ['author', shown.author, proven.author],
     ['revision', shown.revision, proven.revision],
+    ['standing approval', shown.activation?.standing, proven.standing?.changeId],
     ['log index', shown.activation?.index, proven.index],
     ['set of paths', shown.paths.join(' '), proven.written.map(({ path }) => path).join(' ')],
     [

@@ -1,6 +1,15 @@
 /** The summary of a risk report. `Differences` shows the findings about a path beside their lines. */
 import type { ComponentChildren } from 'preact'
-import { basisFacts, escapeLine, findingsOfChecks, findingsOfMarks, shownReport, signedRating, unevaluatedTexts, verdictText } from '../../client/review/index.js'
+import {
+  basisFacts,
+  escapeLine,
+  findingsOfChecks,
+  findingsOfMarks,
+  shownReport,
+  signedRating,
+  unevaluatedTexts,
+  verdictText,
+} from '../../client/review/index.js'
 import type { Finding, RiskReport } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
@@ -11,7 +20,11 @@ import type { OpenedChange } from './open-answer.js'
 
 /** Returns all that is shown beside the lines of a change's difference. */
 export function findingsOf({ change, opened, report }: OpenedChange): readonly Finding[] {
-  return [...(report?.findings ?? []), ...findingsOfChecks(change), ...findingsOfMarks(opened.rationale)]
+  return [
+    ...(report?.findings ?? []),
+    ...findingsOfChecks(change),
+    ...findingsOfMarks(opened.rationale),
+  ]
 }
 
 /** The rating of a change in a line, and the findings that its difference does not show. */
@@ -19,7 +32,9 @@ export function RiskLine({ shown: { change, report } }: { readonly shown: Opened
   const signed = shownReport(change)
   if (signed === undefined) return <p class="quiet">It has no risk report.</p>
   if (report === null) return <WithoutDetails rating={signedRating(signed)} />
-  return <Verdict report={report} paths={change.paths} label={`${report.rating} risk`} />
+  return (
+    <Verdict report={report} paths={change.paths} label={`${capitalised(report.rating)} risk.`} />
+  )
 }
 
 export function WithoutDetails({ rating }: { readonly rating: string }) {
@@ -41,7 +56,7 @@ export function RiskSummary({
   const facts = basisFacts(basis)
   return (
     <Panel title="Risk" class="risk" actions={children}>
-<Verdict report={report} paths={paths} label={rating} />
+      <Verdict report={report} paths={paths} label={rating} />
       {facts.length + reasons.length > 0 && (
         <details>
           <summary>What the report went by</summary>
@@ -65,11 +80,22 @@ export function RiskSummary({
   )
 }
 
-function Verdict({report, paths, label}: {readonly report: RiskReport; readonly paths: readonly string[]; readonly label: string}) {
-const { rating, findings, omitted, wayBack: rollback } = report
-const verdict = verdictText(report)
+function Verdict({
+  report,
+  paths,
+  label,
+}: {
+  readonly report: RiskReport
+  readonly paths: readonly string[]
+  readonly label: string
+}) {
+  const { rating, findings, omitted, wayBack: rollback } = report
+  const verdict = verdictText(report)
   const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
-return (<>      <p>
+  return (
+    <>
+      {' '}
+      <p>
         <Badge tone={toneOfRating[rating]}>{label}</Badge>{' '}
         <span>
           {verdict !== undefined && `${capitalised(verdict)}. `}
@@ -81,7 +107,8 @@ return (<>      <p>
       {rollback.stays.length > 0 && (
         <p>A rollback cannot restore {rollback.stays.map(escapeLine).join(', ')}.</p>
       )}
-</>)
+    </>
+  )
 }
 
 function countText(findings: readonly Finding[]): string {

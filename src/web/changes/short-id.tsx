@@ -55,7 +55,7 @@ const columns = [
     title: 'Change',
     of: ({ changeId, title }: ChangeCandidate) => <TitleLink of={{ changeId, title }} />,
   },
-  { title: 'State', of: ({ state }: ChangeCandidate) => <StateBadge state={state} /> },
+  { title: 'State', of: (change: ChangeCandidate) => <StateBadge of={change} /> },
   { title: 'Author', of: ({ author }: ChangeCandidate) => escapeLine(author) },
   { title: 'Proposed', of: ({ openedAt }: ChangeCandidate) => <Age ms={openedAt} /> },
   { title: 'Id', of: ({ changeId }: ChangeCandidate) => <code>{changeId}</code> },

@@ -11,10 +11,11 @@ import {
 } from '../../client/in-browser.js'
 import {
   consequenceOf,
+  meaningOf,
   movedSince,
   refuseUnread,
-  type Consequence,
   type ChangeAction,
+  type Consequence,
 } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
@@ -33,8 +34,10 @@ interface Signing {
   readonly logTimeMs: number
   /** The expiry that the person was shown. Default: a day from now. */
   readonly notAfter?: number
-  /** The effect that the person was shown. Nothing is signed if it is now another, or none of a list. */
-  readonly effect?: Consequence['effect'] | readonly Consequence['effect'][]
+  /** The effect that the person was shown. Nothing is signed if the effect has changed since. */
+  readonly effect?: Consequence['effect']
+  /** A further condition on the change as it is now. Nothing is signed unless it holds. */
+  readonly isStillWanted?: (now: OpenedChange) => boolean
 }
 
 export type Signed =
@@ -56,7 +59,11 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
     const { code, message, retryable } = now.failure
     return failed({ code, message: `Nothing was signed. ${message}`, retryable })
   }
-  if (isMoved(signing, now.value) || hasOtherEffect(signing, now.value)) {
+  if (
+    isMoved(signing, now.value) ||
+    hasOtherEffect(signing, now.value) ||
+    signing.isStillWanted?.(now.value) === false
+  ) {
     return { kind: 'moved', now: now.value }
   }
   const { nextSeq } = now.value.change
@@ -74,8 +81,9 @@ function isMoved({ shown, action }: Signing, now: OpenedChange): boolean {
 }
 
 function hasOtherEffect({ action, signer, effect }: Signing, now: OpenedChange): boolean {
-  if (effect === undefined) return false
-  return ![effect].flat().includes(consequenceOf(action, now, signer.person, momentText).effect)
+  return (
+    effect !== undefined && effect !== consequenceOf(action, now, signer.person, momentText).effect
+  )
 }
 
 async function readNow(
@@ -135,7 +143,13 @@ function composed(
   }
 }
 
-export const actionLabels: Readonly<Record<ChangeAction, string>> = {
+export function actionLabel(action: ChangeAction, { change }: OpenedChange): string {
+  return labels[meaningOf(action, change)]
+}
+
+const labels: Readonly<Record<ReturnType<typeof meaningOf>, string>> = {
+  end: 'End now',
+  suspend: 'Suspend',
   approve: 'Approve',
   reject: 'Reject',
   revoke: 'Revoke approval',

@@ -92,13 +92,13 @@ function statusOf({ changes, next, searched, isRunning, failure }: SearchResult)
   return `${count} among the latest ${searched.toLocaleString('en')}. Older ones were not searched.`
 }
 
-function changeChoice({ changeId, title, state, author, openedAtMs }: ChangeRow): Choice {
+function changeChoice({ changeId, title, state, end, author, openedAtMs }: ChangeRow): Choice {
   return {
     href: linkTo(['changes', changeId]),
     name: <UserText of={title} />,
     facts: (
       <>
-        <StateBadge state={state} /> <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}
+        <StateBadge of={{ state, end }} /> <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}
         <Age ms={openedAtMs} />
       </>
     ),

@@ -33,10 +33,21 @@ export function WaitingForYou({
   const requests = useJoinRequests(person)
   const ownCount = own.count + rollouts.count + toAcknowledge + requests.length
   const isBatch =
-    own.count > own.changes.length || own.changes.filter(({ needs }) => needs === 'approval').length > 1
+    own.count > own.changes.length ||
+    own.changes.filter(({ needs }) => needs === 'approval').length > 1
   return (
-    <Panel title="Waiting for you" count={ownCount} class="overview-own"
-      actions={isBatch && <a class="button first" href={linkTo(['review'])}>Review all</a>}>
+    <Panel
+      title="Waiting for you"
+      count={ownCount}
+      class="overview-own"
+      actions={
+        isBatch && (
+          <a class="button first" href={linkTo(['review'])}>
+            Review all
+          </a>
+        )
+      }
+    >
       {keys.map((key) => (
         <NewKey key={key.keyId} standing={key} isOpen={key.keyId === openKeyId} />
       ))}

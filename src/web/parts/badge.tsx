@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { shortId } from '../../base/short-id.js'
-import { escapeLine, plainReason } from '../../client/review/index.js'
+import { escapeLine, plainReason, shownState } from '../../client/review/index.js'
 
 /** `good`: nothing to do. `open`: in progress. `warn`: late or risky. `bad`: needs attention now. */
 export type Tone = 'good' | 'open' | 'warn' | 'bad' | 'plain'
@@ -29,7 +29,8 @@ const toneOfState: Readonly<Record<string, Tone>> = {
   APPROVED: 'open',
 }
 
-export function StateBadge({ state }: { readonly state: string }) {
+export function StateBadge({ of }: { readonly of: Parameters<typeof shownState>[0] }) {
+  const state = shownState(of)
   return (
     <Badge tone={toneOfState[state] ?? 'plain'}>{state.toLowerCase().replaceAll('_', ' ')}</Badge>
   )

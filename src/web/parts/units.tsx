@@ -29,7 +29,10 @@ export function Units({
   changeId,
   rules,
   title = 'Units',
+  hasEnded = false,
 }: {
+  /** True for a temporary change that has ended. Its units have nothing to recover from. */
+  readonly hasEnded?: boolean
   readonly title?: string
   readonly changeId: string
   readonly rules?: ChangeView['rules']
@@ -46,7 +49,13 @@ export function Units({
   return (
     <Panel title={title} class="units">
       <p role="status">
-        {isLost ? <Badge>last known</Badge> : <Badge tone={tone}>{words[adoption.of]}</Badge>}{' '}
+        {isLost ? (
+          <Badge>last known</Badge>
+        ) : (
+          <Badge tone={tone}>
+            {words[hasEnded && adoption.of === 'rollback' ? 'end' : adoption.of]}
+          </Badge>
+        )}{' '}
         {adoptionText(adoption, shortTimeText)}
       </p>
       {waitsFor !== undefined && <p class="quiet">This stage: {waitsFor}</p>}
@@ -58,12 +67,20 @@ export function Units({
   )
 }
 
-const badges: Readonly<Record<Liveness, readonly [Tone, Record<Adoption['of'], string>]>> = {
-  live: ['good', { change: 'live', rollback: 'recovered' }],
-  'under-way': ['open', { change: 'not live yet', rollback: 'not recovered yet' }],
-  failing: ['bad', { change: 'not live everywhere', rollback: 'not recovered everywhere' }],
-  unknown: ['plain', { change: 'unknown', rollback: 'unknown' }],
-}
+const badges: Readonly<Record<Liveness, readonly [Tone, Record<Adoption['of'] | 'end', string>]>> =
+  {
+    live: ['good', { change: 'live', rollback: 'recovered', end: 'ended' }],
+    'under-way': ['open', { change: 'not live yet', rollback: 'not recovered yet', end: 'ending' }],
+    failing: [
+      'bad',
+      {
+        change: 'not live everywhere',
+        rollback: 'not recovered everywhere',
+        end: 'not ended everywhere',
+      },
+    ],
+    unknown: ['plain', { change: 'unknown', rollback: 'unknown', end: 'unknown' }],
+  }
 
 export function shortTimeText(ms: number): string {
   const nowMs = Date.now()

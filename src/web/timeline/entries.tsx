@@ -39,7 +39,8 @@ export function entriesOf(answer: TimelineAnswer): readonly Entry[] {
 }
 
 export function eventEntry(event: TimelineEvent, difference = ''): Entry {
-  const { kind, at, index, changeId, title, node, path, pathCount, by } = event
+  const { kind, at, index, changeId, title, node, path, pathCount, by, standing } = event
+  const look = event.isEnd === true ? 'activation' : kind
   const key = `${index} ${kind} ${changeId}`
   if (node !== undefined) {
     const details = () => <a href={linkTo(['nodes', node])}>{node}</a>
@@ -52,20 +53,24 @@ export function eventEntry(event: TimelineEvent, difference = ''): Entry {
   const paths = escapeLine(path) + (pathCount > 1 ? ` and ${pathCount - 1} more` : '')
   const details = () => (
     <>
-      <a href={linkTo([kind === 'rollback' ? 'incidents' : 'changes', changeId])}>
+      <a href={linkTo([look === 'rollback' ? 'incidents' : 'changes', changeId])}>
         <UserText of={title} />
       </a>
       <span class="quiet small">
         <code>{difference === '' || kind === 'rollback' ? paths : withArrows(difference)}</code>
         {by.length > 0 && ` by ${by.join(', ')}`}
+        {standing !== undefined &&
+          kind !== 'rollback' &&
+          ` under the standing approval ${standing}`}
       </span>
     </>
   )
   const lane = kind === 'deployment' ? 'Deploys' : 'Changes'
-  return { key, at, lane, look: kind, what: whatOf(event), name: escapeLine(title), details, event }
+  return { key, at, lane, look, what: whatOf(event), name: escapeLine(title), details, event }
 }
 
-function whatOf({ kind, stage, isEmergency }: TimelineEvent): string {
+function whatOf({ kind, stage, isEmergency, isEnd }: TimelineEvent): string {
+  if (isEnd === true) return 'Ended'
   if (stage !== undefined) return `Stage ${stage.number} of ${stage.of}`
   if (kind === 'activation' && isEmergency) return 'Emergency'
   return words[kind]
@@ -167,7 +172,7 @@ export function EntryList({
 function Action({ event, name }: { readonly event: TimelineEvent; readonly name: string }) {
   const { kind, state, changeId, path } = event
   if (kind === 'rollback') return null
-  if (state === 'ROLLED_BACK') return <span class="action quiet small">rolled back since</span>
+  if (state === 'ROLLED_BACK') return <span class="action quiet small">no longer active</span>
   // A key or a freeze is not what makes a signal go bad, and many such documents cannot go back.
   if (isSystemPath(path)) return null
   return (

@@ -115,6 +115,17 @@ export function useSettled<T>(work: () => Promise<T>, version: string): Answer<T
   return answer
 }
 
+/** Like `useSettled`, but lets each run finish before the next, because on a busy cluster none would otherwise count. */
+export function useRefreshed<T>(work: () => Promise<T>, version: string): Answer<T> {
+  const [running, setRunning] = useState(version)
+  const last = useSettled(async () => ({ of: running, answer: await settle(work) }), running)
+  const isIdle = last.kind === 'ready' && last.value.of === running
+  useEffect(() => {
+    if (isIdle) setRunning(version)
+  }, [isIdle, version])
+  return last.kind === 'ready' ? last.value.answer : last
+}
+
 /** Runs work when the user asks for it, and keeps the failure of the last attempt. */
 export function useAttempt(): {
   readonly attempt: (work: () => Promise<unknown>) => void

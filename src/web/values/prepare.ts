@@ -1,24 +1,20 @@
 /** Turns a form into the message that its author will sign, and fetches the cluster's preview of it. */
-import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import {
-  composeProposal,
   ordinaryInstead,
   ordinaryInsteadText,
-  nextRevisionOf,
-  notAfterBy,
   type Proposal,
   type ProposalRequest,
   verifiedDocuments,
 } from '../../client/in-browser.js'
-import { escapeLine, isSameWritten, timelyResult } from '../../client/review/index.js'
-import { readReport } from '../../risk/index.js'
+import { escapeLine, timelyResult } from '../../client/review/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
-import { preview, type Signer } from '../keys/signer.js'
+import type { Signer } from '../keys/signer.js'
+import { composeCovered, type Covered } from './compose-covered.js'
 import { opOf, type Edit } from './edits.js'
-import { firstEntries, listFolder, nodeValues, valueIn } from './node-values.js'
+import { nodeValues } from './node-values.js'
 import { stillCurrent } from './revising.js'
 
 export interface Draft {
@@ -26,11 +22,15 @@ export interface Draft {
   readonly title: string
   readonly reason: string
   readonly ticket: string
+  /** Empty if the change has no end. */
+  readonly lasts: string
+  /** Asks for the usual approvals although a standing approval covers it. */
+  readonly isOrdinary?: boolean
   readonly isEmergency: boolean
   readonly isManual: boolean
 }
 
-export interface Prepared extends Proposal {
+export interface Prepared extends Proposal, Pick<Covered, 'use'> {
   readonly answer: PreviewAnswer
   /** Warnings about paths that others have written since the form was opened. */
   readonly warnings: readonly string[]
@@ -55,9 +55,10 @@ export async function prepare(
 ): Promise<Prepared> {
   const replaced = revises && (await stillCurrent(revises))
   const { edits, isEmergency, isManual } = draft
-  const { reason: _reason, activate: _activate, ticket: _ticket, ...terms } = fixed
+  const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = fixed
   const reason = draft.reason.trim()
   const ticket = draft.ticket.trim()
+  const lasts = draft.lasts.trim()
   const documents = verifiedDocuments(nodeValues, (claimed) =>
     verifyDiff(claimed, signer.clusterId),
   )
@@ -67,36 +68,33 @@ export async function prepare(
     title: draft.title.trim(),
     ...(reason !== '' && { reason }),
     ...(ticket !== '' && { ticket }),
+    ...(lasts !== '' && { lasts }),
+    // An end that was deleted from the form must not come back from a standing approval.
+    ...(lasts === '' && fixed.lasts !== undefined && { isPermanent: true as const }),
     ...(isEmergency && { emergency: true as const }),
     ...(isManual && { activate: 'manual' as const }),
   }
-  const notAfter = () => Promise.resolve(notAfterBy(Date.now(), logTimeMs))
-  const list = (prefix: string) => listFolder(prefix)
-  const { clusterId, person, keyId } = signer
-  const proposal = await composeProposal({ ...nodeValues, list, firstEntries, notAfter }, request, {
-    clusterId,
-    person,
-    keyId,
-    ...(replaced && nextRevisionOf(replaced.change, { clusterId })),
-    rate: async (first) => readReport(valueIn(await preview(first, signer)).risk)?.tier,
-    isAccepted: async (plain) => valueIn(await preview(plain, signer)).result.kind === 'accepted',
+  const { clusterId } = signer
+  const isExtension = fixed.isUnstaged === true && fixed.lasts !== undefined
+  const { proposal, answer, use, remarks } = await composeCovered(request, {
+    signer,
+    logTimeMs,
+    replaced,
+    isExtension,
+    isOrdinary: draft.isOrdinary === true,
   })
-  if (proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
-    throw new CountersignError(
-      'INPUT_INVALID',
-      'This changes nothing, so there is nothing to propose.',
-    )
-  }
   const moved = proposal.diff.filter(({ path, modRevision }) => {
     const seen = edits.find((edit) => edit.path === path)?.seenRevision
     return seen !== undefined && seen !== modRevision
   })
   const warnings = await Promise.all(moved.map(({ path }) => warningFor(path)))
   const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
-  const answer = valueIn(await preview(proposal.message, signer))
   // A revision cannot change its kind.
   const ordinary =
-    answer.result.kind === 'refused' && !revises && ordinaryInstead(fixed, answer.result.refusal)
+    answer.result.kind === 'refused' &&
+    !revises &&
+    !isExtension &&
+    ordinaryInstead(fixed, answer.result.refusal)
   if (ordinary) {
     const staged = await prepare(draft, ordinary, { signer, logTimeMs, revises })
     return { ...staged, warnings: [ordinaryInsteadText, ...staged.warnings] }
@@ -111,7 +109,8 @@ export async function prepare(
   return {
     ...proposal,
     ...diffs,
-    warnings,
+    use,
+    warnings: [...remarks, ...warnings],
     answer: { ...answer, result: timelyResult(answer) },
     rationale: proposal.rationale ?? '',
     replaced,

@@ -20,6 +20,7 @@ import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { send, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
+import { UnderStanding } from '../parts/routine-tags.js'
 import { Facts } from '../parts/table.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
@@ -34,10 +35,12 @@ interface PreviewProps {
   readonly signing: (isSigning: boolean) => void
   /** Called when the cluster has accepted the proposal. */
   readonly sent: () => void
+  /** Previews it again without its standing approval. */
+  readonly askOrdinary: () => void
 }
 
 export function Preview(props: PreviewProps) {
-  const { message, diff, rollbackDiff, answer, warnings, replaced } = props.prepared
+  const { message, diff, rollbackDiff, answer, warnings, replaced, use } = props.prepared
   const report = readReport(answer.risk)
   return (
     <>
@@ -66,6 +69,14 @@ export function Preview(props: PreviewProps) {
       {answer.result.kind === 'accepted' && (
         <Panel title="When you sign">
           <div class="stack">
+            {use !== undefined && (
+              <Notice>
+                This takes effect when you sign, <UnderStanding name={use.name} />.{' '}
+                <button type="button" class="plain" onClick={props.askOrdinary}>
+                  Ask for the usual approvals instead
+                </button>
+              </Notice>
+            )}
             <Terms prepared={props.prepared} report={report} />
             {replaced && <ApprovalsRestart change={replaced.change} />}
             <Sign {...props} />
@@ -101,7 +112,7 @@ function Terms({
     <Facts
       label="Terms"
       rows={[
-        ['Needs', needs],
+        ['Needs', prepared.use === undefined ? needs : 'Nobody else'],
         isEmergency ? ['Emergency', 'It is rolled back unless it is ratified in time.'] : null,
         able.size === 0 ? null : ['Can approve', [...able].map(escapeLine).join(', ')],
         timing === undefined ? null : ['Timing', timing],
@@ -111,7 +122,7 @@ function Terms({
               'Waits',
               waits.map(({ code, message }) => <p key={code}>{escapeLine(plainWords(message))}</p>),
             ],
-        report === null ? ['Risk', 'No report yet.'] : null,
+        report === null && prepared.use === undefined ? ['Risk', 'No report yet.'] : null,
         rollback === undefined
           ? null
           : [
@@ -127,7 +138,7 @@ function Terms({
 
 const movedCodes: ReadonlySet<string> = new Set(['STALE_BASE', 'ASSERT_FAILED'])
 
-function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
+function Sign({ prepared: { message, use }, signer, signing, sent }: PreviewProps) {
   const [isSending, setSending] = useState(false)
   const [failure, setFailure] = useState<Failure | null>(null)
   const [index, setIndex] = useState<number | null>(null)
@@ -137,7 +148,10 @@ function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
   const canSign = obstacle === null && !isSending
   const isStuck = isStuckBy(obstacle, isSending)
   const { revision } = message.body
-  const label = revision === 1 ? 'Sign and propose' : `Sign revision ${revision}`
+  const label =
+    revision === 1
+      ? `Sign and ${use === undefined ? 'propose' : 'apply'}`
+      : `Sign revision ${revision}`
   const change = linkTo(['changes', message.body.changeId])
   // The answer came from the leader, and this node may not have applied the entry yet.
   const isKnownHere = useLive(
@@ -181,7 +195,7 @@ function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
         <button type="button" class="first" disabled={!canSign} onClick={() => void sign()}>
           {isSending && !isStuck ? 'Signing …' : label}
         </button>
-        <span class="quiet">This is not an approval.</span>
+        {use === undefined && <span class="quiet">This is not an approval.</span>}
       </p>
       <p class="quiet small">{signsAs}</p>
     </>

@@ -13,6 +13,7 @@ import { Field, Notice, submitTo } from '../parts/layout.js'
 import { useLive } from '../store.js'
 import { EditFields } from './edit-fields.js'
 import { newEdit, problemsOf, type Edit } from './edits.js'
+import { EndField, endProblem } from './end-field.js'
 import { settle } from './node-values.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
 import { Preview } from './preview.js'
@@ -50,9 +51,17 @@ export function ProposalForm({
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   // A draft that began with an earlier revision would undo the later one.
   const [address] = useState(location.hash + (revises?.opened.contentDigest ?? ''))
-  const { title = '', reason = '', ticket = '', activate } = fixed
+  const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
   const isEmergency = fixed.emergency === true
-  const blank = { edits, title, reason, ticket, isEmergency, isManual: activate === 'manual' }
+  const blank: Draft = {
+    edits,
+    title,
+    reason,
+    ticket,
+    lasts,
+    isEmergency,
+    isManual: activate === 'manual',
+  }
   const [draft, setDraft] = useState(unsent.get(address) ?? blank)
   const [isRestored, setRestored] = useState(unsent.has(address))
   const [isChecked, setChecked] = useState(false)
@@ -70,7 +79,7 @@ export function ProposalForm({
   }, [outcome])
 
   const change = (more: Partial<Draft>): Draft => {
-    const next = { ...draft, ...more }
+    const next = { ...draft, isOrdinary: false, ...more }
     setDraft(next)
     unsent.set(address, { ...next, edits: next.edits.map((edit) => ({ ...edit, secret: '' })) })
     return next
@@ -117,6 +126,7 @@ export function ProposalForm({
           ticketNeed={ticketNeed}
           {...{ draft, change, isChecked, isRollback }}
           isRevision={revises !== undefined}
+          canEnd={!isRollback && (!isFixed || lasts !== '')}
         />
         <p class="buttons">
           <button type="submit" class={isReady ? undefined : 'first'} disabled={obstacle !== null}>
@@ -146,6 +156,7 @@ export function ProposalForm({
             prepared={outcome.value}
             signer={signer}
             signing={setSigning}
+            askOrdinary={() => void ask(change({ isOrdinary: true }))}
             sent={() => unsent.delete(address)}
           />
         )}
@@ -179,10 +190,10 @@ function FalseAlarms({
   )
 }
 
-function isSound({ edits, title, ticket }: Draft): boolean {
+function isSound({ edits, title, ticket, lasts }: Draft): boolean {
   const isFine = (edit: Edit): boolean => Object.keys(problemsOf(edit, edits)).length === 0
   const isLink = ticket.trim() === '' || isTicket(ticket.trim())
-  return edits.every(isFine) && isLink && titleProblem(title) === null
+  return edits.every(isFine) && isLink && (titleProblem(title) ?? endProblem(lasts)) === null
 }
 
 function titleProblem(title: string): string | null {
@@ -236,9 +247,10 @@ function Explanation({
   isChecked,
   isRollback,
   isRevision,
+  canEnd,
   ticketNeed,
 }: Part & { readonly ticketNeed: TicketNeed } & Readonly<
-    Record<'isRollback' | 'isRevision', boolean>
+    Record<'isRollback' | 'isRevision' | 'canEnd', boolean>
   >) {
   const { title, reason, isEmergency, isManual } = draft
   const problem = isChecked ? titleProblem(title) : null
@@ -268,6 +280,9 @@ function Explanation({
         isChecked={isChecked}
         change={(ticket) => change({ ticket })}
       />
+      {canEnd && (
+        <EndField lasts={draft.lasts} isChecked={isChecked} change={(lasts) => change({ lasts })} />
+      )}
       {!isRollback && (
         <div>
           <label class="choice propose-choice">

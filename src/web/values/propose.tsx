@@ -5,8 +5,10 @@ import {
   readCurrent,
   rebaseLayouts,
   requestOf,
+  requestOfExtension,
   type ProposalRequest,
 } from '../../client/in-browser.js'
+import type { RequestedChange } from '../../client/review/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'
@@ -32,10 +34,38 @@ const noTerms: ProposalRequest = { ops: [], asserts: [], dependsOn: [] }
 
 export function Propose({ query }: { readonly query: Query }) {
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
-  return clusterId === undefined ? (
-    <PageHeader title="Propose a change" />
-  ) : (
+  if (clusterId === undefined) return <PageHeader title="Propose a change" />
+  const { extend } = query
+  return extend === undefined ? (
     <Started {...{ query, clusterId }} />
+  ) : (
+    <Extension changeId={extend} clusterId={clusterId} />
+  )
+}
+
+function Extension(requested: RequestedChange) {
+  const request = useSettled(async () => {
+    const { change, opened } = valueIn(await readOpened(requested, undefined))
+    if (change.end?.state === 'running') return requestOfExtension(nodeValues, opened)
+    throw new CountersignError(
+      'INPUT_INVALID',
+      'Only a temporary change that is running can be extended. Propose its values again instead.',
+    )
+  }, useSigner()?.keyId ?? '')
+  return (
+    <>
+      <PageHeader title="Extend a change" />
+      <Answered answer={request}>
+        {(fixed) => (
+          <ProposalForm fixed={fixed} edits={[]} isFixed>
+            <p>
+              This proposes the same values with a new end, which counts from when it takes effect.
+              Without an end they become permanent.
+            </p>
+          </ProposalForm>
+        )}
+      </Answered>
+    </>
   )
 }
 
@@ -72,7 +102,7 @@ function Started({ query, clusterId }: { readonly query: Query; readonly cluster
 }
 
 function Source({
-  change: { changeId, title, state, revision },
+  change: { changeId, title, state, end, revision },
   isRevised,
 }: Pick<OpenedChange, 'change'> & { readonly isRevised: boolean }) {
   const link = <TitleLink of={{ changeId, title }} />
@@ -83,7 +113,7 @@ function Source({
     </span>
   ) : (
     <span>
-      A copy of {link} <StateBadge state={state} />, based on the current values. It needs new
+      A copy of {link} <StateBadge of={{ state, end }} />, based on the current values. It needs new
       approvals.
     </span>
   )

@@ -74,7 +74,17 @@ function Ways({
   /** True if the user has chosen a new change although the pre-approved rollback is still open. */
   readonly isProposed: boolean
 }) {
-  const { changeId, state, wayBack: rollback, activation } = shown.change
+  const { changeId, state, wayBack: rollback, activation, end } = shown.change
+  if (end?.state === 'ended')
+    return <Notice>This change has ended, so there is nothing to roll back.</Notice>
+  if (end?.extendedBy !== undefined) {
+    return (
+      <Notice>
+        This change was extended.{' '}
+        <a href={linkTo(['changes', end.extendedBy])}>End its extension</a> instead.
+      </Notice>
+    )
+  }
   if (state === 'ROLLED_BACK') {
     return (
       <div class="stack" role="status">

@@ -8,11 +8,13 @@ import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { UnderStanding } from '../parts/routine-tags.js'
 import { Age } from '../parts/time.js'
 import { Units } from '../parts/units.js'
 import { TitleLink } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
+import { InForce } from '../standing/in-force.js'
 import { FreezeNotice } from '../timeline/freezes.js'
 import { useValuesVersion } from './node-values.js'
 import { PathTrail } from './path-trail.js'
@@ -59,8 +61,9 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
             <Panel title="Current value">
               <Current path={path} latest={latest} />
             </Panel>
+            <InForce path={path} />
             {latest !== undefined && ![restoreId, ''].includes(latest.changeId) && (
-              <Units changeId={latest.changeId} />
+              <Units changeId={latest.changeId} hasEnded={latest.isEnd === true} />
             )}
             {latest !== undefined && (
               <Panel title="History">
@@ -192,6 +195,12 @@ function Write({
         <p class="quiet">
           {changeId !== '' && <Age ms={at} />}
           {isActivation && ` by ${escapeLine(author)}`}
+          {isActivation && write.standing !== undefined && (
+            <>
+              {' '}
+              <UnderStanding name={write.standing} />
+            </>
+          )}
         </p>
       </div>
       <WriteReason write={write} />
@@ -217,9 +226,10 @@ function Write({
   )
 }
 
-function Signers({ author, approvers }: HistoryView) {
+function Signers({ author, approvers, isEnd = false }: HistoryView) {
+  if (isEnd && approvers.length === 0) return <p class="quiet">Its time was over</p>
   if (approvers.length === 0) return author === '' ? <p class="quiet">Done automatically</p> : null
-  const what = author === '' ? 'Asked for by' : 'Approved by'
+  const what = isEnd ? 'Ended early by' : author === '' ? 'Asked for by' : 'Approved by'
   return (
     <div class="row">
       <span class="quiet">{what}</span>

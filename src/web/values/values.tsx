@@ -1,5 +1,6 @@
 /** Browses the configuration by folder, or searches it. All choices are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { hasFeature } from '../../approval/index.js'
 import { escapeLine } from '../../client/review/index.js'
 import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/admin/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
@@ -11,6 +12,7 @@ import { PageHeader } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
+import { useFeatureLevel } from '../store.js'
 import { covers, FreezeNotice, useFreezes } from '../timeline/freezes.js'
 import { useValuesVersion } from './node-values.js'
 import { PathTrail } from './path-trail.js'
@@ -30,15 +32,23 @@ export function Values({ query }: { readonly query: Query }) {
   const chosen = { prefix, q, in: within, after }
   const { answer, isSearching } = useListing(chosen)
   const isRoot = prefix === '/'
+  const hasStanding = hasFeature(useFeatureLevel(), 'standingApprovals')
   return (
     <>
       <PageHeader
         title={isRoot ? 'Values' : escapeLine(prefix)}
         trail={isRoot ? undefined : <PathTrail of={prefix} />}
         actions={
-          <a class="button" href={linkTo(['propose'], { prefix })}>
-            Propose a new value
-          </a>
+          <>
+            {hasStanding && (
+              <a class="button" href={linkTo(['standing'], { q: isRoot ? '' : prefix })}>
+                Standing approvals
+              </a>
+            )}
+            <a class="button" href={linkTo(['propose'], { prefix })}>
+              Propose a new value
+            </a>
+          </>
         }
       />
       <div class="stack">

@@ -4,6 +4,8 @@ import { isOpen } from '../../approval/index.js'
 import {
   contentMove,
   escapeLine,
+  isRolledBack,
+  linkText,
   shownReport,
   signedRating,
 } from '../../client/review/index.js'
@@ -124,7 +126,10 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   const { change, opened, report } = shown
   const { body, contentDigest } = opened
   const isReview = awaitsSignatures(change)
-  const units = change.activation && <Units changeId={body.changeId} rules={change.rules} />
+  const follows = isOpen(change) ? linkText(body) : undefined
+  const units = change.activation && (
+    <Units changeId={body.changeId} rules={change.rules} hasEnded={change.end?.state === 'ended'} />
+  )
   return (
     <article class={isReview ? 'change in-review' : 'change'} data-checked={shown.isChecked}>
       <ChangeHeader shown={shown} />
@@ -145,9 +150,10 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         <Decide {...{ shown, latest, onReview }} />
       </aside>
       <div class="content stack">
-        {change.state === 'ROLLED_BACK' && <RollbackNotice changeId={body.changeId} />}
+        {isRolledBack(change) && <RollbackNotice changeId={body.changeId} />}
         {!isReview && units}
         <Objections shown={shown} />
+        {follows !== undefined && <Notice>{follows}</Notice>}
         <Concerns shown={shown} />
         <SinceRevision shown={shown} />
         <Values shown={shown} />
@@ -193,10 +199,7 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
 function Values({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened, diff, moved, report } = shown
   const { missing } = opened
-  const findings = useMemo(
-    () => findingsOf(shown),
-    [report, change, opened],
-  )
+  const findings = useMemo(() => findingsOf(shown), [report, change, opened])
   const mayComment = useMayComment(change)
   return (
     <Panel title={titleOf(change)}>

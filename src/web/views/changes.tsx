@@ -11,32 +11,37 @@ import { useLive } from '../store.js'
 
 const rowsOfPage = 50
 
-const ended = ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'STALE', 'SUPERSEDED', 'VOIDED']
+const closed = ['REJECTED', 'WITHDRAWN', 'EXPIRED', 'STALE', 'SUPERSEDED', 'VOIDED']
 
 interface Tab {
   /** The value of `show` in the URL. */
   readonly name: string
+  /** Default: the name. */
+  readonly label?: string
   /** Default: all states. */
   readonly states?: readonly string[]
   readonly order: 'opened' | 'decided'
 }
 
-const all: Tab = { name: '', order: 'opened' }
+const all: Tab = { name: '', label: 'All', order: 'opened' }
 
 const tabs: readonly Tab[] = [
   all,
   { name: 'Open', states: openStates, order: 'opened' },
-  { name: 'Decided', states: ['ACTIVE', 'ROLLED_BACK', ...ended], order: 'decided' },
+  { name: 'Decided', states: ['ACTIVE', 'ROLLED_BACK', ...closed], order: 'decided' },
   { name: 'Active', states: ['ACTIVE'], order: 'decided' },
   { name: 'Rolled back', states: ['ROLLED_BACK'], order: 'decided' },
-  { name: 'Ended', states: ended, order: 'decided' },
+  { name: 'Ended', label: 'Closed', states: closed, order: 'decided' },
 ]
 
 export function Changes({ query }: { readonly query: Query }) {
   const { show = '', q = '', prefix = '', author = '', before } = query
   const byState = useLive(({ nodeState }) => nodeState?.status.changes.byState) ?? {}
-  const countOf = ({ states = Object.keys(byState) }: Tab): number =>
-    states.reduce((sum, state) => sum + (byState[state] ?? 0), 0)
+  const ended = useLive(({ nodeState }) => nodeState?.status.changes.ended) ?? 0
+  // The node leaves temporary changes that have ended out of the list of rollbacks.
+  const countOf = ({ name, states = Object.keys(byState) }: Tab): number =>
+    states.reduce((sum, state) => sum + (byState[state] ?? 0), 0) -
+    (name === 'Rolled back' ? ended : 0)
   const tab = tabs.find(({ name }) => name === show) ?? all
   const isFiltered = q + prefix + author !== ''
   // Only the unfiltered first page refreshes. A search or a later page stays fixed while it is being read.
@@ -64,7 +69,7 @@ export function Changes({ query }: { readonly query: Query }) {
               href={linkWith({ show: each.name })}
               aria-current={each === tab ? 'true' : undefined}
             >
-              {each.name || 'All'}{' '}
+              {each.label ?? each.name}{' '}
               {!isFiltered && <span class="count">{countOf(each).toLocaleString('en')}</span>}
             </a>
           ))}

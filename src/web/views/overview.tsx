@@ -4,7 +4,12 @@ import { ChangeTable, decided } from '../changes/change-table.js'
 import { Alarms } from '../find/alarms.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useSearch, type SearchResult } from '../find/search.js'
-import { WaitingForAnybody, WaitingForOthers, WaitingForYou, waitingShownMax } from '../find/waiting.js'
+import {
+  WaitingForAnybody,
+  WaitingForOthers,
+  WaitingForYou,
+  waitingShownMax,
+} from '../find/waiting.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { ClusterPanel } from '../nodes/cluster-panel.js'
@@ -12,6 +17,7 @@ import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
 import { onDemand } from '../parts/on-demand.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
+import { InForce } from '../standing/in-force.js'
 import { useLive } from '../store.js'
 import { FreezeNotice } from '../timeline/freezes.js'
 
@@ -53,6 +59,7 @@ export function Overview({ query }: { readonly query: Query }) {
       </Answered>
       <RollbackNotice />
       <FreezeNotice />
+      {isListed.current && <InForce />}
       {signer !== null && waiting.kind === 'ready' && (
         <WaitingForOthers list={waiting.value.others} isAll={isAll} />
       )}

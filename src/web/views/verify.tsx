@@ -9,7 +9,7 @@ import { canonicalText } from '../../signing/index.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
-import { escapeJson, escapeLine } from '../../client/review/index.js'
+import { approvedText, escapeJson, escapeLine } from '../../client/review/index.js'
 
 interface ChosenFile {
   readonly name: string
@@ -105,8 +105,7 @@ function Result({ report: { verdict, findings, change } }: { readonly report: Pa
       {change !== null && (
         <>
           <p>
-            “<UserText of={change.title} />” by {change.author}, approved by{' '}
-            {change.approvers.join(', ')}.
+            “<UserText of={change.title} />” by {change.author}, {approvedText(change)}.
           </p>
           <p>
             Took effect at log index {change.index}, <Time ms={change.at} />.

@@ -1,0 +1,55 @@
+/** Opens the confirmation of an action on a change from a list, without leaving that list. */
+import { useState } from 'preact/hooks'
+import type { ChangeAction } from '../../client/review/index.js'
+import { Confirm } from '../changes/confirm.js'
+import { verifiedDiffs } from '../changes/old-values.js'
+import { readOpened, type OpenedChange } from '../changes/open-answer.js'
+import { useSigner } from '../keys/signer.js'
+import { FailureNote } from '../parts/answered.js'
+import { linkTo } from '../routes.js'
+import { useAttempt, valueIn } from '../values/node-values.js'
+
+export function ActionButton({
+  changeId,
+  action,
+  label,
+}: {
+  readonly changeId: string
+  readonly action: ChangeAction
+  readonly label: string
+}) {
+  const signer = useSigner()
+  const { attempt, isBusy, failure } = useAttempt()
+  const [shown, setShown] = useState<OpenedChange | null>(null)
+  const [isSigned, setSigned] = useState(false)
+  if (signer === null) return null
+  if (isSigned) return <p role="status">Your request is signed.</p>
+  const open = async (): Promise<void> => {
+    const found = valueIn(
+      await readOpened({ changeId, clusterId: signer.clusterId }, signer.person),
+    )
+    setShown({ ...found, ...(await verifiedDiffs(found)) })
+  }
+  return (
+    <>
+      <button type="button" aria-busy={isBusy} onClick={() => attempt(open)}>
+        {label}
+      </button>
+      {failure !== null && <FailureNote failure={failure} />}
+      {shown !== null && (
+        <Confirm
+          action={action}
+          shown={shown}
+          latest={shown}
+          signer={signer}
+          comment=""
+          close={(result) => {
+            setShown(null)
+            setSigned(result !== null)
+          }}
+          onReview={() => location.assign(linkTo(['changes', changeId]))}
+        />
+      )}
+    </>
+  )
+}

@@ -1,0 +1,144 @@
+/** One standing approval, with what the owner of the open key can do under it. */
+import { useState } from 'preact/hooks'
+import { deploymentsPrefix, pathsOfStanding } from '../../approval/index.js'
+import { readCurrent } from '../../client/in-browser.js'
+import { escapeLine, standingWarning } from '../../client/review/index.js'
+import { standingText } from '../../describe/index.js'
+import type { EntryView, StandingView } from '../../queries/index.js'
+import { nodeChanges } from '../changes/objections.js'
+import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
+import { useSigner, type Submitted } from '../keys/signer.js'
+import { Answered, FailureNote } from '../parts/answered.js'
+import { Notice } from '../parts/layout.js'
+import { shortTimeText } from '../parts/units.js'
+import { linkTo } from '../routes.js'
+import { useLive } from '../store.js'
+import { nodeValues, useAttempt, useRefreshed } from '../values/node-values.js'
+import { ActionButton } from './action-button.js'
+import { ApprovalState } from './approval-state.js'
+import { Choice, Current, type ChosenValue } from './choice.js'
+import { signUse } from './sign-use.js'
+import { mayChoose } from './standing-list.js'
+
+interface CardProps {
+  readonly approval: StandingView
+}
+
+export function ApprovalCard({ approval }: CardProps) {
+  const { name, changeId, document, approvers, maySuspend, suspended, state } = approval
+  const signer = useSigner()
+  const version = useLive(({ nodeState }) => nodeState?.version)
+  const paths = pathsOfStanding(document).filter((path) => !path.startsWith(deploymentsPrefix))
+  const [clicks, setClicks] = useState(0)
+  const read = useRefreshed(async () => {
+    const [{ entries }, { value }] = await Promise.all([
+      readCurrent(nodeValues, paths),
+      nodeChanges.getChange(changeId),
+    ])
+    return { current: entries, warnings: value.warnings ?? [] }
+  }, [version, clicks, signer?.keyId].join())
+  const warning = standingWarning(approval, Date.now())
+  const canSuspend =
+    signer !== null &&
+    maySuspend.includes(signer.person) &&
+    suspended?.why !== 'person' &&
+    state !== 'expired'
+  return (
+    <section class="panel stack standing-card" aria-label={name}>
+      <header>
+        <h2>{name}</h2>
+        <ApprovalState approval={approval} />
+      </header>
+      <p>{standingText(document, shortTimeText)}</p>
+      {warning !== undefined && (
+        <Notice tone="warn">
+          {warning} To renew it: <code>countersign allow {name} --renew</code>
+        </Notice>
+      )}
+      <Answered answer={read}>
+        {({ current, warnings }) => (
+          <>
+            {warnings.map((text) => (
+              <Notice key={text} tone="warn">
+                {escapeLine(text)}
+              </Notice>
+            ))}
+            {document.choices === undefined ? (
+              paths.map((path) => <Current key={path} path={path} entry={current.get(path)} />)
+            ) : (
+              <Choices
+                approval={approval}
+                current={current}
+                reread={() => setClicks((count) => count + 1)}
+              />
+            )}
+          </>
+        )}
+      </Answered>
+      <div class="standing-foot">
+        <a href={linkTo(['changes', changeId])}>Approved by {escapeLine(approvers.join(', '))}</a>
+        {canSuspend && <ActionButton changeId={changeId} action="reject" label="Suspend …" />}
+      </div>
+    </section>
+  )
+}
+
+function Choices({
+  approval,
+  current,
+  reread,
+}: CardProps & { readonly current: ReadonlyMap<string, EntryView>; readonly reread: () => void }) {
+  const { choices = [], lasts, stages } = approval.document
+  const signer = useSigner()
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
+  const obstacle = useObstacles()('propose')
+  const { attempt, isBusy, failure } = useAttempt()
+  const [done, setDone] = useState<Submitted | null>(null)
+  const choose = (values: readonly ChosenValue[]): void => {
+    if (signer === null) return
+    const ops = values.map(({ path, value }) => ({ action: 'put', path, value }) as const)
+    const request = { ops, asserts: [], dependsOn: [] }
+    setDone(null)
+    attempt(async () =>
+      setDone(
+        await signUse({ approval, request, seen: current, signer, logTimeMs }).finally(reread),
+      ),
+    )
+  }
+  const isOffered = mayChoose(approval, signer?.person)
+  const isRollingOut = [...current.values()].some(({ rollout }) => rollout !== undefined)
+  return (
+    <fieldset disabled={isBusy || obstacle !== null}>
+      {choices.map((choice, at) => (
+        <Choice
+          key={at}
+          choice={choice}
+          current={current}
+          lasts={lasts}
+          choose={isOffered ? choose : undefined}
+        />
+      ))}
+      {isOffered && isRollingOut && stages === 'none' && (
+        <Notice tone="warn">Setting a value that not all units have yet pauses its rollout.</Notice>
+      )}
+      {/* This line always has text, so that no button below moves under a finger. */}
+      <p role="status" class={done === null ? 'quiet' : undefined}>
+        {isBusy && 'Signing …'}
+        {done !== null && (
+          <>
+            Signed and active.{' '}
+            <a href={linkTo(['changes', done.changeId ?? ''])}>See which units have it</a>
+          </>
+        )}
+        {isOffered && !isBusy && done === null && effects[stages]}
+      </p>
+      {isStuckBy(obstacle, isBusy) && <Unconfirmed />}
+      {failure !== null && <FailureNote failure={failure} />}
+    </fieldset>
+  )
+}
+
+const effects = {
+  none: 'One click signs, and reaches all units at once.',
+  required: 'One click signs, and starts the required stages.',
+} as const

@@ -1,0 +1,38 @@
+/** Lists standing approvals with one sentence each. A name leads to the buttons. */
+import { standingText } from '../../describe/index.js'
+import type { StandingView } from '../../queries/index.js'
+import { Panel } from '../parts/layout.js'
+import { shortTimeText } from '../parts/units.js'
+import { linkTo } from '../routes.js'
+import { ApprovalState } from './approval-state.js'
+
+export function ApprovalRows({
+  title,
+  approvals,
+  shownMax,
+}: {
+  readonly title: string
+  readonly approvals: readonly StandingView[]
+  readonly shownMax?: number
+}) {
+  if (approvals.length === 0) return null
+  return (
+    <Panel
+      title={title}
+      count={approvals.length}
+      actions={shownMax !== undefined && <a href={linkTo(['standing'])}>See and use them</a>}
+    >
+      <ul class="standing-rows" aria-label={title}>
+        {approvals.slice(0, shownMax).map((approval) => (
+          <li key={approval.name}>
+            <p class="row">
+              <a href={linkTo(['standing'], { q: approval.name })}>{approval.name}</a>
+              <ApprovalState approval={approval} />
+            </p>
+            <p>{standingText(approval.document, shortTimeText)}</p>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  )
+}

@@ -1,0 +1,159 @@
+/** One choice of a standing approval: the current values, and the controls that set others. */
+import { useState } from 'preact/hooks'
+import { allowsValue, type AllowedValues } from '../../approval/index.js'
+import { contentLine, isSameWritten } from '../../client/review/index.js'
+import { allowedText } from '../../describe/index.js'
+import type { EntryView } from '../../queries/index.js'
+import type { Json } from '../../signing/index.js'
+import { submitTo } from '../parts/layout.js'
+import { linkTo } from '../routes.js'
+
+export interface ChosenValue {
+  readonly path: string
+  readonly value: Json
+}
+
+interface ChoiceProps {
+  readonly choice: readonly AllowedValues[]
+  readonly current: ReadonlyMap<string, EntryView>
+  /** How long a use lasts, if it ends by itself. */
+  readonly lasts: string | undefined
+  /** Undefined for a person who cannot use the approval. */
+  readonly choose: ((values: readonly ChosenValue[]) => void) | undefined
+}
+
+export const valueText = (value: Json): string => contentLine({ kind: 'value', value })
+
+export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
+  const [problem, setProblem] = useState<string | null>(null)
+  // A value that only some units have can still be set for all.
+  const isCurrent = ({ path, value }: ChosenValue): boolean =>
+    current.get(path)?.rollout === undefined &&
+    isSameWritten(current.get(path)?.content, { kind: 'value', value })
+  const submit = (given: FormData): void => {
+    const values = choice.map((allowed) => ({ path: allowed.path, value: valueIn(given, allowed) }))
+    const wrong = choice.find((allowed) => !allowsValue(allowed, valueIn(given, allowed)))
+    if (wrong !== undefined) setProblem(`Enter ${allowedText(wrong)}.`)
+    else if (values.every(isCurrent)) setProblem('That is set already.')
+    else {
+      setProblem(null)
+      choose?.(values)
+    }
+  }
+  const [only] = choice.length === 1 ? choice : []
+  const length = lasts === undefined ? '' : ` for ${lasts}`
+  const button = (
+    <button type="submit" class="first">
+      {only === undefined ? 'Set together' : 'Set'}
+      {length}
+    </button>
+  )
+  return (
+    <form class="standing-choice" noValidate onSubmit={submitTo(submit)}>
+      {choice.map((allowed) => (
+        <div key={allowed.path} role="group" aria-label={allowed.path}>
+          <Current path={allowed.path} entry={current.get(allowed.path)} />
+          {choose !== undefined && (
+            <p class="buttons">
+              {only !== undefined && 'values' in only ? (
+                only.values.map((value, at) => (
+                  <button
+                    key={at}
+                    type="submit"
+                    class="first"
+                    name={only.path}
+                    value={at}
+                    disabled={isCurrent({ path: only.path, value })}
+                  >
+                    <span>
+                      Set to <code>{valueText(value)}</code>
+                      {length}
+                    </span>
+                  </button>
+                ))
+              ) : (
+                <>
+                  <ValueField allowed={allowed} />
+                  {only !== undefined && button}
+                </>
+              )}
+            </p>
+          )}
+        </div>
+      ))}
+      {choose !== undefined && only === undefined && <p class="buttons">{button}</p>}
+      {problem !== null && (
+        <p class="failure" role="alert">
+          {problem}
+        </p>
+      )}
+    </form>
+  )
+}
+
+export function Current({
+  path,
+  entry,
+}: {
+  readonly path: string
+  readonly entry: EntryView | undefined
+}) {
+  return (
+    <p class="standing-current">
+      <a href={linkTo(['value'], { path })}>
+        <code>{path}</code>
+      </a>{' '}
+      is{' '}
+      {entry === undefined ? (
+        'not set'
+      ) : (
+        <code class="standing-value">{contentLine(entry.content)}</code>
+      )}
+      {entry?.rollout !== undefined && ', which not all units have yet'}
+    </p>
+  )
+}
+
+function ValueField({ allowed }: { readonly allowed: AllowedValues }) {
+  const label = `New value of ${allowed.path}`
+  if (!('values' in allowed)) {
+    const { path, min, max, type } = allowed
+    return (
+      <input
+        type="number"
+        name={path}
+        aria-label={label}
+        min={min}
+        max={max}
+        step={type === 'number' ? 'any' : 1}
+        placeholder={`${min} to ${max}`}
+      />
+    )
+  }
+  const [first = null, ...others] = allowed.values
+  if (others.length === 0)
+    return (
+      <span>
+        → <code class="standing-value">{valueText(first)}</code>
+      </span>
+    )
+  return (
+    <select name={allowed.path} aria-label={label}>
+      {allowed.values.map((value, at) => (
+        <option key={at} value={at}>
+          {valueText(value)}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+/** The form has the position of a listed value, or nothing if there is only one. An empty number gives null. */
+function valueIn(given: FormData, allowed: AllowedValues): Json {
+  const typed = given.get(allowed.path)
+  if ('values' in allowed) return allowed.values[Number(typed ?? 0)] ?? null
+  if (typed === '') return null
+  // Adding zero turns -0, which cannot be signed, into 0.
+  const number = Number(typed) + 0
+  return allowed.type === 'text' ? String(number) : number
+}

@@ -1,0 +1,72 @@
+/** The standing approvals and temporary changes. Cards keep their order, and what comes and goes stands below them. */
+import { pathsOfStanding } from '../../approval/index.js'
+import type { StandingList, StandingView } from '../../queries/index.js'
+import { SearchField } from '../find/search-field.js'
+import { CannotSign, useObstacles } from '../keys/can-sign.js'
+import { useSigner } from '../keys/signer.js'
+import { Answered, Empty } from '../parts/answered.js'
+import { PageHeader } from '../parts/layout.js'
+import { linkTo, type Query } from '../routes.js'
+import { ApprovalCard } from './approval-card.js'
+import { ApprovalRows } from './approval-rows.js'
+import { ownFirst, useStandingList } from './standing-list.js'
+import { TemporaryChanges } from './temporary-changes.js'
+
+/** Each card reads its values again after every change. */
+const cardsMax = 12
+
+export function Standing({ query: { q = '' } }: { readonly query: Query }) {
+  const answer = useStandingList()
+  const obstacle = useObstacles()('propose')
+  return (
+    <div class="standing">
+      <PageHeader title="Standing approvals" />
+      <div class="stack">
+        <CannotSign obstacle={obstacle} to="use one" />
+        <SearchField
+          label="Search standing approvals"
+          placeholder="Name or path"
+          text={q}
+          linkFor={(text) => linkTo(['standing'], { q: text })}
+        />
+        <Answered answer={answer}>
+          {(list) => <Found list={list} text={q.toLowerCase()} />}
+        </Answered>
+      </div>
+    </div>
+  )
+}
+
+function Found({
+  list: { approvals, temporary },
+  text,
+}: {
+  readonly list: StandingList
+  readonly text: string
+}) {
+  const has = (words: readonly string[]): boolean =>
+    words.some((word) => word.toLowerCase().includes(text))
+  const isExact = ({ name }: StandingView): number => Number(name === text)
+  const found = ownFirst(approvals, useSigner()?.person)
+    .filter(({ name, document }) => has([name, ...pathsOfStanding(document)]))
+    .sort((a, b) => isExact(b) - isExact(a))
+  return (
+    <>
+      {approvals.length === 0 && (
+        <Empty>
+          There are none yet. A standing approval lets one person set values that a quorum has
+          approved in advance. Propose one with <code>countersign allow</code>.
+        </Empty>
+      )}
+      {approvals.length > 0 && found.length === 0 && <Empty>No standing approval matches.</Empty>}
+      {found.slice(0, cardsMax).map((approval) => (
+        <ApprovalCard key={approval.changeId} approval={approval} />
+      ))}
+      <TemporaryChanges
+        approvals={approvals}
+        temporary={temporary.filter(({ standing = '', paths }) => has([standing, ...paths]))}
+      />
+      <ApprovalRows title="More standing approvals" approvals={found.slice(cardsMax)} />
+    </>
+  )
+}

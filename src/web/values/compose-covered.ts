@@ -1,0 +1,101 @@
+/** Composes and previews a request as a choice under a standing approval if one covers it, and else as an ordinary change. */
+import { hasFeature } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import {
+  composeProposal,
+  findUses,
+  nextRevisionOf,
+  type NamedStanding,
+  type Proposal,
+  type ProposalRequest,
+} from '../../client/in-browser.js'
+import { escapeLine, isSameWritten, plainWords } from '../../client/review/index.js'
+import { readReport } from '../../risk/index.js'
+import type { PreviewAnswer } from '../../server/admin/index.js'
+import type { OpenedChange } from '../changes/open-answer.js'
+import { preview, type Signer } from '../keys/signer.js'
+import { currentFeatureLevel } from '../store.js'
+import { valueIn } from './node-values.js'
+import { proposalSource, withRequiredStages } from './proposal-source.js'
+
+type Request = ProposalRequest & { readonly title: string }
+
+interface Composing {
+  readonly signer: Signer
+  readonly logTimeMs: number
+  /** For a revision: the change as it is now. */
+  readonly replaced: OpenedChange | undefined
+  readonly isOrdinary: boolean
+  /** It writes the current values again, with another end. */
+  readonly isExtension: boolean
+}
+
+export interface Covered {
+  readonly proposal: Proposal
+  readonly answer: PreviewAnswer
+  readonly use: NamedStanding | undefined
+  /** Why standing approvals on its paths are not used. Safe to print. */
+  readonly remarks: readonly string[]
+}
+
+export async function composeCovered(request: Request, composing: Composing): Promise<Covered> {
+  const { signer, logTimeMs, replaced, isOrdinary } = composing
+  const mayBeChoice =
+    !isOrdinary &&
+    replaced === undefined &&
+    hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
+  const { uses, misses } = mayBeChoice
+    ? await findUses(proposalSource(logTimeMs), request, signer.person)
+    : { uses: [], misses: [] }
+  const refusals: string[] = []
+  for (const { approval: use, request: asUse } of uses) {
+    if (use.document.choices === undefined) continue
+    const tried = await previewed(asUse, composing)
+    const { result } = tried.answer
+    if (result.kind !== 'refused') return { ...tried, use, remarks: [] }
+    const name = `The standing approval ${use.name}`
+    const why = escapeLine(plainWords(result.refusal.message))
+    refusals.push(why.startsWith(name) ? why : `${name} cannot be used now. ${why}`)
+  }
+  const remarks = refusals.length > 0 ? refusals : misses
+  return { ...(await previewed(request, composing)), use: undefined, remarks }
+}
+
+async function previewed(
+  request: Request,
+  composing: Composing,
+): Promise<Pick<Covered, 'proposal' | 'answer'>> {
+  const { isExtension } = composing
+  const attempt = async (asked: Request): Promise<Pick<Covered, 'proposal' | 'answer'>> => {
+    const proposal = await composed(asked, composing)
+    if (!isExtension && proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
+      throw new CountersignError(
+        'INPUT_INVALID',
+        'This changes nothing, so there is nothing to propose.',
+      )
+    }
+    return { proposal, answer: valueIn(await preview(proposal.message, composing.signer)) }
+  }
+  const first = await attempt(request)
+  const { result } = first.answer
+  const staged =
+    (isExtension || request.standing !== undefined) && result.kind === 'refused'
+      ? withRequiredStages(request, result.refusal)
+      : undefined
+  return staged === undefined ? first : attempt(staged)
+}
+
+function composed(request: Request, { signer, logTimeMs, replaced }: Composing): Promise<Proposal> {
+  const { clusterId, person, keyId } = signer
+  return composeProposal(proposalSource(logTimeMs), request, {
+    clusterId,
+    person,
+    keyId,
+    ...(replaced && nextRevisionOf(replaced.change, { clusterId })),
+    // A choice has no risk report, and its approval decides on its stages.
+    ...(request.standing === undefined && {
+      rate: async (first) => readReport(valueIn(await preview(first, signer)).risk)?.tier,
+      isAccepted: async (plain) => valueIn(await preview(plain, signer)).result.kind === 'accepted',
+    }),
+  })
+}

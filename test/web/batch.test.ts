@@ -1,0 +1,115 @@
+/** Approving all that waits in one step, on a phone. */
+import t from 'tap'
+import { linkedId } from '../../src/approval/linked-change.js'
+import { deploymentPath } from '../../src/client/deployments/index.js'
+import { encodeDetached } from '../../src/signing/index.js'
+import type { ProposeFields } from '../support/state-machine/harness.js'
+import type { ReviewHarness } from './review-harness.js'
+import { button, checkOnPhone, onPhone, proposeStanding, shop } from './routine-harness.js'
+
+/** `digit` makes up the digest and the commit. */
+function deployment(target: string, digit: string): ProposeFields {
+  const wanted = { target, digest: `sha256:${digit.repeat(64)}` } as const
+  const source = { repository: 'https://git.example/shop/web', commit: digit.repeat(40) }
+  const reason = encodeDetached('Commits since aaaaaaa:\nbbbbbbb Round the totals', '00'.repeat(16))
+  return {
+    by: 'alice',
+    title: `Deploy shop to ${target}`,
+    set: { [deploymentPath(wanted)]: { ...wanted, artifact: 'registry.example/shop', source } },
+    rationaleDigest: reason.digest,
+    detached: [reason.bytes],
+  }
+}
+
+function linked(harness: ReviewHarness): readonly [staging: string, production: string] {
+  const { changeId: first } = harness.propose(deployment('staging/shop', 'b'))
+  const changeId = linkedId('f'.repeat(32), first)
+  harness.propose({ ...deployment('prod/shop', 'b'), changeId, dependsOn: [first] })
+  return [first, changeId]
+}
+
+const setting = (harness: ReviewHarness, service: string): string =>
+  harness.propose({ by: 'alice', title: `Grow ${service}`, set: { [`/prod/${service}/pool`]: 60 } })
+    .changeId
+
+const approvedByCarol = (harness: ReviewHarness, ids: readonly string[]): boolean[] =>
+  ids.map((id) => harness.change(id).decisions.some(({ person }) => person === 'carol'))
+
+await t.test('one click approves what is shown and ticked, and nothing else', async (t) => {
+  const harness = shop()
+  harness.carry(deployment('prod/shop', 'a'), ['bob', 'carol'])
+  const [staging, production] = linked(harness)
+  for (const id of [staging, production]) harness.approve('bob', id)
+  const [cart, unticked] = [setting(harness, 'cart'), setting(harness, 'mail')]
+  harness.analyse(cart)
+  const standing = proposeStanding(harness, 'checkout')
+  const { page, node } = await onPhone(t, harness, '/')
+  await page.getByRole('link', { name: 'Review all' }).click()
+  await button(page, 'Sign: approve 3 of 3').waitFor()
+  const [artifact, grown] = await page.getByRole('article').allInnerTexts()
+  t.match(artifact, /staging\/shop[^]*Round the totals[^]*prod\/shop[^]*compare\/a{40}\.\.\.b{40}/)
+  t.match(grown, /50 → 60[^]*Low risk/)
+  t.match(
+    await page.getByRole('list', { name: 'Not in this review' }).innerText(),
+    /Allow checkout/,
+  )
+  await checkOnPhone(t, page, 'batch')
+
+  const late = harness.propose({ by: 'alice', set: { '/prod/late': 1 } })
+  node.applied(late.events)
+  await page.getByRole('checkbox', { name: 'Grow mail' }).uncheck()
+  await button(page, 'Sign: approve 2 of 3').click()
+  await page.getByText('Approved 2 of 2.').waitFor()
+  t.same(approvedByCarol(harness, [staging, production, cart]), [true, true, true])
+  t.same(approvedByCarol(harness, [unticked, standing, late.changeId]), [false, false, false])
+  t.equal(harness.state(staging), 'ACTIVE')
+})
+
+await t.test('what moves while it is read is not signed, and the rest is', async (t) => {
+  const harness = shop()
+  const [staging, production] = linked(harness)
+  const [revised, nowLast, same] = [
+    setting(harness, 'cart'),
+    setting(harness, 'mail'),
+    setting(harness, 'stock'),
+  ]
+  const { page } = await onPhone(t, harness, '/review')
+  await button(page, 'Sign: approve 4 of 4').waitFor()
+  harness.revise(revised, { by: 'alice', title: 'Grow cart', set: { '/prod/cart/pool': 6000 } })
+  harness.approve('bob', nowLast)
+  harness.reject('erin', staging)
+  await button(page, 'Sign: approve 4 of 4').click()
+  await page.getByText('Approved 1 of 4. See above').waitFor()
+  t.same(approvedByCarol(harness, [staging, production, revised, nowLast, same]), [
+    false,
+    false,
+    false,
+    false,
+    true,
+  ])
+  t.match(await page.getByRole('alert').allInnerTexts(), [
+    /rejected/,
+    /60 -> 6000/,
+    /Yours is the last/,
+  ])
+
+  await button(page, 'Review what waits now').click()
+  await page.getByText('50 → 6000').waitFor()
+})
+
+await t.test('a lost connection stops the batch, and a second click goes on', async (t) => {
+  const harness = shop()
+  const ids = ['cart', 'mail', 'stock'].map((service) => setting(harness, service))
+  const { page } = await onPhone(t, harness, '/review')
+  let sent = 0
+  await page.route('**/messages', (route) => (++sent === 2 ? route.abort() : route.continue()))
+  await button(page, 'Sign: approve 3 of 3').click()
+  await page.getByText('Approved 1 of 3. See above').waitFor()
+  t.same(approvedByCarol(harness, ids), [true, false, false])
+  await button(page, 'Sign: approve 2 of 3').click()
+  await page.getByText('Approved 3 of 3.').waitFor()
+  t.same(
+    ids.map((id) => harness.change(id).decisions.length),
+    [1, 1, 1],
+  )
+})
