@@ -42,6 +42,8 @@ export interface Approvals extends Quorum {
 }
 
 export function evaluateApprovals(context: ReadContext, change: ChangeRow): Approvals {
+  if (change.isChoice)
+    return { reached: true, seats: [], floor: { need: 0, have: 0, by: [] }, counted: [] }
   const binding = context.reader.binding(change)
   const counting = countingApprovals(context, change, binding)
   const quorum = matchQuorum(context, change, binding, counting.keys())
@@ -295,7 +297,6 @@ export function matchQuorum(
   approvers: Iterable<Id>,
 ): Quorum {
   const { governance } = context.state
-  if (change.isChoice) return { reached: true, seats: [], floor: { need: 0, have: 0, by: [] } }
   const { floor: minimum } = context.constants.genesis
   const author = governance.person(change.author)
   // An emergency that cannot lapse is for good, so it needs the minimum of any other change.
@@ -312,7 +313,8 @@ export function matchQuorum(
           author?.kind ?? 'agent',
         )
   const quorum = knownQuorum(governance, binding, [...approvers], approversMin)
-  return change.standing === undefined ? quorum : quorumOfForm(quorum, binding.rules, binding.tier)
+  const isOfForm = change.standing !== undefined && !change.isChoice
+  return isOfForm ? quorumOfForm(quorum, binding.rules, binding.tier) : quorum
 }
 
 /** Lists each counted approval with the required approvals that it fills: none if it counts only for the minimum. */

@@ -91,17 +91,14 @@ export function withWhatTheyRestOn(
   })
 }
 
-/** An end is never refused, so beneath it the unfinished rollouts and lapsed emergencies are skipped too. */
+/** An end is never refused, so beneath it the unfinished rollouts and lapsed or overdue emergencies are skipped too. */
 function skipEnded(state: State, write: Write, below: Revision, isUnderEnd: boolean): Write {
   const { path } = write.op
   const temporary = findTemporaryBefore(state, path, below)
   const [unsettled] = isUnderEnd ? unsettledBefore(state, path, below) : []
-  const gone =
-    temporary && isOver(state, temporary)
-      ? temporary
-      : unsettled && !isUnderReview(unsettled)
-        ? unsettled
-        : undefined
+  const mayReturn =
+    unsettled === undefined || (isUnderReview(unsettled) && !unsettled.review.overdue)
+  const gone = temporary && isOver(state, temporary) ? temporary : mayReturn ? undefined : unsettled
   const own = atPath(state.activationOf(gone)?.written ?? [], path)
   if (own === undefined) return write
   const content = contentAt(state, path, own.previousModRevision)
@@ -150,7 +147,13 @@ export function findLapsedUnder(
 ): ChangeRow | undefined {
   if (!hasFeature(state.governance, 'lapseByPath')) return undefined
   const under = unsettledBefore(state, path, state.activationOf(emergency)?.index ?? 0)
-  return [...under].find(({ review, closed }) => review !== undefined && closed !== undefined)
+  const lapsed = [...under].find(
+    ({ review, closed }) => review !== undefined && closed !== undefined,
+  )
+  // A temporary one is skipped, so its value does not come back.
+  return lapsed?.end === undefined || atPath(lapsed.end.kept?.paths ?? [], path)
+    ? lapsed
+    : undefined
 }
 
 /** The write that kept an overdue emergency from lapsing is undone, so the next Tick tries again. */

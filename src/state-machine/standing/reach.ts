@@ -18,6 +18,8 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { oneWayAmong } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkValues } from '../check-values.js'
+import type { StandingApproval } from '../../approval/documents/types.js'
+import { readershipOf } from '../readers/same-readers.js'
 
 /** Checks the change that writes a standing approval, at proposal and before activation. */
 export function checkStandingApproval(
@@ -50,7 +52,22 @@ export function checkStandingApproval(
     checkReach(state, { name, person: body.person, paths: pathsOfStanding(approval), rules }) ??
     (approval.forms &&
       checkFormsAllowed(name, constants.genesis.floor, effectOfStanding(approval, governance))) ??
+    checkSameReaders(state, approval) ??
     checkValues(context, values, () => new Map())
+  )
+}
+
+/** Every use of such a choice would be refused, and nobody would know before it is needed. */
+function checkSameReaders(state: State, { choices = [] }: StandingApproval): Refusal | null {
+  const readership = readershipOf(state)
+  const paths = choices
+    .map((choice) => choice.map(({ path }) => path))
+    .find((some) => new Set(some.map((path) => readership.of(path).key)).size > 1)
+  if (paths === undefined) return null
+  return refusal(
+    'READERS_DIFFER',
+    `One choice cannot have paths with different readers: ${paths.join(', ')}.`,
+    { paths },
   )
 }
 

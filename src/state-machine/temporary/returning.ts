@@ -18,7 +18,7 @@ import { checkSplitsNothing } from '../readers/same-readers.js'
 import { withoutIdleDeletions, type Covered } from '../rollback/covered.js'
 import { restoredBy } from '../rollback/plan.js'
 import { isOver, stillRestsOn, withWhatTheyRestOn } from '../rollback/rests-on.js'
-import { checkRestoresNoAccess, isForRetiredKey } from '../rollback/revocations.js'
+import { isForRetiredKey } from '../rollback/revocations.js'
 import { isRollingOut, isTemporary } from '../state/change-index.js'
 import type { Write } from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
@@ -71,7 +71,6 @@ function findKept(
   if (paths.some(isSystemPath)) {
     const fault =
       checkAfterState(context, { kind: change.kind, ops }) ??
-      checkRestoresNoAccess(context, change, ops) ??
       checkSplitsNothing(context, ops) ??
       checkValues(context, ops, () => new Map())
     // The message of a schema can quote restricted values.

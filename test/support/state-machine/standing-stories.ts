@@ -373,4 +373,25 @@ export const standingStories: readonly RoutineStory[] = [
       return scene.standing(scene.last)
     },
   ],
+  [
+    'the stages of a choice wait for the reports of units',
+    ['ACTIVE', [1, 1]],
+    (scene) => {
+      scene.rules(
+        usualRule({ stages: twoStages, bake: { for: '1h', reports: { from: ['developers'] } } }),
+      )
+      scene.allow({ stages: 'required' })
+      return [scene.use({ a: 2 }, { stages: twoStages }), scene.after(2 * hour)]
+    },
+  ],
+  [
+    'the paths of a choice have the same readers',
+    'READERS_DIFFER',
+    (scene) => {
+      scene.readers('c', 'alice')
+      return scene.allow({
+        choices: [['a', 'c'].map((name) => ({ path: scene.at(name), values: [2] }))],
+      })
+    },
+  ],
 ]

@@ -255,4 +255,37 @@ export const temporaryStories: readonly RoutineStory[] = [
       return [outcome(scene.harness.withdraw('bob', changeId)), scene.after(2 * hour)]
     },
   ],
+  [
+    'an emergency lapses over one that has ended',
+    [1, 1],
+    (scene) => {
+      scene.harness.carry({ ...emergency(scene.under({ a: 2, b: 2 })), lasts: '1m' }, ['bob'])
+      scene.emergency({ a: 3, c: 3 })
+      scene.after(2 * minute)
+      return scene.after(hour)
+    },
+  ],
+  [
+    'an overdue emergency does not return even for a moment',
+    1,
+    (scene) => {
+      scene.emergency({ a: 2 })
+      scene.set({ a: 3 }, { lasts: '1h' })
+      for (const ms of [10 * minute, hour]) scene.harness.tick(ms)
+      return scene.value('a')
+    },
+  ],
+  [
+    'a restriction can gain a name for a while, and lose none',
+    ['BODY_INVALID', 'OPEN'],
+    (scene) => {
+      scene.readers('vault/**', 'nobody')
+      return [['dev'], ['dev', 'nobody']].map((people) => {
+        const set = {
+          [`/sys/readers/${scene.name}`]: { paths: [scene.at('vault/**')], people, groups: [] },
+        }
+        return outcome(scene.harness.propose({ by: 'alice', kind: 'policy', lasts: '1h', set }))
+      })
+    },
+  ],
 ]
