@@ -359,6 +359,9 @@ export class FakeNode implements NodePort {
       keysOf: () => [],
       blockedByChecks: () => ({ failed: 1, pending: 2 }),
       rollbacks: () => [],
+      standingApprovals: () => inOneStep([]),
+      temporaryIds: () => inOneStep([]),
+      filterFor: this.present.filterFor,
       timeline: () => inOneStep({ events: [], isComplete: true }),
       freezes: () => inOneStep([]),
       search: ({ order, states, limit, behind: [before = Infinity] = [] }) => {

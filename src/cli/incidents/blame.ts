@@ -86,7 +86,11 @@ export function define(command: Command, open: OpenSession): void {
         () =>
           ranked.flatMap(({ changeId, title, state, scorePpm, votes, vetoes }) => [
             `${output.style.bold(shortId(changeId))}  ${(scorePpm / 1_000_000).toFixed(2)}  ${escapeLine(title)}${
-              state === 'ROLLED_BACK' ? '  (rolled back)' : ''
+              known.get(changeId)?.end?.state === 'ended'
+                ? '  (ended)'
+                : state === 'ROLLED_BACK'
+                  ? '  (rolled back)'
+                  : ''
             }`,
             ...votes.map(({ reason }) => `  ${escapeLine(reason)}`),
             ...vetoes.map((reason) => `  ruled out: ${escapeLine(reason)}`),

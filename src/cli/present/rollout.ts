@@ -59,7 +59,7 @@ export function pendingRolloutText(rollout: EntryRollout, has: number): string {
 
 /** Renders each stage and what blocks the next. `reviewLines` shows a rollout that has not started. */
 export function rolloutLines(
-  change: Pick<ChangeView, 'rollout' | 'explanation' | 'waiver'>,
+  change: Pick<ChangeView, 'rollout' | 'explanation' | 'waiver' | 'end'>,
   options: Options & { readonly adoption?: Adoption | undefined },
 ): string[] {
   const { rollout, explanation, waiver } = change
@@ -79,12 +79,16 @@ export function rolloutLines(
   const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
   const cured = curedText(rollout)
   const current = plan[stage]
+  const next =
+    state === 'ended' && change.end !== undefined
+      ? 'ended before its last stage'
+      : nextText(rollout, options)
   const where =
     isBrief && !isOver && current !== undefined
       ? `${stageText(current)} (${stageNumberText(rollout)}); `
       : ''
   return flatLines([
-    `Staged rollout: ${where}${nextText(rollout, options)}${isUncertain ? ', at the earliest' : ''}`,
+    `Staged rollout: ${where}${next}${isUncertain ? ', at the earliest' : ''}`,
     !isBrief && stageLines(rollout, isOver, style),
     cured !== undefined && `  ${cured}`,
     paused !== undefined && !isOver && `  ${style.yellow(pauseText(paused, options))}`,

@@ -7,7 +7,7 @@ import { lagText, roleText, verdictLines } from '../present/node-health.js'
 import { ratificationText, stateText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { distanceText, timeText } from '../../base/time-text.js'
-import { evaluateCluster, tookText } from '../../client/review/index.js'
+import { evaluateCluster, tookText, shownState } from '../../client/review/index.js'
 import {
   leaderStatus,
   newestStatus,
@@ -192,11 +192,11 @@ function changeLines(
   return table(
     ['  CHANGE', 'STATE', 'MISSING', 'AUTHOR', 'AGE', 'TITLE', 'DIFFERENCE'],
     changes.map((change) => {
-      const { changeId, state, author, openedAt, title, difference = '' } = change.summary
+      const { changeId, author, openedAt, title, difference = '' } = change.summary
       const isChosen = change === chosen
       return [
         isChosen ? style.bold(`> ${shortId(changeId)}`) : `  ${shortId(changeId)}`,
-        stateText(state, style),
+        stateText(shownState(change.summary), style),
         escapeLine(change.missing ?? '...'),
         escapeLine(author),
         distanceText(openedAt, Math.max(nowMs, openedAt)).replace(' ago', ''),

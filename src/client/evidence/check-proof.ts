@@ -290,7 +290,7 @@ function readStanding(
   const lacksStanding = missing.size > 0 || lines.includes(noReceipt)
   if (lacksStanding)
     faults.push(finding('standing', 'undecided', 'a standing approval has no receipt'))
-  return { standing: [...rows.values()].sort((a, b) => a.from - b.from), lacksStanding, faults }
+  return { standing: [...rows.values()].sort((a, b) => a.index - b.index), lacksStanding, faults }
 }
 
 type Fault = readonly [verdict: Verdict, why: string]

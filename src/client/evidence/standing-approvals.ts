@@ -27,6 +27,7 @@ export interface StandingRow {
   readonly author: string
   readonly approvers: readonly string[]
   readonly ticket: string
+  readonly index: number
   readonly from: number
   /** Set if it was renewed, edited or removed in the period. */
   readonly replacedAt?: number
@@ -90,6 +91,7 @@ export function standingRowOf(
     author: person,
     approvers: counted.map((one) => one.person),
     ticket,
+    index,
     from: at,
     ...(next && { replacedAt: next.at }),
     uses: period.writes.filter(({ standing }) => standing === changeId).length,

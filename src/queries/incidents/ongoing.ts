@@ -12,4 +12,6 @@ export interface OngoingIncident {
   readonly failing: number
   /** Those that have stopped reporting. */
   readonly silent: number
+  /** Set if the change was temporary, and its end has restored the earlier values. */
+  readonly hasEnded?: boolean
 }

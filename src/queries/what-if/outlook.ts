@@ -74,7 +74,7 @@ export const ruleFieldsInWhatIf: Readonly<
   notSecret: 'checked',
   rollback: 'checked',
   stages: (sides) =>
-    isRollback(sides.then) && (isEdited(sides, 'stages') || isEdited(sides, 'risk')),
+    mayBeExempt(sides.then) && (isEdited(sides, 'stages') || isEdited(sides, 'risk')),
   promote: mayLackPromotion,
   open: (sides) => sides.around.change.kind !== 'emergency' && mayExpire(sides, 'openMs'),
   ttl: (sides) => sides.around.change.kind === 'emergency' && mayExpire(sides, 'openMs'),
@@ -137,6 +137,11 @@ function findObstacles(scene: Scene, around: Circumstances): readonly Refusal[] 
   const { context, row } = scene
   const { state, reader } = context
   const [body, binding] = [reader.body(row), reader.binding(row)]
+  // The other rules bind its standing approval, which is a past change of its own.
+  if (row.isChoice)
+    return [checkAuthor(context, body, binding), timingObstacle(context, row)].flatMap(
+      (one) => one ?? [],
+    )
   const ofPast = (): readonly (Refusal | null | undefined)[] => [
     checkAuthor(context, body, binding),
     checkLayouts(context, body),
@@ -151,7 +156,7 @@ function findObstacles(scene: Scene, around: Circumstances): readonly Refusal[] 
   return [
     ...(around.change.activation === undefined ? [] : ofPast()),
     ticketRefusal(binding.rules, body),
-    isRollback(scene) ? null : stagesObstacle(context, row),
+    mayBeExempt(scene) ? null : stagesObstacle(context, row),
     checkStaged(context, body, binding),
     promotionFault(scene, around),
     failedCheckObstacle(context, row),
@@ -161,7 +166,7 @@ function findObstacles(scene: Scene, around: Circumstances): readonly Refusal[] 
 }
 
 function promotionFault(scene: Scene, around: Circumstances): Refusal | null {
-  if (isRollback(scene) || !around.isComplete) return null
+  if (mayBeExempt(scene) || !around.isComplete) return null
   const { context, row } = scene
   const { reader } = context
   const refused =
@@ -172,7 +177,7 @@ function promotionFault(scene: Scene, around: Circumstances): Refusal | null {
 
 /** The nodes keep a record of units only under a rule that is in force. A value that is too young fails without it. */
 function isPromotionUnknown(scene: Scene, { isComplete }: Circumstances): boolean {
-  if (isRollback(scene) || !isComplete) return true
+  if (mayBeExempt(scene) || !isComplete) return true
   const { logTime } = scene.context.state
   const unmet = standings(scene.context, scene.row).filter(({ at = Infinity }) => at > logTime)
   return (
@@ -191,8 +196,14 @@ function mayLackPromotion(sides: Comparison): boolean {
   return !isEvaluated || isEdited(sides, 'promote')
 }
 
-/** A rollback needs neither stages nor a promotion while its target bakes, and no view says until when that was. */
-const isRollback = ({ row }: Scene): boolean => row.kind === 'rollback'
+/**
+ * A rollback needs neither stages nor a promotion while its target bakes, and no view says until when that was.
+ * Nor does a view say whether a temporary change without stages extends another.
+ */
+function mayBeExempt({ context, row }: Scene): boolean {
+  const { lasts, stages } = context.reader.body(row)
+  return row.kind === 'rollback' || (lasts !== undefined && stages === undefined)
+}
 
 const termsOf = ({ context, row }: Scene): Terms => context.reader.binding(row).terms
 

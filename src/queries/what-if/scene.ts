@@ -174,7 +174,7 @@ function relatedRow(view: ChangeView, index: Revision): ChangeRow {
 }
 
 function putChange(state: State, view: ChangeView): ChangeRow {
-  const { changeId, sponsor, activation } = view
+  const { changeId, sponsor, standing, activation } = view
   let authorSet: ChangeRow['authorSet'] = []
   for (const revision of view.revisions) {
     const stored = { ...revision, changeId, result }
@@ -187,7 +187,8 @@ function putChange(state: State, view: ChangeView): ChangeRow {
   const row: ChangeRow = {
     ...plainRow(view),
     ...(activation && { state: 'APPROVED' }),
-    ...definedFields({ sponsor }),
+    ...definedFields({ sponsor, standing }),
+    ...(standing !== undefined && activation?.counted.length === 0 && { isChoice: true }),
     authorSet,
     // If no risk report arrives, the highest tier applies eventually.
     risk: {

@@ -114,7 +114,13 @@ export class IncidentSurvey implements IncidentNews {
     const reaching: ReachingChange[] = []
     for (const change of changes) {
       const { changeId, delivery, paths, overwritten, rollback } = change
-      const now = { delivery, paths, overwritten, rolledBackAt: rollback?.index }
+      const now = {
+        delivery,
+        paths,
+        overwritten,
+        rolledBackAt: rollback?.index,
+        isEnd: rollback?.isEnd,
+      }
       const known = this.#episodes.get(changeId)?.change.reach
       reaching.push({ ...change, reach: known?.isCurrent(now) === true ? known : new Reach(now) })
       yield 0
@@ -196,11 +202,21 @@ export class IncidentSurvey implements IncidentNews {
       const incident = incidents.find((one) => one.changeId === changeId)
       if (!this.#lasts(episode, incident) && !listed.has(changeId)) continue
       const { title, rollback } = episode.change
-      const state = rollback === undefined ? (incident?.state ?? 'unblamed') : 'rolled-back'
+      const hasEnded = rollback?.isEnd === true
+      const state =
+        rollback === undefined || hasEnded ? (incident?.state ?? 'unblamed') : 'rolled-back'
       const isFresh = this.#nowMs < episode.seenAt + calmMs
       const { failing, silent } = isFresh ? episode.units : { failing: 0, silent: 0 }
       const since = Math.min(episode.since, listed.get(changeId)?.since ?? Infinity)
-      listed.set(changeId, { changeId, title, state, since, failing, silent })
+      listed.set(changeId, {
+        changeId,
+        title,
+        state,
+        since,
+        failing,
+        silent,
+        ...(hasEnded && { hasEnded }),
+      })
     }
     if (listed.size === 0) return []
     // A lost host that ran many services must not crowd out a service that fails.

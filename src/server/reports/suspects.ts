@@ -24,7 +24,15 @@ export function* explainSuspects(
   if (troubled.length === 0) return []
   const changes: Reach[] = []
   for (const { delivery, paths, overwritten, rollback } of yield* paced(deliveries)) {
-    changes.push(new Reach({ delivery, paths, overwritten, rolledBackAt: rollback?.index }))
+    changes.push(
+      new Reach({
+        delivery,
+        paths,
+        overwritten,
+        rolledBackAt: rollback?.index,
+        isEnd: rollback?.isEnd,
+      }),
+    )
     yield 0
   }
   const history: History = {

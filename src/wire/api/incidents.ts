@@ -104,6 +104,7 @@ export const ongoingIncident = message(() => v1.OngoingIncident, {
   since: uint64,
   failing: number,
   silent: number,
+  hasEnded: optional(flag),
 }) satisfies Converts<OngoingIncident>
 
 const timelineEvent = message(() => v1.TimelineEvent, {

@@ -75,7 +75,7 @@ await t.test('a use of a form asks for one approval', (t) => {
 
 await t.test('a restricted use does not name its standing approval', (t) => {
   const { scene, told } = begin()
-  scene.readers('a', 'alice', 'bob', 'carol', 'dev')
+  scene.readers('**', 'alice', 'bob', 'carol', 'dev')
   scene.use({ a: 2 })
   const [notice] = told('change.active')
   t.match(notice?.text, /dev used a standing approval/)

@@ -44,10 +44,7 @@ await t.test("the state of a standing approval follows the node's clock", (t) =>
   )
   scene.rules(
     usualRule({
-      require: [
-        { count: 1, group: 'operators' },
-        { count: 1, group: 'security' },
-      ],
+      need: [{ count: 3, group: 'operators' }],
     }),
   )
   t.equal(list().approvals[0]?.state, 'quorum-lost')
@@ -167,10 +164,10 @@ await t.test(
   'nothing tells an outsider that a public choice was made at a restricted path',
   (t) => {
     const { harness, scene, reads } = begin()
-    scene.readers('a', 'alice', 'bob', 'carol', 'dev')
+    scene.readers('vault', 'alice', 'bob', 'carol', 'dev')
     scene.allow({
       perDay: 1,
-      choices: [['/shop/a', '/shop/b'].map((path) => ({ path, values: [5] }))],
+      choices: [['/shop/b', '/shop/vault'].map((path) => ({ path, values: [5] }))],
     })
     const approval = scene.last
     const staged = scene.set({ b: 2 }, { stages: twoStages })
@@ -179,7 +176,7 @@ await t.test(
       publicReads(reads).change(approval),
     ]
     const before = seen()
-    t.equal(scene.use({ a: 5, b: 5 }, { lasts: '1h' }), 'ACTIVE')
+    t.equal(scene.use({ b: 5, vault: 5 }, { lasts: '1h' }), 'ACTIVE')
     t.strictSame(seen(), before)
     t.strictSame(
       [reads, publicReads(reads)].map((one) => [

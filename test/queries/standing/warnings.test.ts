@@ -45,7 +45,7 @@ await t.test('a change of keys, groups or rules says what it does to standing ap
   })
   const needing = (count: number) => ({
     '/sys/policies/shop': json(
-      policy(usualRule({ paths: ['/shop/**'], require: [{ count, group: 'operators' }] })),
+      policy(usualRule({ paths: ['/shop/**'], need: [{ count, group: 'operators' }] })),
     ),
   })
   t.match(preview(revoking('bob')), /It stops these standing approvals.*: shop\./)
@@ -91,7 +91,7 @@ await t.test('a choice says what it pauses and closes, and a rollback what it su
 
 await t.test('approvers learn that choices are public, and that windows limit them', (t) => {
   const { harness, scene } = begin()
-  scene.readers('a', 'alice', 'bob', 'carol')
+  scene.readers('**', 'alice', 'bob', 'carol')
   scene.rules(onTuesday)
   scene.allow({}, [])
   t.match(harness.change(scene.last).warnings, [

@@ -4,6 +4,7 @@ import type { AuditLogFacts } from '../../../src/node/ports/index.js'
 import { metricCatalogue } from '../../../src/server/admin/metric-catalogue.js'
 import { createMetrics } from '../../../src/server/admin/metrics.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
+import { RoutineScene, routineHarness } from '../../support/state-machine/routine-scene.js'
 
 /** Sample lines by name with labels, as Prometheus reads them. */
 function samples(text: string): Map<string, number> {
@@ -244,4 +245,25 @@ await t.test('what each webhook took', async (t) => {
     [1, 4, 3, 2],
   )
   t.equal(seen.get(`countersign_webhook_gone${labels}`), 1)
+})
+
+await t.test('uses and ends are counted, and an end is no rollback', async (t) => {
+  const harness = routineHarness()
+  const scene = new RoutineScene(harness, 'shop')
+  const until = harness.now + 60_000
+  scene.allow({ until })
+  const node = Object.assign(new FakeNode(), { machine: harness.machine })
+  const metrics = createMetrics(node, { tickMs: 10 })
+  t.teardown(() => metrics.close())
+  const use = harness.propose({ by: 'dev', standing: 'shop', set: { '/shop/a': 2 }, lasts: '1m' })
+  for (const { events } of [use, harness.tick(), harness.tick(60_000)]) node.applied(events)
+  const seen = samples(await metrics.text())
+  t.equal(seen.get('countersign_standing_uses_total'), 1)
+  t.equal(seen.get('countersign_temporary_ends_total{outcome="ok"}'), 1)
+  t.equal(seen.get('countersign_changes_entered_total{state="ENDED"}'), 1)
+  t.equal(seen.get('countersign_changes_entered_total{state="ROLLED_BACK"}'), undefined)
+  t.equal(
+    seen.get('countersign_standing_approval_expiry_timestamp_seconds{name="shop",state="expired"}'),
+    until / 1000,
+  )
 })

@@ -78,11 +78,14 @@ const sameHarmMs = 15 * 60 * 1000
 /** Returns null if another notice tells of it: the change was blamed, or the recovery from its rollback is awaited. */
 function unwellEvent(
   reads: ConfigReads,
-  { changeId, state, since, failing }: OngoingIncident,
+  { changeId, state, since, failing, hasEnded = false }: OngoingIncident,
 ): NoticeEvent | null {
   const change = reads.delivered(changeId)
   // The list of incidents is up to two seconds older than the state.
-  if (change === undefined || (change.rollback !== undefined && state !== 'rolled-back'))
+  if (
+    change === undefined ||
+    (change.rollback !== undefined && state !== 'rolled-back' && !hasEnded)
+  )
     return null
   if (state !== 'unblamed') {
     const incident = reads.incident(changeId)
