@@ -160,34 +160,36 @@ await t.test('a use of a form waits for any one approver', (t) => {
   t.end()
 })
 
-await t.test(
-  'nothing tells an outsider that a public choice was made at a restricted path',
-  (t) => {
-    const { harness, scene, reads } = begin()
-    scene.readers('vault', 'alice', 'bob', 'carol', 'dev')
-    scene.allow({
-      perDay: 1,
-      choices: [['/shop/b', '/shop/vault'].map((path) => ({ path, values: [5] }))],
-    })
-    const approval = scene.last
-    const staged = scene.set({ b: 2 }, { stages: twoStages })
-    const seen = () => [
-      atOnce(listStanding(() => publicReads(reads), harness.now)),
-      publicReads(reads).change(approval),
-    ]
-    const before = seen()
-    t.equal(scene.use({ b: 5, vault: 5 }, { lasts: '1h' }), 'ACTIVE')
-    t.strictSame(seen(), before)
-    t.strictSame(
-      [reads, publicReads(reads)].map((one) => [
-        one.history('/shop/b', { limit: 1 })[0]?.standing,
-        one.change(staged)?.rollout?.paused?.standing,
-      ]),
-      [
-        ['shop', 'shop'],
-        [undefined, undefined],
-      ],
-    )
-    t.end()
-  },
-)
+await t.test('an outsider is not told of a choice at a restricted path', (t) => {
+  const { harness, scene, reads } = begin()
+  scene.readers('**', 'alice', 'bob', 'carol', 'dev')
+  scene.allow({ perDay: 1 })
+  const approval = scene.last
+  const seen = () => [
+    atOnce(listStanding(() => publicReads(reads), harness.now)),
+    publicReads(reads).change(approval),
+  ]
+  const before = seen()
+  t.equal(scene.use({ a: 5 }, { lasts: '1h' }), 'ACTIVE')
+  t.strictSame(seen(), before)
+  t.end()
+})
+
+await t.test('a use that has become restricted in part does not name its approval', (t) => {
+  const { scene, reads } = begin()
+  scene.allow({ choices: [['/shop/b', '/shop/vault'].map((path) => ({ path, values: [5] }))] })
+  const staged = scene.set({ b: 2 }, { stages: twoStages })
+  scene.use({ b: 5, vault: 5 })
+  scene.rollBack(staged)
+  scene.after(day)
+  scene.set({ b: 6 })
+  scene.after(day)
+  scene.readers('vault', 'alice', 'bob', 'carol')
+  const namesIn = (one: ReturnType<typeof publicReads>) => [
+    one.history('/shop/b', { limit: 9 }).find(({ author }) => author === 'dev')?.standing,
+    one.change(staged)?.rollout?.paused?.standing,
+  ]
+  t.strictSame(namesIn(reads), ['shop', 'shop'])
+  t.strictSame(namesIn(publicReads(reads)), [undefined, undefined])
+  t.end()
+})
