@@ -198,11 +198,13 @@ export function isPlainRollback({
   first,
   asked,
   closes = [],
+  suspends = [],
+  overwrites = [],
 }: RollbackView): boolean {
   return (
     (state === 'planned' || state === 'open') &&
     steps.every(({ does }) => does !== 'writes') &&
-    stays.length + first.length + asked.length + closes.length === 0
+    [stays, first, asked, closes, suspends, overwrites].every(({ length }) => length === 0)
   )
 }
 

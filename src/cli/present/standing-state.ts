@@ -52,8 +52,14 @@ function stateText(view: StandingView): string {
 function renewalLines(view: StandingView, { style, nowMs }: Options): string[] {
   const warning = standingWarning(view, nowMs)
   if (warning === undefined) return []
+  // The line above has already given the other reasons.
+  const isTold = ['suspended', 'expired', 'restored'].includes(view.state)
+  const only =
+    view.state === 'suspended' && view.suspended?.why !== 'person' && view.document.choices
+      ? ', except to go back to the previous values'
+      : ''
   return [
-    `  ${style.yellow('warning')}: ${warning}`,
+    `  ${style.yellow('warning')}: ${isTold ? `Nobody can use it${only}.` : warning}`,
     `  To renew it: countersign allow ${escapeLine(view.name)} --renew`,
   ]
 }
@@ -64,12 +70,12 @@ function keptLines(kept: EndView['kept'], { style }: Options): string[] {
 
 /** For the change that wrote a standing approval, and for a use of one. */
 export function standingLines(
-  { standingApproval: view, standing, activation }: ChangeView,
+  { standingApproval: view, activation }: ChangeView,
   options: Options,
 ): string[] {
-  if (standing !== undefined && activation?.standing !== undefined) {
+  if (activation?.standing !== undefined) {
     const id = escapeLine(shortId(activation.standing))
-    return [`A quorum approved ${escapeLine(standing)} in advance: countersign show ${id}`]
+    return [`A quorum gave its standing approval in advance: countersign show ${id}`]
   }
   if (view === undefined) return []
   const name = escapeLine(view.name)

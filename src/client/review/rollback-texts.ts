@@ -118,6 +118,7 @@ const reasons: Readonly<Record<string, string>> = {
   author: 'The author turned the rollback off.',
   delay: 'Its rollback plan weakens a rule, and that needs a delay.',
   revocation: 'One person cannot undo a revocation, or give access back.',
+  standing: 'One person can suspend it at any time, with `countersign allow NAME --suspend`.',
   'one-way': 'All of its paths are one-way.',
   paths: 'Only some of its paths may be rolled back. Propose those on their own to get one.',
 }

@@ -119,8 +119,8 @@ export function logEvent(
       log.info({ index, changeId: event.changeId, ...entry.requestId() }, 'a rollout was resumed')
       return
     case 'stateChanged': {
-      // Only transitions that the cluster decides have a code: STALE, EXPIRED, VOIDED.
-      if (event.code === undefined) return
+      // Only transitions that the cluster decides have a code: STALE, EXPIRED, VOIDED. An end has its own event.
+      if (event.code === undefined || event.code === 'ENDED') return
       const { changeId, from, to, code } = event
       log.info(
         { index, changeId, from, to, code, ...entry.requestId() },

@@ -8,6 +8,8 @@ import { contentAfter, type Parts } from '../../state-machine/state/config-tree.
 import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
+import { findTemporaryBefore } from '../../state-machine/rollback/rests-on.js'
+import { atPath } from '../../approval/forms/path-list.js'
 
 export interface FirstWrites {
   readonly writes: readonly FirstWrite[]
@@ -38,7 +40,7 @@ export function firstWrites({ state, reader }: ReadContext, change: ChangeRow): 
   const written = state.activationOf(change)?.written
   // The rows that it wrote are cheaper than its body, which may hold thousands of values.
   if (written !== undefined)
-    return { writes: firstOf(written).map((one) => readWrite(state, one)), count }
+    return { writes: firstOf(written).map((one) => readWrite(state, change, one)), count }
   const { ops, base } = reader.body(change)
   let parts: Parts | undefined
   const writeOf = (op: Op): FirstWrite => {
@@ -63,8 +65,20 @@ function firstOf<Write extends { readonly path: Path }>(
   return settings.length > 0 ? settings : writes.slice(0, writesMax)
 }
 
-function readWrite(state: State, written: Activation['written'][number]): FirstWrite {
-  const { path, modRevision, previousModRevision: replaced } = written
+type Written = Activation['written'][number]
+
+/** An extension repeats the values that it replaces, so it is compared with those from before the first change. */
+function replacedBy(state: State, change: ChangeRow, written: Written): Revision {
+  const earlier = change.end && findTemporaryBefore(state, written.path, written.modRevision)
+  const own = atPath(state.activationOf(earlier)?.written ?? [], written.path)
+  return own !== undefined && earlier?.end.over?.extendedBy === change.changeId
+    ? replacedBy(state, earlier, own)
+    : written.previousModRevision
+}
+
+function readWrite(state: State, change: ChangeRow, written: Written): FirstWrite {
+  const { path, modRevision } = written
+  const replaced = replacedBy(state, change, written)
   const after = contentAt(state, path, modRevision)
   if (after?.kind === 'detached' && isTooLarge(path, after)) return unread(path, after, replaced)
   return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }

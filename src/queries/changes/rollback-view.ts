@@ -1,4 +1,4 @@
-import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
+import { standingWrittenBy, type Hex16, type Id, type Ms, type Path } from '../../approval/index.js'
 import { isMember, isOpen, possibleApprovers, replacesPath } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -28,6 +28,8 @@ import { hasEnded, isTemporary } from '../../state-machine/state/change-index.js
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
   if (isOpen(change)) {
+    if (standingWrittenBy(context.reader.body(change).ops))
+      return { ...nothing, state: 'none', why: 'standing' }
     const found = decideGrant(context, change)
     if (found.kind === 'none') return { ...nothing, state: 'none', why: found.why }
     const { grant } = found

@@ -205,6 +205,8 @@ function putVerdicts(state: State, view: ChangeView, row: ChangeRow, rulesDigest
   const { changeId, revision, contentDigest } = row
   const about = { changeId, contentDigest, rulesDigest, riskDigest: view.riskDigest, result }
   for (const one of view.decisions) {
+    // A later rejection has suspended a standing approval.
+    if (one.index > (view.activation?.index ?? Infinity)) continue
     // The view of a past change marks only the needed approvals as counting.
     if (view.activation ? one.revision !== revision || one.decision === 'ratify' : !one.counts)
       continue

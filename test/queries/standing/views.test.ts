@@ -193,3 +193,17 @@ await t.test('a use that has become restricted in part does not name its approva
   t.strictSame(namesIn(publicReads(reads)), [undefined, undefined])
   t.end()
 })
+
+await t.test('an extension is listed in place of its change, with the value that returns', (t) => {
+  const { harness, scene, list } = begin()
+  const ids = ['1h', '2h', '3h'].map((lasts) => scene.set({ a: 2 }, { lasts }))
+  t.strictSame(
+    ids.map((id) => shownState(harness.change(id))),
+    ['EXTENDED', 'EXTENDED', 'ACTIVE'],
+  )
+  t.strictSame(
+    list().temporary.map(({ difference }) => difference),
+    ['a 1 -> 2'],
+  )
+  t.end()
+})
