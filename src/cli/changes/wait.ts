@@ -16,6 +16,7 @@ import {
   recoveredText,
   waitsFor,
   waitsForText,
+  shownState,
 } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { explain } from '../failure-text.js'
@@ -266,8 +267,8 @@ class Wait {
   }
 
   #failure(code: ErrorCode, message: string, next: string, { change, adoption }: Standing) {
-    const { changeId, state } = change
-    const details = { changeId, state, adoption: adoption ?? null, next }
+    const { changeId } = change
+    const details = { changeId, state: shownState(change), adoption: adoption ?? null, next }
     return new CountersignError(code, message, { details })
   }
 }

@@ -23,6 +23,8 @@ export interface DeliveredChange {
   readonly addsValues?: boolean | undefined
   /** The log index of its rollback. */
   readonly rolledBackAt?: Revision | undefined
+  /** True if that was the planned end of a temporary change. */
+  readonly isEnd?: boolean | undefined
 }
 
 interface Remembered {

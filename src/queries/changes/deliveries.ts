@@ -20,7 +20,7 @@ import { deliveryAt } from '../../state-machine/stages/rollout.js'
 import { isCureWanted, selectsUnits } from '../../state-machine/stages/tallies.js'
 import { holdForReports, isWaivable } from '../../state-machine/stages/waiver.js'
 import { tallyViews } from './rollout-view.js'
-import { isRollingOut } from '../../state-machine/state/change-index.js'
+import { isRollingOut, hasEnded } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, TallyRow } from '../../state-machine/state/records.js'
 import type { TallyView } from '../views.js'
 import { actingTriggers } from './acting-triggers.js'
@@ -57,7 +57,13 @@ export interface DeliveredChange {
   /** The paths that an emergency has overwritten during the rollout, with its revision. Later stages leave them out. */
   readonly overwritten?: Readonly<Record<Path, Revision>>
   /** The write that restored the old values of `paths`. It reaches all readers at once. */
-  readonly rollback?: { readonly index: Revision; readonly at: Ms; readonly paths: readonly Path[] }
+  readonly rollback?: {
+    readonly index: Revision
+    readonly at: Ms
+    readonly paths: readonly Path[]
+    /** Set if that was the planned end of a temporary change. */
+    readonly isEnd?: true
+  }
 }
 
 /** Returns undefined for a change that was never activated. */
@@ -98,7 +104,12 @@ export function deliveredChange(
     ...(mayPassEarly(context, change) && { mayPassEarly: true }),
     tallies: tallyViews(context, change),
     ...(back && {
-      rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
+      rollback: {
+        index: back.index,
+        at: back.at,
+        paths: back.written.map(({ path }) => path),
+        ...(hasEnded(change) && { isEnd: true }),
+      },
     }),
   }
 }
@@ -167,6 +178,7 @@ function wantedVerdicts(
 ): DeliveredChange['wants'] {
   const { state } = context
   if (change.state === 'ROLLED_BACK') {
+    if (hasEnded(change)) return []
     const isRecent = state.logTime - (change.closed?.at ?? 0) <= unaskedRecoveryMsMax
     const isWatched =
       reports !== undefined || (isRecent && hasFeature(state.governance, 'unitReports'))

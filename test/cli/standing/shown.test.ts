@@ -21,7 +21,7 @@ await t.test('a temporary choice, from its approval to its end', async (t) => {
   ])
   t.match(await said('list /prod/'), '/prod/shop/log_level: the temporary change')
   t.match(await said(`show ${use}`), /in advance[^]*To end it now .*carol.*countersign withdraw/)
-  t.notMatch(await said('policy what-if --without carol'), use.slice(0, 8))
+  t.notMatch(await said('policy what-if --without bob'), use.slice(0, 8))
 
   t.match(await said(`show ${use}`), /suspends these standing approvals.*: debug/)
 

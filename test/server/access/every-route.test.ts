@@ -90,7 +90,7 @@ const registered = t.capture(
 )
 
 const [host = ''] = loopbackHosts(1)
-await countersign('init', '--example', '--feature-level=16', `--node=node-1=${host}`)
+await countersign('init', '--example', '--feature-level=15', `--node=node-1=${host}`)
 const config = await loadNodeConfig({
   file: inCluster('nodes', 'node-1', 'node.json'),
   environment: {},
@@ -162,7 +162,6 @@ const tidy = await carry(
 await countersign('rollback', tidy, '--as=alice', '--comment=Back')
 await propose('propose', '--title=Late', '--set=/prod/shop/timeout=8')
 await countersign('rollback', await carry(...hidden('undone')), '--as=alice', '--comment=canary')
-await carry(...hidden('temporary'), '--for=1h')
 await carry(...hidden('urgent'), '--emergency')
 await carry(...hidden('staged'), '--stage=10%:1h', '--stage=100%:1h')
 await carry(...hidden('baking'), '--set=/prod/shop/mode=slow')
@@ -258,13 +257,13 @@ const routes: Readonly<Record<'telling' | 'others', Readonly<Record<string, read
       'GET /search': ['?q=cana', '?q=shop'],
       'GET /waiting': ['?person=bob'],
       'GET /rollbacks': plain,
-      'GET /standing': plain,
       'GET /timeline': plain,
       'GET /tlog/*': logPaths,
       'GET /tlog/witnessed/*': logPaths,
     },
     others: {
       'POST /previews': plain,
+      'GET /standing': plain,
       'GET /changes/:changeId/adoption': changeIds,
       ...Object.fromEntries(
         [
@@ -373,7 +372,6 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Changes/Get': byChange,
       'Changes/List': [{ withDifference: true }],
       'Changes/ListWaiting': [{ person: 'bob' }],
-      'Changes/ListStanding': [{}],
       'Changes/Preview': submits,
       'Audit/GetReceipt': [
         ...byChange,
@@ -394,6 +392,7 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Config/Turn': paths.map((path) => ({ unit: 'shop-1', reads: [path] })),
       'Config/Adoption': [{ paths }, ...changeIds.map((id) => ({ changeIds: [id] }))],
       'Changes/ProposeStream': submits,
+      'Changes/ListStanding': [{}],
       ...Object.fromEntries(
         ['Propose', 'Decide', 'Comment', 'Stage', 'Withdraw', 'Activate', 'Rollback'].map(
           (name, at) => [`Changes/${name}`, submits.slice(at, at + 1)],

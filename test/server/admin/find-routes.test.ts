@@ -27,6 +27,8 @@ import {
 import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 import { stagedHarness, startRollout } from '../../support/state-machine/staged-changes.js'
+import { RoutineScene, routineHarness } from '../../support/state-machine/routine-scene.js'
+import type { StandingList } from '../../../src/queries/index.js'
 
 function portOf(t: Test, harness: StateMachineHarness) {
   const node = Object.assign(new FakeNode(), { machine: harness.machine })
@@ -290,4 +292,19 @@ await t.test('a paused rollout is listed for who can resume it, unless it is hid
     'carol',
   ])
   t.same(await listed('erin'), { count: 0, changes: [] })
+})
+
+await t.test('/standing lists a temporary change only for its readers', async (t) => {
+  const harness = routineHarness()
+  const [shop, vault] = [new RoutineScene(harness, 'shop'), new RoutineScene(harness, 'vault')]
+  vault.readers('**', 'alice', 'bob', 'carol')
+  shop.allow()
+  shop.use({ a: 2 }, { lasts: '1h' })
+  t.equal(harness.state(vault.set({ a: 'hush' }, { lasts: '1h' })), 'ACTIVE')
+  const { approvals, temporary } = await portOf(t, harness).get<StandingList>('/standing')
+  t.hasStrict(approvals, [{ name: 'shop', state: 'in-force', usesLeft: 99 }])
+  t.strictSame(
+    temporary.map(({ difference }) => difference),
+    ['a 1 -> 2'],
+  )
 })
