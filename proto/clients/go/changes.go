@@ -34,6 +34,10 @@ type Proposal struct {
 	Fields map[string]any
 	// RequestedBy has the accounts of those who started this job, such as github:bob. Their owners cannot approve.
 	RequestedBy []string
+	// Standing names the standing approval that covers the change.
+	Standing string
+	// Lasts makes the change end by itself after this time, such as "2h" or "7d".
+	Lasts string
 }
 
 // Result is the answer to a signed message.
@@ -61,6 +65,11 @@ func (c *Client) Propose(ctx context.Context, signer *Signer, proposal Proposal)
 	}
 	if err := m.add(proposal.Fields); err != nil {
 		return Result{}, err
+	}
+	for field, value := range map[string]string{"standing": proposal.Standing, "lasts": proposal.Lasts} {
+		if value != "" {
+			m.body[field] = value
+		}
 	}
 	if err := m.addRequesters(proposal.RequestedBy); err != nil {
 		return Result{}, err
@@ -112,7 +121,8 @@ func (c *Client) Approve(ctx context.Context, signer *Signer, review *Review, co
 	return c.submitAbout(ctx, signer, "approve", review, comment)
 }
 
-// Reject leaves the change open for others, unless the policy has a veto.
+// Reject leaves the change open for others, unless the policy has a veto. Rejecting an active standing
+// approval suspends it.
 func (c *Client) Reject(ctx context.Context, signer *Signer, review *Review, reason string) (Result, error) {
 	if reason == "" {
 		return Result{}, refuse("INPUT_INVALID", "Give a reason for the rejection.")
@@ -120,7 +130,7 @@ func (c *Client) Reject(ctx context.Context, signer *Signer, review *Review, rea
 	return c.submitAbout(ctx, signer, "reject", review, reason)
 }
 
-// Withdraw closes the change. The reason may be empty.
+// Withdraw closes an open change, or ends an active temporary one early. The reason may be empty.
 func (c *Client) Withdraw(ctx context.Context, signer *Signer, review *Review, reason string) (Result, error) {
 	return c.submitAbout(ctx, signer, "withdraw", review, reason)
 }
@@ -251,8 +261,9 @@ func (m *message) opsOf(proposal Proposal) (ops []object, err error) {
 	for _, path := range proposal.Delete {
 		ops = append(ops, object{"action": "delete", "path": path})
 	}
+	isUse := proposal.Standing != "" || proposal.Fields["standing"] != nil
 	for path, value := range proposal.Set {
-		op, err := m.putOf(path, value)
+		op, err := m.putOf(path, value, isUse)
 		if err != nil {
 			return nil, err
 		}
@@ -269,13 +280,14 @@ func (m *message) opsOf(proposal Proposal) (ops []object, err error) {
 	return sortedByPath(ops), nil
 }
 
-func (m *message) putOf(path string, value any) (object, error) {
+func (m *message) putOf(path string, value any, isUse bool) (object, error) {
 	switch value.(type) {
 	case Sealed, *Sealed:
 		return object{"action": "put", "path": path, "sealed": value}, nil
 	}
 	data, err := CanonicalJSON(value)
-	if err != nil || len(data) <= inlineBytesMax || kindOf(path) != "config" {
+	// A standing approval covers only values that are in the signed body.
+	if err != nil || isUse || len(data) <= inlineBytesMax || kindOf(path) != "config" {
 		return object{"action": "put", "path": path, "value": value}, err
 	}
 	partDigest, size, err := m.detach(value)

@@ -41,6 +41,9 @@ var (
 
 	durationPattern = regexp.MustCompile(`^(?:` + digits + `d)?(?:` + digits + `h)?(?:` + digits + `m)?(?:` + digits + `s)?$`)
 	duration        = textThat(func(text string) bool { return text != "" && durationPattern.MatchString(text) })
+	lifetime        = textThat(func(text string) bool {
+		return duration(text) && durationMs(text) > 0 && durationMs(text) <= durationMs("90d")
+	})
 
 	ticketURL  = matching(`https://[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?([/?#][\w.~:/?#\[\]@!$&'()*+,;=%-]*)?`, 500)
 	dotSegment = regexp.MustCompile(`/(\.|%2[eE]){1,2}([/?#]|$)`)
@@ -76,7 +79,7 @@ func durationMs(written string) (ms uint64) {
 }
 
 var systemKinds = map[string]form{
-	"policy":   matching(`/sys/(policies|services|signals|readers|federation)/`+idPattern, 512),
+	"policy":   matching(`/sys/(policies|services|signals|readers|standing|federation)/`+idPattern, 512),
 	"identity": matching(`/sys/(people|groups)/`+idPattern+`|/sys/keys/[0-9a-f]{64}`, 512),
 	"freeze":   matching(`/sys/freezes/`+idPattern, 512),
 	"schema":   matching(`/sys/schemas/`+idPattern, 512),
@@ -148,10 +151,12 @@ var (
 			"rationaleDigest?": hex32,
 			"origin?":          record(fields{"from": id, "changeId": hex16, "contentDigest": hex32, "stood": duration, "proofDigest": hex32}),
 			"ticket?":          ticket,
+			"standing?":        id,
+			"lasts?":           lifetime,
 			"sponsor?":         id,
 			"requestedBy?":     setOf(account, 1, 4, ""),
 			"provenance?":      record(fields{"model": text(1, 200), "promptDigest": text(1, 200), "tool": text(1, 200)}),
-		}), pathsFit, fieldsFit, stagesFit, originFits),
+		}), pathsFit, fieldsFit, stagesFit, originFits, standingFits, endFits),
 		"approve": record(decisionFields.and(fields{"decision": oneOf("approve")})),
 		"ratify":  record(decisionFields.and(fields{"decision": oneOf("ratify")})),
 		"risk": record(head.and(fields{
@@ -205,6 +210,36 @@ func originFits(proposal object) bool {
 	return !proposal.has("origin") || oneOf("config", "rollback")(proposal["kind"]) &&
 		!proposal.object("rollback").has("ops") &&
 		contains(proposal.column("asserts", "path"), "/sys/federation/"+proposal.object("origin").text("from"))
+}
+
+// standingFits demands an ordinary change of its own for a standing approval, and a plain change of settings for a use.
+func standingFits(proposal object) bool {
+	kind, ops, plan := proposal.text("kind"), proposal.objects("ops"), proposal.object("rollback").objects("ops")
+	putsOne := func(op object) bool {
+		return op.text("action") == "put" && strings.HasPrefix(op.text("path"), standingFolder)
+	}
+	if some(plan, putsOne) || some(ops, putsOne) && (kind != "policy" || len(ops) > 1 || len(plan) > 0) {
+		return false
+	}
+	return !proposal.has("standing") || kind == "config" && !proposal.hasAny("rollback", "origin")
+}
+
+// endFits demands that a temporary change writes only what can go back, and outlasts its stages.
+func endFits(proposal object) bool {
+	if !proposal.has("lasts") {
+		return true
+	}
+	var stagesMs uint64
+	bakes := proposal.column("stages", "bake")
+	for i := 0; i < len(bakes)-1; i++ {
+		stagesMs += durationMs(bakes[i])
+	}
+	isLasting := func(path string) bool {
+		folder, _ := splitPath(path)
+		return contains([]string{"/sys/people/", "/sys/keys/", standingFolder}, folder)
+	}
+	return !oneOf("node", "rollback")(proposal["kind"]) && !proposal.object("rollback").has("ops") && !proposal.has("origin") &&
+		!some(proposal.column("ops", "path"), isLasting) && durationMs(proposal.text("lasts")) > stagesMs
 }
 
 // Rules (docs/policies.md).
@@ -354,7 +389,7 @@ var (
 		"groups":   listOf(groupForm, 0, unbounded),
 		"policies": listOf(record(fields{"name": id, "document": policyForm}), 1, unbounded),
 		"schemas":  listOf(record(fields{"name": id, "document": anyValue}), 0, unbounded),
-		"floor":    record(fields{"config": integer(2, 16), "sys": integer(2, 16), "lowRisk": setOf(glob, 0, 32, "")}),
+		"floor":    record(fields{"config": integer(2, 16), "sys": integer(2, 16), "lowRisk": setOf(glob, 0, 32, ""), "lowRiskPipelines?": oneOf("allow")}),
 		"nodes":    setOf(openRecord(signingNode), 1, 64, "id"),
 	})
 )

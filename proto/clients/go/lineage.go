@@ -7,15 +7,18 @@ import (
 	pb "example.com/countersign/countersignv1"
 )
 
-// proveLineage proves a receipt a second time, without the word of any node: from genesis, by the approved
+func newLineage(genesis object, clusterID string) *lineage {
+	return &lineage{state: newLineageState(genesis), floor: genesis.object("floor"), foundingLevel: genesis.number("featureLevel"), clusterID: clusterID}
+}
+
+// prove proves a receipt a second time, without the word of any node: from genesis, by the approved
 // changes that brought its people, keys, groups and rules (docs/receipts.md#lineage). Nodes can leave steps out,
 // so this does not show that a key was not revoked. It follows src/audit/receipt/check-lineage.ts.
 //
 // The other steps of the receipt hold. restored has the contents that its rollback wrote, by path. A step that
 // does not hold is PROOF_INVALID. Where all hold and do not suffice, one may be missing: PROOF_UNDECIDED.
-func proveLineage(file object, clusterID string, restored object, ratifiedBy []string) error {
-	given, genesis := file.object("lineage"), file.object("genesis")
-	l := &lineage{state: newLineageState(genesis), floor: genesis.object("floor"), foundingLevel: genesis.number("featureLevel"), clusterID: clusterID}
+func (l *lineage) prove(file, restored object, ratifiedBy []string) error {
+	given := file.object("lineage")
 	if err := l.takeSteps(given.objects("before")); err != nil {
 		return err
 	}
@@ -24,6 +27,10 @@ func proveLineage(file object, clusterID string, restored object, ratifiedBy []s
 	if err != nil {
 		return err
 	}
+	if err := checkLoggedUse(change, file.object("leaf")); err != nil {
+		return err
+	}
+	l.standing = change.standing
 	if err := l.checkRestored(change.proposal, restored, given.object("salts")); err != nil {
 		return err
 	}
@@ -40,6 +47,10 @@ type lineage struct {
 	foundingLevel uint64
 	clusterID     string
 	stepsTaken    int
+	// The standing approval that the receipt's own change used.
+	standing *signedStanding
+	// The name of the standing approval of the latest use among the steps.
+	lastUsed string
 }
 
 // boundChange is a revision with the rules that its decisions must meet.
@@ -47,6 +58,8 @@ type boundChange struct {
 	proposal                   object
 	rules                      []object
 	contentDigest, rulesDigest string
+	// It is nil unless the change is a use.
+	standing *signedStanding
 }
 
 func (l *lineage) takeSteps(steps []object) (err error) {
@@ -82,23 +95,47 @@ func (l *lineage) takeChange(step object, reached []string) (change boundChange,
 	}
 	change.proposal, change.contentDigest = proposal, digestOf(revision)
 	change.rules, change.rulesDigest = effectiveRules(l.state.policies(), proposal, reached)
-	// Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
-	if !admitsAuthor(change.rules, proposal, l.state) {
+	if name := proposal.text("standing"); name != "" {
+		change.standing, l.lastUsed = l.state.standing[name], name
+		if err := l.checkCovered(change); err != nil {
+			return change, err
+		}
+	} else if !admitsAuthor(change.rules, proposal, l.state) {
+		// Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
 		return change, undecided("No approved policy lets %s propose this change.", author)
 	}
 	approvals, err := l.decisions(step.objects("approvals"), "approve", change)
 	if err != nil {
 		return change, err
 	}
-	minimum := minimumApprovals(l.floor, proposal, l.state.person(author).text("kind") == "human")
-	if !hasQuorum(change.rules, tierOf(step, approvals), peopleOf(approvals), l.state.members, minimum) {
-		return change, undecided("The quorum is not reached by the approved groups and rules.")
+	tier := tierOf(step, approvals)
+	if err := l.checkQuorum(change, peopleOf(approvals), tier); err != nil {
+		return change, err
 	}
+	l.state.takeStanding(proposal, approvals, tier)
 	// A rollback brings nothing new, not by a plan of its own either.
 	if proposal.text("kind") == "rollback" && proposal.object("rollback").has("ops") {
 		return change, l.state.takeChange(proposal, nil)
 	}
 	return change, l.state.takeChange(proposal, grantedPaths(change.rules, proposal, l.foundingLevel))
+}
+
+func (l *lineage) checkQuorum(change boundChange, approvers []string, tier string) error {
+	isReached := hasQuorum
+	switch {
+	case change.standing == nil:
+	case change.standing.document.has("forms"):
+		isReached = hasQuorumOfForm
+	case len(approvers) > 0:
+		return undecided("A choice has no approvals of its own.")
+	default:
+		return nil
+	}
+	isByHuman := l.state.person(change.proposal.text("person")).text("kind") == "human"
+	if !isReached(change.rules, tier, approvers, l.state.members, minimumApprovals(l.floor, change.proposal, isByHuman)) {
+		return undecided("The quorum is not reached by the approved groups and rules.")
+	}
+	return nil
 }
 
 // checkRestored lets the nodes say that a change was rolled back, but not make up the values that came back.
@@ -188,7 +225,7 @@ func (l *lineage) checkDecision(envelope *pb.Envelope, decision object, change b
 		return undecided("%s is not an active human by the approved changes.", name)
 	case isAuthor:
 		return undecided("%s is an author or sponsor of the change.", name)
-	case key.text("status") != "active" || !contains(key.texts("uses"), "approve"):
+	case !keyMay(key, "approve"):
 		return undecided("The key of %s could not approve.", name)
 	case !isDeviceBound(key) && some(change.rules, func(rule object) bool { return rule.text("keys") != "" }):
 		return undecided("The key of %s is not device-bound.", name)

@@ -25,8 +25,8 @@ func isGoverning(path string) bool {
 	return governing[folder].form != nil
 }
 
-// lineageState has the people, keys, groups and policies that follow from genesis and the steps of a
-// lineage so far. An unknown document reads as nil. What cannot follow fails with PROOF_UNDECIDED.
+// lineageState has the people, keys, groups, policies and standing approvals that follow from genesis and the
+// steps of a lineage so far. An unknown document reads as nil. What cannot follow fails with PROOF_UNDECIDED.
 type lineageState struct {
 	// By path.
 	founded, documents object
@@ -37,10 +37,20 @@ type lineageState struct {
 	// Path and content of each op that people have signed.
 	signed  map[string]bool
 	changes map[string]takenChange
+	// By name.
+	standing map[string]*signedStanding
+}
+
+// signedStanding is a standing approval with its verified approvals, and the risk tier that they were given for.
+type signedStanding struct {
+	changeID  string
+	document  object
+	approvals []object
+	tier      string
 }
 
 type takenChange struct {
-	isGranted bool
+	isGranted, isTemporary bool
 	// The ops of its rollback.
 	undo []object
 }
@@ -49,6 +59,7 @@ func newLineageState(genesis object) *lineageState {
 	return &lineageState{
 		founded: documentsOf(genesis), documents: documentsOf(genesis),
 		writers: map[string]string{}, bases: map[string]uint64{}, signed: map[string]bool{}, changes: map[string]takenChange{},
+		standing: map[string]*signedStanding{},
 	}
 }
 
@@ -68,6 +79,8 @@ func documentsOf(genesis object) object {
 }
 
 func (s *lineageState) person(name string) object { return s.documents.object("/sys/people/" + name) }
+
+func (s *lineageState) key(keyID string) object { return s.documents.object("/sys/keys/" + keyID) }
 
 func (s *lineageState) members(group string) []string {
 	return s.documents.object("/sys/groups/" + group).texts("members")
@@ -124,17 +137,31 @@ func (s *lineageState) takeChange(proposal object, granted []string) error {
 	if plan := proposal.object("rollback").objects("ops"); len(plan) > 0 {
 		ops, undo = append(ops, filtered(plan, isCovered)...), plan
 	}
-	// The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
+	// Undoing a later change may skip such a one, and then deletes what it created.
+	mayBeSkipped := proposal.hasAny("lasts", "stages") || proposal.text("kind") == "emergency"
 	for _, base := range bases {
-		if proposal.has("stages") && base.number("modRevision") == 0 {
+		if mayBeSkipped && base.number("modRevision") == 0 {
 			ops = append(ops, opAt(base.text("path"), object{}))
 		}
 	}
 	for _, op := range ops {
 		s.signed[textOfOp(op)] = true
 	}
-	s.changes[changeID] = takenChange{len(granted) > 0, filtered(undo, isCovered)}
+	s.changes[changeID] = takenChange{len(granted) > 0, proposal.has("lasts"), filtered(undo, isCovered)}
 	return nil
+}
+
+// takeStanding needs no proof of the order: nodes that would replay an older version could as well omit the newer one.
+func (s *lineageState) takeStanding(proposal object, approvals []object, tier string) {
+	for _, op := range proposal.objects("ops") {
+		switch folder, name := splitPath(op.text("path")); {
+		case folder != standingFolder:
+		case standingForm(op["value"]):
+			s.standing[name] = &signedStanding{proposal.text("changeId"), op.object("value"), approvals, tier}
+		default:
+			delete(s.standing, name)
+		}
+	}
 }
 
 func (s *lineageState) takeRollback(changeID string, paths []string) error {
@@ -144,7 +171,8 @@ func (s *lineageState) takeRollback(changeID string, paths []string) error {
 	}
 	for _, path := range paths {
 		op := withPath(change.undo, path)
-		if op == nil || s.writers[path] != changeID {
+		// A temporary change also ends if it was extended, or overwritten by a change that was undone.
+		if op == nil || s.writers[path] != changeID && !change.isTemporary {
 			return undecided("The rollback writes a path that it cannot write.")
 		}
 		delete(s.writers, path)

@@ -1,5 +1,7 @@
 package countersign
 
+import "time"
+
 // object is a decoded JSON object. Signed JSON is not read into structs, because encoding/json
 // matches their names without regard to case. A member that is absent, or of another type, reads as
 // the zero value: check the form first.
@@ -25,6 +27,14 @@ func (o object) text(name string) string {
 func (o object) number(name string) uint64 {
 	number, _ := o[name].(float64)
 	return uint64(number)
+}
+
+// time reads milliseconds since the Unix epoch.
+func (o object) time(name string) time.Time {
+	if ms, ok := o[name].(float64); ok {
+		return time.UnixMilli(int64(ms))
+	}
+	return time.Time{}
 }
 
 func (o object) object(name string) object { return asObject(o[name]) }

@@ -119,6 +119,10 @@ func TestOfflineReceipts(t *testing.T) {
 			equal(t, each.text("name"), string(must(CanonicalJSON(proven(change)))), string(encode(each["proves"])))
 			strict := codeOf(VerifyReceiptWithLineage([]byte(each.text("receipt")), each.text("clusterId")))
 			equal(t, each.text("name"), strict, map[string]string{"genesis": "", "nodes": "PROOF_UNDECIDED"}[change.KeysFrom])
+			if each.has("restsOnUse") {
+				strict = "PROOF_UNDECIDED"
+			}
+			equal(t, each.text("name"), codeOf(VerifyReceiptWithoutStanding([]byte(each.text("receipt")), each.text("clusterId"))), strict)
 		case each["proves"] != nil && !each.has("isOdd"):
 			t.Errorf("%s: %v", each.text("name"), err)
 		}
@@ -141,6 +145,9 @@ func proven(change *VerifiedChange) object {
 	var rollback object
 	if change.Rollback != nil {
 		rollback = object{"index": change.Rollback.Index, "writes": contents(change.Rollback.Writes)}
+		if change.Rollback.IsEnd {
+			rollback["isEnd"] = true
+		}
 	}
 	facts := object{
 		"changeId": change.ChangeID, "title": change.Title, "author": change.Author, "approvers": change.Approvers,
@@ -150,7 +157,20 @@ func proven(change *VerifiedChange) object {
 	if by := change.UndoneBy; by != nil {
 		facts["undoneBy"] = object{"changeId": by.ChangeID, "index": by.Index}
 	}
+	if used := change.Standing; used != nil {
+		facts["standing"] = object{"name": used.Name, "changeId": used.ChangeID, "approvers": used.Approvers, "until": used.Until.UnixMilli()}
+	}
+	if end := change.Temporary; end != nil {
+		facts["temporary"] = object{"lastsMs": end.Lasts.Milliseconds(), "until": msOrNil(end.Until), "endedAt": msOrNil(end.EndedAt)}
+	}
 	return facts
+}
+
+func msOrNil(at time.Time) any {
+	if at.IsZero() {
+		return nil
+	}
+	return at.UnixMilli()
 }
 
 func TestOfflineAWatchThatBreaksWithinARevisionDeliversEachChangeOnce(t *testing.T) {

@@ -34,6 +34,22 @@ func hasQuorum(rules []object, tier string, approvers []string, members func(gro
 	return (!isGlobal || canFill(together)) && uint64(len(inGroups)) >= minimum
 }
 
+// hasQuorumOfForm takes one person of a required group for the use of a form, unless its risk tier asks for
+// further approvals.
+func hasQuorumOfForm(rules []object, tier string, approvers []string, members func(group string) []string, minimum uint64) bool {
+	hasOne := false
+	for _, rule := range rules {
+		usual := countsOf(rule, "low")
+		for group, count := range countsOf(rule, tier) {
+			if count > usual[group] {
+				return hasQuorum(rules, tier, approvers, members, minimum)
+			}
+			hasOne = hasOne || some(members(group), func(person string) bool { return contains(approvers, person) })
+		}
+	}
+	return hasOne
+}
+
 // countsOf has, for each group, the largest count of all tiers up to this one.
 func countsOf(rule object, tier string) map[string]uint64 {
 	lines := rule.objects("need")
@@ -81,13 +97,12 @@ func canFill(seats []seat) bool {
 
 func minimumApprovals(floor, proposal object, isByHuman bool) uint64 {
 	paths := proposal.column("ops", "path")
-	isLowRisk := func(path string) bool { return covers(floor.texts("lowRisk"), path) }
 	switch {
 	case proposal.text("kind") == "emergency":
 		return 1
 	case some(paths, func(path string) bool { return kindOf(path) != "config" }):
 		return floor.number("sys")
-	case isByHuman && every(paths, isLowRisk):
+	case isByHuman && coversAll(floor.texts("lowRisk"), paths):
 		return 1
 	}
 	return floor.number("config")
@@ -97,6 +112,10 @@ func minimumApprovals(floor, proposal object, isByHuman bool) uint64 {
 func covers(globs []string, path string) bool {
 	names := strings.Split(path, "/")
 	return some(globs, func(glob string) bool { return segmentsMatch(strings.Split(glob, "/"), names) })
+}
+
+func coversAll(globs, paths []string) bool {
+	return every(paths, func(path string) bool { return covers(globs, path) })
 }
 
 func segmentsMatch(glob, names []string) bool {
@@ -129,6 +148,9 @@ func grantedPaths(rules []object, proposal object, foundingLevel uint64) []strin
 	paths := proposal.column("ops", "path")
 	matched := filtered(rules, func(rule object) bool { return matchesAny(rule, paths) })
 	switch {
+	// A temporary change is signed with the return of the earlier values.
+	case proposal.has("lasts"):
+		return paths
 	case !coversRollback(rules, proposal) || !coversRollback(matched, proposal):
 		return nil
 	case foundingLevel < levelOfAuthorities:

@@ -21,9 +21,10 @@ const (
 type VerifiedChange struct {
 	ChangeID string
 	// Kind is config, policy, emergency and so on.
-	Kind      string
-	Title     string
-	Author    string
+	Kind   string
+	Title  string
+	Author string
+	// Approvers is empty for a choice under a standing approval.
 	Approvers []string
 	// Index is the log index of the activation: the ModRevision of what it wrote.
 	Index  uint64
@@ -33,13 +34,39 @@ type VerifiedChange struct {
 	Proposal json.RawMessage
 	// RatifiedBy is empty until enough people have ratified an emergency.
 	RatifiedBy []string
-	// Rollback is nil unless the receipt shows that the change was rolled back, as its approvers had signed with it.
+	// Rollback is nil unless the receipt shows that the earlier values returned, by a rollback or an end that was
+	// signed with the change.
 	Rollback *Rollback
 	// UndoneBy is nil unless the receipt shows that another change has rolled it back.
 	UndoneBy *UndoingChange
 	// KeysFrom is "genesis" if approved changes prove its people, keys, groups and rules. It is "nodes" if
 	// these rest on the word of the nodes.
 	KeysFrom string
+	// Standing is nil unless the change is the use of a standing approval.
+	Standing *StandingApproval
+	// Temporary is nil unless the change ends by itself.
+	Temporary *Temporary
+
+	// The name of a standing approval that the change, or a step of its lineage, has used.
+	restsOn string
+}
+
+// StandingApproval is the one that a change has used.
+type StandingApproval struct {
+	Name string
+	// ChangeID and Approvers are those of the change that approved it.
+	ChangeID  string
+	Approvers []string
+	Until     time.Time
+}
+
+// Temporary says how long a change lasts, which is signed. The two log times are the word of the nodes.
+type Temporary struct {
+	Lasts time.Duration
+	// Until is when it is due to end. It is zero if the nodes had not fixed that yet.
+	Until time.Time
+	// EndedAt is zero unless it has ended, or was replaced by an extension.
+	EndedAt time.Time
 }
 
 // UndoingChange is a change of kind rollback, with the log index and log time of its activation. Its own
@@ -55,6 +82,8 @@ type Rollback struct {
 	Index  uint64
 	At     time.Time
 	Writes []Write
+	// IsEnd is set for the end of a temporary change.
+	IsEnd bool
 }
 
 // VerifyReceipt verifies a receipt offline, by the steps of docs/receipts.md#receipts. It fails with
@@ -95,13 +124,16 @@ func verifyAcrossRestores(receipt []byte, clusterID string, restores []string) (
 		Author:     v.proposal.text("person"),
 		Approvers:  v.facts.column("counted", "person"),
 		Index:      v.facts.number("index"),
-		At:         time.UnixMilli(int64(v.facts.number("at"))),
+		At:         v.facts.time("at"),
 		Writes:     v.writes,
 		Proposal:   envelopeIn(file.object("revision")).Body,
 		RatifiedBy: v.ratifiedBy(),
 		Rollback:   v.rollback,
 		UndoneBy:   v.undoneBy,
 		KeysFrom:   v.keysFrom,
+		Standing:   v.standing,
+		Temporary:  v.temporary(),
+		restsOn:    v.restsOn,
 	}, nil
 }
 
@@ -111,6 +143,16 @@ func VerifyReceiptWithLineage(receipt []byte, clusterID string) (*VerifiedChange
 	change, err := VerifyReceipt(receipt, clusterID)
 	if err == nil && change.KeysFrom != "genesis" {
 		return nil, undecided("The keys rest on the word of the nodes. Get a receipt that proves them: Client.ReceiptWithLineage.")
+	}
+	return change, err
+}
+
+// VerifyReceiptWithoutStanding also refuses the use of a standing approval, and a rollback to the value of one.
+// Only a lineage shows that, so it requires one as VerifyReceiptWithLineage does.
+func VerifyReceiptWithoutStanding(receipt []byte, clusterID string) (*VerifiedChange, error) {
+	change, err := VerifyReceiptWithLineage(receipt, clusterID)
+	if err == nil && change.restsOn != "" {
+		return nil, undecided("VerifyReceiptWithoutStanding refuses values from the standing approval %s.", change.restsOn)
 	}
 	return change, err
 }
@@ -131,6 +173,8 @@ type verifier struct {
 	restored object
 	undoneBy *UndoingChange
 	keysFrom string
+	standing *StandingApproval
+	restsOn  string
 }
 
 // decodeReceipt reads canonical JSON, but for white space.
@@ -252,6 +296,8 @@ func (v *verifier) contentOf(activation object) (object, []Write, error) {
 		return nil, nil, unreadable("propose")
 	case !proposal.agrees(facts, "changeId", "revision") || proposal.text("clusterId") != v.clusterID:
 		return nil, nil, invalid("The leaf and the proposal are for different changes.")
+	case proposal.has("standing") != facts.has("standing"):
+		return nil, nil, invalid("The leaf and the proposal disagree about a standing approval.")
 	case len(parts) != len(activation.list("parts")) || some(sortedNames(parts), func(part string) bool { return !contains(named, part) }):
 		return nil, nil, invalid("A detached part does not belong to the proposal.")
 	case !isComplete:
@@ -334,7 +380,7 @@ func (v *verifier) checkApproval(envelope *pb.Envelope, counted object, authors 
 		return invalid("%s was not an active human.", name)
 	case contains(authors, name):
 		return invalid("%s is an author or sponsor of the change.", name)
-	case key.text("status") != "active" || !contains(key.texts("uses"), "approve"):
+	case !keyMay(key, "approve"):
 		return invalid("The key of %s could not approve.", name)
 	case !times.has("acknowledgedAt") || times.number("acknowledgedAt") > v.facts.number("at"):
 		return invalid("The key of %s was still pending.", name)
@@ -367,7 +413,8 @@ func (v *verifier) checkRules() error {
 	if v.anyRuleHas("keys") && !every(mapped(v.facts.column("counted", "keyId"), v.past.key), isDeviceBound) {
 		return invalid("The rules require device-bound keys, and an approver used another.")
 	}
-	if err := v.checkTier(); err != nil {
+	// The quorum of a use depends on its standing approval, which is in the lineage.
+	if err := v.checkTier(); err != nil || v.proposal.has("standing") {
 		return err
 	}
 	isByHuman := v.past.person(v.proposal.text("person")).text("kind") == "human"
@@ -384,7 +431,9 @@ func (v *verifier) anyRuleHas(field string) bool {
 
 // checkTier checks the risk tier at which the leaf says that the rules applied.
 func (v *verifier) checkTier() error {
-	tier, named, isAsked := v.facts.text("tier"), v.facts.text("riskDigest"), v.anyRuleHas("risk")
+	// A choice has no tier of its own: it was rated with its standing approval.
+	isChoice := v.proposal.has("standing") && len(v.facts.list("counted")) == 0
+	tier, named, isAsked := v.facts.text("tier"), v.facts.text("riskDigest"), v.anyRuleHas("risk") && !isChoice
 	switch {
 	// If no analyser reported in time, the highest tier applies.
 	case named == "none" && (isAsked && tier == "high" || !isAsked && tier == "none"):
@@ -431,7 +480,7 @@ func (v *verifier) checkRollback() error {
 	case !isUnratified && len(granted) == 0:
 		return invalid("The approvals did not include a rollback.")
 	}
-	v.rollback = &Rollback{Index: rollback.number("index"), At: time.UnixMilli(int64(rollback.number("at")))}
+	v.rollback = &Rollback{Index: rollback.number("index"), At: rollback.time("at"), IsEnd: v.hasEnded()}
 	v.restored = object{}
 	listed := rollback
 	if rollback.has("unlisted") {
@@ -451,8 +500,8 @@ func (v *verifier) checkRollback() error {
 			return invalid("The approvals did not include a rollback of %s.", path)
 		}
 		revision := base.number("modRevision")
-		// An emergency over an unfinished rollout lapses to an earlier value than its base.
-		if planned != nil || isUnratified && v.past.write(path, v.rollback.Index) != nil {
+		// The value is older than the base if that was an unfinished rollout, or a temporary change that is over.
+		if own := v.past.write(path, v.rollback.Index); planned != nil || asObject(own).has("skips") || isUnratified && own != nil {
 			revision = v.rollback.Index
 		}
 		content := v.past.content(path, revision)
@@ -482,7 +531,7 @@ func (v *verifier) checkUndoing() error {
 	if !anyText(change["takenBack"]) || !activationRecord(record) || other.agrees(v.proposal, "changeId") {
 		return undecided("The change was rolled back, and its rollback is not in the receipt.")
 	}
-	v.undoneBy = &UndoingChange{other.text("changeId"), other.number("index"), time.UnixMilli(int64(other.number("at")))}
+	v.undoneBy = &UndoingChange{other.text("changeId"), other.number("index"), other.time("at")}
 	return nil
 }
 
@@ -494,16 +543,39 @@ func (v *verifier) ratifiedBy() []string {
 	return ratifiers
 }
 
+// hasEnded says whether the earlier values returned because the change ended, and not by a rollback.
+func (v *verifier) hasEnded() bool {
+	return v.proposal.has("lasts") && v.past.change(v.proposal.text("changeId")).object("closed").object("reason").text("code") == "ENDED"
+}
+
+func (v *verifier) temporary() *Temporary {
+	if !v.proposal.has("lasts") {
+		return nil
+	}
+	change := v.past.change(v.proposal.text("changeId"))
+	temporary := &Temporary{Lasts: time.Duration(durationMs(v.proposal.text("lasts"))) * time.Millisecond, Until: change.object("end").time("until")}
+	if !change.has("closed") || v.hasEnded() {
+		temporary.EndedAt = change.object("end").object("over").time("at")
+	}
+	return temporary
+}
+
 func (v *verifier) checkLineage() error {
-	if v.file.has("epoch") {
+	// Nothing but the lineage checks the quorum of a use.
+	isUse := v.proposal.has("standing")
+	if v.file.has("epoch") && !isUse {
 		v.keysFrom = "nodes"
 		return nil
 	}
-	err := proveLineage(v.file, v.clusterID, v.restored, v.ratifiedBy())
+	l := newLineage(v.file.object("genesis"), v.clusterID)
+	err := l.prove(v.file, v.restored, v.ratifiedBy())
 	switch {
 	case err == nil:
-		v.keysFrom = "genesis"
-	case v.file.has("lineage") || v.file.object("genesis").number("featureLevel") >= levelOfLineage:
+		v.keysFrom, v.restsOn = "genesis", l.lastUsed
+		if used := l.standing; used != nil {
+			v.standing = &StandingApproval{v.proposal.text("standing"), used.changeID, peopleOf(used.approvals), used.document.time("until")}
+		}
+	case isUse || v.file.has("lineage") || v.file.object("genesis").number("featureLevel") >= levelOfLineage:
 		return err
 	default:
 		v.keysFrom = "nodes"

@@ -100,6 +100,11 @@ func integer(least, most float64) form {
 	}
 }
 
+func anyNumber(value any) bool {
+	_, ok := value.(float64)
+	return ok
+}
+
 func textThat(holds func(string) bool) form {
 	return func(value any) bool {
 		text, ok := value.(string)

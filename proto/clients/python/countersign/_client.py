@@ -178,7 +178,7 @@ class Client:
     def propose(
         self, signer: Signer, title: str, writes: Mapping[str, Any], *,
         reason: str | None = None, base: Mapping[str, int] | None = None, fields: Mapping[str, Any] | None = None,
-        requested_by: Sequence[str] = (),
+        requested_by: Sequence[str] = (), standing: str | None = None, lasts: str | None = None,
     ) -> Result:
         """Proposes new values for paths: JSON, Sealed or DELETED.
 
@@ -186,19 +186,22 @@ class Client:
         `fields` are more fields of the body, such as `ticket` or `stages` (docs/signing.md#message-bodies).
         Without `stages`, the change gets those that its rules require at low risk.
         `requested_by` has the accounts of those who started this job, such as `github:bob`. Their owners cannot approve.
+        `standing` names the standing approval that covers the change. With `lasts`, such as `2h`, the change ends by itself.
         """
         require(writes, 'INPUT_INVALID', 'A change needs at least one path.')
         accounts = sorted({each.lower() if each.isascii() else each for each in requested_by})
         require(all(map(forms.account, accounts)), 'INPUT_INVALID', "`requested_by` takes a list of accounts, such as ['github:bob'].")
         base, paths, parts = base or {}, sorted(writes), []
         require(base.keys() <= writes.keys(), 'INPUT_INVALID', '`base` names a path that the change does not write.')
+        terms = {'standing': standing, 'lasts': lasts}
+        fields = {**(fields or {}), **{name: value for name, value in terms.items() if value is not None}}
         body = {
             'changeId': os.urandom(16).hex(),
             'revision': 1,
             'kind': forms.kind_of(paths[0]) or 'config',
-            **(fields or {}),
+            **fields,
             'title': title,
-            'ops': [_op(path, writes[path], parts) for path in paths],
+            'ops': [_op(path, writes[path], parts, is_use='standing' in fields) for path in paths],
             'base': [{'path': path, 'modRevision': base[path] if path in base else self._mod_revision(path)} for path in paths],
         }
         if epoch := self._mod_revision(forms.EPOCH_PATH):
@@ -225,11 +228,12 @@ class Client:
         return self._decide(signer, 'approve', review, comment)
 
     def reject(self, signer: Signer, review: Review, reason: str) -> Result:
-        """The change stays open for others, unless the policy has a veto."""
+        """The change stays open for others, unless the policy has a veto. Rejecting an active standing approval suspends it."""
         require(reason, 'INPUT_INVALID', 'Give a reason for the rejection.')
         return self._decide(signer, 'reject', review, reason)
 
     def withdraw(self, signer: Signer, review: Review, reason: str | None = None) -> Result:
+        """Closes an open change, or ends an active temporary one early."""
         return self._submit_about('Changes/Withdraw', signer, 'withdraw', review, reason, {})
 
     def _decide(self, signer: Signer, word: str, review: Review, comment: str | None) -> Result:
@@ -292,12 +296,13 @@ def _seen(change: Any) -> dict[str, Any]:
     return {'size': change.challenge.size, 'root': change.challenge.root} if change.HasField('challenge') else _GENESIS_HEAD
 
 
-def _op(path: str, value: Any, parts: list[bytes]) -> dict[str, Any]:
+def _op(path: str, value: Any, parts: list[bytes], *, is_use: bool) -> dict[str, Any]:
     if value is DELETED:
         return {'action': 'delete', 'path': path}
     if isinstance(value, Sealed):
         return {'action': 'put', 'path': path, 'sealed': {'ciphertext': value.ciphertext, 'keyReference': value.key_reference}}
-    if len(canonical_json(value)) > _INLINE_BYTES_MAX and forms.kind_of(path) == 'config':
+    # A standing approval covers only values that are in the signed body.
+    if not is_use and len(canonical_json(value)) > _INLINE_BYTES_MAX and forms.kind_of(path) == 'config':
         return {'action': 'put', 'path': path, 'detached': {'digest': _detach(value, parts), 'size': len(parts[-1])}}
     return {'action': 'put', 'path': path, 'value': value}
 

@@ -19,6 +19,7 @@ LEVEL_OF_LINEAGE = 11
 #: In a cluster that was founded at this level or later, a rule grants a rollback only for the paths that it matches.
 LEVEL_OF_AUTHORITIES = 15
 EPOCH_PATH = '/sys/cluster/epoch'
+STANDING_FOLDER = '/sys/standing/'
 _BODY_BYTES_MAX = 40 * 1024
 _PROPOSAL_BYTES_MAX = 768 * 1024
 _OPS_MAX = 2500
@@ -84,8 +85,12 @@ def duration_ms(written: str) -> int:
     return sum(int(count or 0) * ms for count, ms in zip(counts, (86_400_000, 3_600_000, 60_000, 1000)))
 
 
+def lifetime(value: Any) -> bool:
+    return duration(value) and 0 < duration_ms(value) <= duration_ms('90d')
+
+
 _SYSTEM_KINDS = {
-    'policy': f'(policies|services|signals|readers|federation)/{_ID}',
+    'policy': f'(policies|services|signals|readers|standing|federation)/{_ID}',
     'identity': f'(people|groups)/{_ID}|keys/[0-9a-f]{{64}}',
     'freeze': f'freezes/{_ID}',
     'schema': f'schemas/{_ID}',
@@ -160,6 +165,26 @@ def _is_consistent(body: dict[str, Any]) -> bool:
     ))
 
 
+def _standing_fits(body: dict[str, Any]) -> bool:
+    """A standing approval needs an ordinary change of its own, and a use is a plain change of settings."""
+    plan = body.get('rollback', {}).get('ops', [])
+    puts_one = any(op['action'] == 'put' and op['path'].startswith(STANDING_FOLDER) for op in body['ops'] + plan)
+    if puts_one and (body['kind'] != 'policy' or len(body['ops']) > 1 or plan):
+        return False
+    return 'standing' not in body or (body['kind'] == 'config' and body.keys().isdisjoint({'rollback', 'origin'}))
+
+
+def _end_fits(body: dict[str, Any]) -> bool:
+    """A temporary change writes only what can go back, and outlasts its stages."""
+    return 'lasts' not in body or all((
+        body['kind'] not in ('node', 'rollback'),
+        'ops' not in body.get('rollback', {}),
+        'origin' not in body,
+        not any(op['path'].startswith(('/sys/people/', '/sys/keys/', STANDING_FOLDER)) for op in body['ops']),
+        duration_ms(body['lasts']) > sum(duration_ms(each['bake']) for each in body.get('stages', [])[:-1]),
+    ))
+
+
 _bodies = {
     'propose': record({
         **_head,
@@ -185,10 +210,12 @@ _bodies = {
         'origin?': record(
             {'from': name, 'changeId': hex16, 'contentDigest': hex32, 'stood': duration, 'proofDigest': hex32}),
         'ticket?': _ticket,
+        'standing?': name,
+        'lasts?': lifetime,
         'sponsor?': name,
         'requestedBy?': set_of(account, 1, 4),
         'provenance?': record({'model': text(1, 200), 'promptDigest': text(1, 200), 'tool': text(1, 200)}),
-    }, _is_consistent),
+    }, _is_consistent, _standing_fits, _end_fits),
     'approve': record({**_decision, 'decision': one_of('approve')}),
     'ratify': record({**_decision, 'decision': one_of('ratify')}),
     'risk': record({
@@ -350,7 +377,7 @@ genesis = record({
     'groups': list_of(group, 0),
     'policies': list_of(record({'name': name, 'document': policy}), 1),
     'schemas': list_of(record({'name': name, 'document': any_value}), 0),
-    'floor': record({'config': integer(2, 16), 'sys': integer(2, 16), 'lowRisk': set_of(glob, 0, 32)}),
+    'floor': record({'config': integer(2, 16), 'sys': integer(2, 16), 'lowRisk': set_of(glob, 0, 32), 'lowRiskPipelines?': one_of('allow')}),
     'nodes': set_of(record(
         {'id': name, 'role': one_of('voter', 'learner'), 'logKey': _node_key, 'cosignerKey': _node_key}, is_open=True,
     ), 1, 64, by='id'),

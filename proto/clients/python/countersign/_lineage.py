@@ -10,16 +10,20 @@ from ._canonical import canonical_json
 from ._envelope import Envelope, digest
 from ._errors import CountersignError
 from ._keys import is_device_bound, is_signed_by
-from ._lineage_state import LineageState, is_governing, proven
-from ._quorum import granted_paths, has_quorum, minimum_approvals, seat_groups
+from ._lineage_standing import check_covered, check_logged_use
+from ._lineage_state import LineageState, SignedStanding, is_governing, proven
+from ._quorum import granted_paths, has_quorum, has_quorum_of_form, minimum_approvals, seat_groups
 from ._rules import admits_author, effective_rules, is_active_human, ratifying_rules
 
 _EMPTY = {'before': [], 'after': [], 'ratifications': [], 'salts': {}}
 
 
-def check_lineage(file: dict[str, Any], cluster_id: str, restored: dict[str, Any], ratified_by: list[str]) -> None:
+def check_lineage(
+    file: dict[str, Any], cluster_id: str, restored: dict[str, Any], ratified_by: list[str], refuse_standing: bool,
+) -> SignedStanding | None:
     """For a receipt whose other steps hold. `restored` has the contents that its rollback wrote, by path.
 
+    Returns the standing approval that the change used.
     A step that does not hold raises PROOF_INVALID. Where all hold and do not suffice, one may be missing: PROOF_UNDECIDED.
     """
     lineage = file.get('lineage', _EMPTY)
@@ -27,11 +31,15 @@ def check_lineage(file: dict[str, Any], cluster_id: str, restored: dict[str, Any
     verifier.take_steps(lineage['before'], 1)
     named = [f"{each['policy']}/{each['rule']['id']}" for each in file['rules']]
     proposal = verifier.take_change({**file, 'reached': named})
+    standing = verifier.check_use(proposal, file['leaf'], named) if 'standing' in proposal else None
     verifier.check_restored(proposal, restored, lineage['salts'])
     verifier.take_steps(lineage['after'], 1 + len(lineage['before']))
     if ratified_by:
         ratifiers = verifier.ratifiers(proposal, Envelope.from_dsse(file['revision']), lineage)
         proven(sorted(ratifiers) == sorted(ratified_by), 'Other people ratified the change than the nodes say.')
+    if refuse_standing:
+        proven(verifier.last_used is None, f'`refuse_standing` refuses values from the standing approval {verifier.last_used}.')
+    return standing
 
 
 class _Verifier:
@@ -42,6 +50,8 @@ class _Verifier:
         self._floor = genesis['floor']
         self._founding_level = genesis['featureLevel']
         self._cluster_id = cluster_id
+        #: The name of the standing approval of the latest use among the steps.
+        self.last_used: str | None = None
 
     def take_steps(self, steps: list[dict[str, Any]], first: int) -> None:
         for number, step in enumerate(steps, first):
@@ -65,16 +75,32 @@ class _Verifier:
         proven(not governs or 'origin' not in proposal, 'A change from another cluster cannot write who governs.')
         self._signing_key(revision, proposal['person'])
         rules, rules_digest = self._rules(proposal, step.get('reached', []))
-        # Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
-        is_admitted = admits_author(rules, proposal, state.person, state.members)
-        proven(is_admitted, f"No approved policy lets {proposal['person']} propose this change.")
+        standing = state.standing(proposal['standing']) if 'standing' in proposal else None
+        if standing:
+            check_covered(standing, proposal, rules, state, self._floor)
+            self.last_used = standing.name
+        else:
+            # Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
+            is_admitted = admits_author(rules, proposal, state.person, state.members)
+            proven(is_admitted, f"No approved policy lets {proposal['person']} propose this change.")
         approvals = self._decisions(step['approvals'], 'approve', proposal, revision, rules, rules_digest)
         minimum = minimum_approvals(self._floor, proposal, state.person(proposal['person'])['kind'] == 'human')
-        self._check_quorum(approvals, rules, _tier_of(step, approvals), minimum)
+        tier = _tier_of(step, approvals)
+        if standing and 'choices' in standing.document:
+            proven(not approvals, 'A choice has no approvals of its own.')
+        else:
+            self._check_quorum(approvals, rules, tier, minimum, is_form=standing is not None)
         # A rollback brings nothing new, not by a plan of its own either.
         may_plan = proposal['kind'] != 'rollback' or 'ops' not in proposal.get('rollback', {})
         state.take_change(proposal, granted_paths(rules, proposal, self._founding_level) if may_plan else set())
+        state.take_standing(proposal, approvals, tier)
         return proposal
+
+    def check_use(self, proposal: dict[str, Any], leaf: dict[str, Any], reached: list[str]) -> SignedStanding:
+        """For the use that was just taken. Returns its standing approval."""
+        standing, (_, rules_digest) = self._state.standing(proposal['standing']), self._rules(proposal, reached)
+        check_logged_use(standing, leaf, rules_digest)
+        return standing
 
     def check_restored(self, proposal: dict[str, Any], restored: dict[str, Any], salts: dict[str, str]) -> None:
         """Nodes say that a change was rolled back, but they cannot make up the values that came back."""
@@ -128,9 +154,10 @@ class _Verifier:
             decisions.append(decision)
         return decisions
 
-    def _check_quorum(self, decisions: list[dict[str, Any]], rules: list[Any], tier: str, minimum: int) -> None:
+    def _check_quorum(self, decisions: list[dict[str, Any]], rules: list[Any], tier: str, minimum: int, *, is_form: bool = False) -> None:
         people = {each['person'] for each in decisions}
-        proven(has_quorum(rules, tier, people, self._state.members, minimum), 'The quorum is not reached by the approved groups and rules.')
+        is_reached = has_quorum_of_form if is_form else has_quorum
+        proven(is_reached(rules, tier, people, self._state.members, minimum), 'The quorum is not reached by the approved groups and rules.')
 
 
 def _tier_of(step: dict[str, Any], approvals: list[dict[str, Any]]) -> str:

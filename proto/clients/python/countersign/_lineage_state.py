@@ -1,9 +1,11 @@
-"""The people, keys, groups and policies that follow from genesis and the steps of a lineage so far."""
+"""The people, keys, groups, policies and standing approvals that follow from genesis and the steps of a lineage so far."""
+from dataclasses import dataclass
 from typing import Any
 
 from . import _forms as forms
 from ._canonical import canonical_json
 from ._errors import require
+from ._standing import is_standing_approval
 
 _PEOPLE, _KEYS, _GROUPS, _POLICIES = '/sys/people/', '/sys/keys/', '/sys/groups/', '/sys/policies/'
 #: By folder: the form of its documents, and the field that has the name.
@@ -21,6 +23,17 @@ def is_governing(path: str) -> bool:
 
 def proven(holds: object, message: str) -> None:
     require(holds, 'PROOF_UNDECIDED', message)
+
+
+@dataclass(frozen=True)
+class SignedStanding:
+    """A standing approval with its verified approvals, and the risk tier that they were given for."""
+
+    name: str
+    change_id: str
+    document: dict[str, Any]
+    approvals: list[dict[str, Any]]
+    tier: str
 
 
 class LineageState:
@@ -44,6 +57,8 @@ class LineageState:
         self._signed: set[bytes] = set()
         #: By change: the ops of its rollback, by path. None if its rules allow none.
         self._undo: dict[str, dict[str, Any] | None] = {}
+        self._temporary: set[str] = set()
+        self._standing: dict[str, SignedStanding] = {}
 
     def person(self, name: str) -> dict[str, Any]:
         return self._documents.get(_PEOPLE + name, {})
@@ -56,6 +71,10 @@ class LineageState:
 
     def policies(self) -> dict[str, Any]:
         return {path.removeprefix(_POLICIES): each for path, each in self._documents.items() if path.startswith(_POLICIES)}
+
+    def standing(self, name: str) -> SignedStanding:
+        proven(name in self._standing, f'No approved change has the standing approval {name}.')
+        return self._standing[name]
 
     def was_signed(self, op: dict[str, Any]) -> bool:
         """Whether genesis, a step, or the granted rollback plan of a step has this content for the path."""
@@ -82,16 +101,29 @@ class LineageState:
             self._writers[path], self._bases[path] = change_id, max(last, named)
         plan = proposal.get('rollback', {}).get('ops', [])
         self._signed.update(map(_text_of, proposal['ops'] + [op for op in plan if op['path'] in granted]))
-        if 'stages' in proposal:
-            # The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
+        if 'lasts' in proposal:
+            self._temporary.add(change_id)
+        if 'lasts' in proposal or 'stages' in proposal or proposal['kind'] == 'emergency':
+            # Undoing a later change may skip such a one, and then deletes what it created.
             self._signed.update(_text_of(_op_at(each['path'], {})) for each in proposal['base'] if each['modRevision'] == 0)
         self._undo[change_id] = {op['path']: op for op in plan or undo if op['path'] in granted} if granted else None
+
+    def take_standing(self, proposal: dict[str, Any], approvals: list[dict[str, Any]], tier: str) -> None:
+        """Their order needs no proof: nodes that would replay an older version could as well omit the newer one."""
+        for op in proposal['ops']:
+            if op['path'].startswith(forms.STANDING_FOLDER):
+                name = op['path'].removeprefix(forms.STANDING_FOLDER)
+                self._standing.pop(name, None)
+                if is_standing_approval(op.get('value')):
+                    self._standing[name] = SignedStanding(name, proposal['changeId'], op['value'], approvals, tier)
 
     def take_rollback(self, change_id: str, paths: list[str]) -> None:
         undo: Any = self._undo.get(change_id)
         proven(undo is not None, 'No earlier step allows this rollback.')
         for path in paths:
-            proven(path in undo and self._writers.pop(path, None) == change_id, 'The rollback writes a path that it cannot write.')
+            # A temporary change also ends if it was extended, or overwritten by a change that was undone.
+            may_write = self._writers.pop(path, None) == change_id or change_id in self._temporary
+            proven(path in undo and may_write, 'The rollback writes a path that it cannot write.')
             self._write(undo[path])
 
     def _write(self, op: dict[str, Any]) -> None:

@@ -50,6 +50,11 @@ class PastState:
     def has_write(self, path: str, revision: int) -> bool:
         return self._write(path, revision) is not None
 
+    def skips(self, path: str, revision: int) -> bool:
+        """Whether this write of a rollback went back further than the base of its change."""
+        write = self._write(path, revision)
+        return isinstance(write, dict) and 'skips' in write
+
     def _document(self, folder: str, name: str, name_field: str, form: Form) -> dict[str, Any]:
         content = member(self._row(folder + name), 'content')
         document = member(content, 'value') if member(content, 'kind') == 'value' else None

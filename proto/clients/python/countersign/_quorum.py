@@ -19,6 +19,15 @@ def has_quorum(
     return all(map(_can_fill, seats)) and len(set().union(*together)) >= minimum
 
 
+def has_quorum_of_form(
+    rules: list[dict[str, Any]], tier: str, approvers: set[str], members: Callable[[str], list[str]], minimum: int,
+) -> bool:
+    """One person of a required group is enough for the use of a form, unless its risk tier asks for further approvals."""
+    if any(len(_groups(rule, tier)) > len(_groups(rule, 'low')) for rule in rules):
+        return has_quorum(rules, tier, approvers, members, minimum)
+    return any(approvers.intersection(members(group)) for rule in rules for group in _groups(rule, tier))
+
+
 def seat_groups(rules: list[dict[str, Any]]) -> set[str]:
     """The groups whose approval counts at some tier."""
     return {group for rule in rules for group in _groups(rule, 'high')}
@@ -37,6 +46,9 @@ def minimum_approvals(floor: dict[str, Any], proposal: dict[str, Any], is_by_hum
 def granted_paths(rules: list[dict[str, Any]], proposal: dict[str, Any], founding_level: int) -> set[str]:
     """The paths whose rollback was approved with the change. A rule that matches no path can forbid one, but not grant it."""
     paths = {op['path'] for op in proposal['ops']}
+    # A temporary change is signed with the return of the earlier values.
+    if 'lasts' in proposal:
+        return paths
     matched = [rule for rule in rules if any(covers(rule['paths'], path) for path in paths)]
     if not _covers_rollback(rules, proposal) or not _covers_rollback(matched, proposal):
         return set()

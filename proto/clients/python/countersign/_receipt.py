@@ -16,7 +16,7 @@ from ._lineage import check_lineage
 from ._log import Proof, map_holds
 from ._past_state import PastState, member
 from ._quorum import granted_paths, has_quorum, minimum_approvals
-from ._shapes import list_of, record
+from ._shapes import list_of, number, record
 from ._values import DELETED, Sealed, open_parts, writes_of
 
 _RECEIPT_BYTES_MAX = 32 * 2**20
@@ -31,6 +31,31 @@ class Rollback:
     at: int
     #: Paths with the values that they got back.
     writes: dict[str, Any]
+    #: It is the end of a temporary change.
+    is_end: bool = False
+
+
+@dataclass(frozen=True)
+class StandingApproval:
+    """The standing approval that a change has used."""
+
+    name: str
+    #: The change that approved it, and the people who approved that change.
+    change_id: str
+    approvers: list[str]
+    #: When it expires, in milliseconds since the Unix epoch.
+    until: int
+
+
+@dataclass(frozen=True)
+class Temporary:
+    """How long a change lasts is signed. The two log times are the word of the nodes."""
+
+    lasts_ms: int
+    #: When it is due to end. None if the nodes had not fixed that yet.
+    until: int | None
+    #: When it ended, or was replaced by an extension.
+    ended_at: int | None
 
 
 @dataclass(frozen=True)
@@ -49,6 +74,7 @@ class VerifiedChange:
     change_id: str
     title: str
     author: str
+    #: Empty for a choice under a standing approval.
     approvers: list[str]
     #: Log index of the activation: the `mod_revision` of what it wrote.
     index: int
@@ -60,25 +86,30 @@ class VerifiedChange:
     proposal: dict[str, Any]
     #: Of an emergency. Empty until enough people have ratified it.
     ratified_by: list[str]
-    #: None unless the receipt shows that the change was rolled back, as its approvers had signed with it.
+    #: None unless the receipt shows that the earlier values returned, by a rollback or an end that was signed with the change.
     rollback: Rollback | None
     #: None unless the receipt shows that another change has rolled it back.
     undone_by: UndoingChange | None = None
     #: `genesis` if approved changes prove its people, keys, groups and rules. `nodes` if these rest on the nodes' word.
     keys_from: str = 'nodes'
+    standing: StandingApproval | None = None
+    temporary: Temporary | None = None
 
 
-def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = False) -> VerifiedChange:
+def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = False, refuse_standing: bool = False) -> VerifiedChange:
     """Raises PROOF_MALFORMED, PROOF_INVALID or PROOF_UNDECIDED at the first step that fails.
 
     All trust comes from `cluster_id`. Compute it with `cluster_id_of` from a genesis.json that you trust.
     `require_lineage` refuses a receipt whose keys rest on the word of the nodes. For a cluster that was founded at
-    feature level 11 or later, that is always refused.
+    feature level 11 or later, that is always refused. `refuse_standing` refuses the use of a standing approval, and a
+    rollback to the value of one. Only a lineage shows that, so it requires one too.
     """
-    return verify_across_restores(receipt, cluster_id, (), require_lineage)
+    return verify_across_restores(receipt, cluster_id, (), require_lineage or refuse_standing, refuse_standing)
 
 
-def verify_across_restores(receipt: bytes, cluster_id: str, restores: Collection[str], require_lineage: bool = False) -> VerifiedChange:
+def verify_across_restores(
+    receipt: bytes, cluster_id: str, restores: Collection[str], require_lineage: bool = False, refuse_standing: bool = False,
+) -> VerifiedChange:
     """Also takes a receipt from after a named restore, without its lineage. That is enough to learn of a node."""
     file = _decode(receipt)
     proof = Proof.parse(file['proof'])
@@ -99,12 +130,17 @@ def verify_across_restores(receipt: bytes, cluster_id: str, restores: Collection
     rules = _check_rules(file, proposal, past)
     ratified_by = _ratified_by(proposal, past)
     rollback, undone_by, restored = None, None, {}
+    change = past.change(proposal['changeId'])
     if 'takenBack' in file:
         granted = granted_paths(rules, proposal, file['genesis']['featureLevel'])
         undoing, restored = _check_rollback(file['takenBack'], proof, facts, proposal, granted, past)
-        rollback = Rollback(undoing['index'], undoing['at'], {path: _value_of(each) for path, each in restored.items()})
-    elif past.change(proposal['changeId']).get('state') == 'ROLLED_BACK':
+        is_end = 'lasts' in proposal and _has_ended(change)
+        rollback = Rollback(undoing['index'], undoing['at'], {path: _value_of(each) for path, each in restored.items()}, is_end)
+    elif change.get('state') == 'ROLLED_BACK':
         undone_by = _undone_by(proposal['changeId'], past)
+    keys_from, standing = _check_lineage(file, cluster_id, restored, ratified_by, refuse_standing)
+    advice = 'Get a receipt that proves them: `client.receipt(change_id, lineage=True)`.'
+    _known(keys_from == 'genesis' or not require_lineage, f'The keys rest on the word of the nodes. {advice}')
     return VerifiedChange(
         change_id=proposal['changeId'],
         title=proposal['title'],
@@ -117,7 +153,9 @@ def verify_across_restores(receipt: bytes, cluster_id: str, restores: Collection
         ratified_by=ratified_by,
         rollback=rollback,
         undone_by=undone_by,
-        keys_from='nodes' if 'epoch' in file else _keys_from(file, cluster_id, restored, ratified_by, require_lineage),
+        keys_from=keys_from,
+        standing=standing,
+        temporary=_temporary(proposal['lasts'], change) if 'lasts' in proposal else None,
     )
 
 
@@ -178,6 +216,7 @@ def _check_content(activation: dict[str, Any], origin: str, cluster_id: str) -> 
     proposal = _body(revision, 'propose')
     is_this = _agree(proposal, facts, 'changeId', 'revision') and proposal['clusterId'] == cluster_id
     _valid(is_this, 'The leaf and the proposal are for different changes.')
+    _valid(('standing' in proposal) == ('standing' in facts), 'The leaf and the proposal disagree about a standing approval.')
     parts = open_parts(map(base64.b64decode, activation['parts']))
     named = {op['detached']['digest'] for op in proposal['ops'] if 'detached' in op}
     _valid(len(parts) == len(activation['parts']) and parts.keys() <= named, 'A detached part does not belong to the proposal.')
@@ -241,12 +280,19 @@ def _check_rules(file: dict[str, Any], proposal: dict[str, Any], past: PastState
     _valid(digest('rules', canonical_json(file['rules'])) == file['leaf']['rulesDigest'], 'The rules do not match the leaf.')
     _known(forms.rules(file['rules']), f'This version cannot read the rules of the change. {_USE_THE_VERIFIER}')
     rules = [each['rule'] for each in file['rules']]
+    facts = file['leaf']['body']
+    if 'standing' in proposal and not facts['counted']:
+        _valid((facts['tier'], facts['riskDigest']) == ('none', 'none'), 'The leaf gives a choice a risk tier.')
+        return rules
     if any('keys' in rule for rule in rules):
-        keys = (past.key(each['keyId']) for each in file['leaf']['body']['counted'])
+        keys = (past.key(each['keyId']) for each in facts['counted'])
         _valid(all(map(is_device_bound, keys)), 'The rules require device-bound keys, and an approver used another.')
-    approvers = {each['person'] for each in file['leaf']['body']['counted']}
-    minimum = minimum_approvals(file['genesis']['floor'], proposal, past.person(proposal['person'])['kind'] == 'human')
     tier = _check_tier(file, rules, past)
+    # The quorum of a use depends on its standing approval, which is in the lineage.
+    if 'standing' in proposal:
+        return rules
+    approvers = {each['person'] for each in facts['counted']}
+    minimum = minimum_approvals(file['genesis']['floor'], proposal, past.person(proposal['person'])['kind'] == 'human')
     _valid(has_quorum(rules, tier, approvers, past.members, minimum), 'The change lacks required approvals.')
     return rules
 
@@ -300,8 +346,8 @@ def _check_rollback(
     for path in (each['path'] for each in listed['written']):
         _valid(path in base, 'The rollback wrote a path that the change did not write.')
         _valid(is_unratified or path in granted, f'The approvals did not include a rollback of {path}.')
-        # An emergency over an unfinished rollout lapses to an earlier value than its base.
-        is_own = path in planned or (is_unratified and past.has_write(path, rollback['index']))
+        # The value is older than the base if that was an unfinished rollout, or a temporary change that is over.
+        is_own = path in planned or past.skips(path, rollback['index']) or (is_unratified and past.has_write(path, rollback['index']))
         content = past.content(path, rollback['index'] if is_own else base[path])
         _valid(path not in planned or _is_written_by(planned[path], content), f'{path} got another value than the change names.')
         restored[path] = content
@@ -319,16 +365,34 @@ def _undone_by(change_id: str, past: PastState) -> UndoingChange:
     return UndoingChange(other['changeId'], other['index'], other['at'])
 
 
-def _keys_from(file: dict[str, Any], cluster_id: str, restored: dict[str, Any], ratified_by: list[str], is_required: bool) -> str:
+def _has_ended(change: dict[str, Any]) -> bool:
+    """Whether the earlier values returned because the change ended, and not by a rollback."""
+    return member(change, 'closed', 'reason', 'code') == 'ENDED'
+
+
+def _temporary(lasts: str, change: dict[str, Any]) -> Temporary:
+    until = member(change, 'end', 'until')
+    ended_at = member(change, 'end', 'over', 'at') if 'closed' not in change or _has_ended(change) else None
+    return Temporary(forms.duration_ms(lasts), until if number(until) else None, ended_at if number(ended_at) else None)
+
+
+def _check_lineage(
+    file: dict[str, Any], cluster_id: str, restored: dict[str, Any], ratified_by: list[str], refuse_standing: bool,
+) -> tuple[str, StandingApproval | None]:
+    """Where the keys come from, and the standing approval that the change used."""
+    # Nothing but the lineage checks the quorum of a use.
+    is_use = 'standing' in file['leaf']['body']
+    if 'epoch' in file and not is_use:
+        return 'nodes', None
     try:
-        check_lineage(file, cluster_id, restored, ratified_by)
+        used = check_lineage(file, cluster_id, restored, ratified_by, refuse_standing)
     except CountersignError:
-        if 'lineage' in file or file['genesis']['featureLevel'] >= forms.LEVEL_OF_LINEAGE:
+        if is_use or 'lineage' in file or file['genesis']['featureLevel'] >= forms.LEVEL_OF_LINEAGE:
             raise
-    else:
-        return 'genesis'
-    _known(not is_required, 'The keys rest on the word of the nodes. Get a receipt that proves them: `client.receipt(change_id, lineage=True)`.')
-    return 'nodes'
+        return 'nodes', None
+    if used is None:
+        return 'genesis', None
+    return 'genesis', StandingApproval(used.name, used.change_id, [each['person'] for each in used.approvals], used.document['until'])
 
 
 def _is_written_by(op: dict[str, Any], content: dict[str, Any]) -> bool:

@@ -29,7 +29,7 @@ class Review:
     writes: dict[str, Any]
     #: What a rollback writes, if the author has named that.
     rollback_writes: dict[str, Any]
-    #: The whole signed body, with `deploy`, `stages`, `schedule` and so on (docs/signing.md#message-bodies).
+    #: The whole signed body, with `deploy`, `stages`, `schedule`, `lasts`, `standing` and so on (docs/signing.md#message-bodies).
     proposal: dict[str, Any]
     rules: list[dict[str, Any]]
     #: The tier: low, medium or high. None while there is no report. Show people `rating` of `risk_report`

@@ -48,6 +48,10 @@ def integer(least: int = 0, most: int = SAFE_INTEGER_MAX) -> Form:
     return lambda value: type(value) is int and least <= value <= most
 
 
+def number(value: Any) -> bool:
+    return type(value) in (int, float)
+
+
 def text(least: int = 0, most: int = SAFE_INTEGER_MAX) -> Form:
     """Counted in bytes of UTF-8."""
     return lambda value: isinstance(value, str) and least <= len(value.encode()) <= most

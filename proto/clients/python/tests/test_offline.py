@@ -90,6 +90,9 @@ class Vectors(unittest.TestCase):
                     strict = partial(verify_receipt, require_lineage=True)
                     expected = None if change.keys_from == 'genesis' else 'PROOF_UNDECIDED'
                     self.assertEqual(code_of(strict, case['receipt'].encode(), case['clusterId']), expected)
+                    refusing = partial(verify_receipt, refuse_standing=True)
+                    expected = 'PROOF_UNDECIDED' if 'restsOnUse' in case else expected
+                    self.assertEqual(code_of(refusing, case['receipt'].encode(), case['clusterId']), expected)
 
 
 def proven(change):
@@ -99,13 +102,21 @@ def proven(change):
             for path, value in writes.items()
         }
 
-    return {
+    standing, temporary = change.standing, change.temporary
+    facts = {
         'changeId': change.change_id, 'title': change.title, 'author': change.author, 'approvers': change.approvers,
         'index': change.index, 'at': change.at, 'writes': contents(change.writes), 'ratifiedBy': change.ratified_by,
         'rollback': change.rollback and {'index': change.rollback.index, 'writes': contents(change.rollback.writes)},
         'keysFrom': change.keys_from,
         **({'undoneBy': {'changeId': change.undone_by.change_id, 'index': change.undone_by.index}} if change.undone_by else {}),
     }
+    if standing:
+        facts['standing'] = {'name': standing.name, 'changeId': standing.change_id, 'approvers': standing.approvers, 'until': standing.until}
+    if temporary:
+        facts['temporary'] = {'lastsMs': temporary.lasts_ms, 'until': temporary.until, 'endedAt': temporary.ended_at}
+    if change.rollback and change.rollback.is_end:
+        facts['rollback']['isEnd'] = True
+    return facts
 
 
 class WithoutNodes(unittest.TestCase):
