@@ -184,6 +184,48 @@ func TestClusterRequiredStagesAreFilledIn(t *testing.T) {
 	equal(t, "a bold plan", codeOf(c.Propose(c.ctx, c.alice, staged)), "STAGES_REQUIRED")
 }
 
+func TestClusterOnePersonUsesAStandingApprovalExtendsTheUseAndItEnds(t *testing.T) {
+	c, path, long := newCluster(t), "/prod/routine/level", strings.Repeat("x", 9000)
+	c.activated(setting(path, "info"))
+	approval := c.activated(setting("/sys/standing/levels", object{
+		"people": []string{"carol"}, "groups": []string{}, "until": time.Now().Add(24 * time.Hour).UnixMilli(), "perDay": 10, "stages": "none",
+		"choices": [][]object{{{"path": path, "values": []string{"debug", long}}}},
+	}))
+	entries, after := make(chan Entry, 8), must(c.Get(c.ctx, path)).ModRevision
+	go func() {
+		defer close(entries)
+		_ = c.Watch(c.ctx, path, after, func(batch Batch) error {
+			entries <- batch.Entries[0]
+			return nil
+		})
+	}()
+	choose := func(value, lasts string) (Result, error) {
+		return c.Propose(c.ctx, c.carol, Proposal{Title: "Look closer", Set: object{path: value}, Standing: "levels", Lasts: lasts})
+	}
+	// arrives returns the verified receipt of the next write.
+	arrives := func(changeID, value string) *VerifiedChange {
+		entry := <-entries
+		equal(t, "watch", []string{entry.ChangeID, string(entry.Value)}, []string{changeID, `"` + value + `"`})
+		return must(VerifyReceipt(must(c.Receipt(c.ctx, changeID)), c.config.ClusterID))
+	}
+
+	equal(t, "another value", codeOf(choose("trace", "1h")), "NOT_COVERED")
+	use := arrives(must(choose("debug", "1h")).ChangeID, "debug")
+	equal(t, "approvals", []any{use.Approvers, use.Standing.ChangeID, use.Standing.Approvers}, []any{[]string{}, approval, []string{"bob", "carol"}})
+	equal(t, "use", []any{use.Temporary.Lasts, use.Index}, []any{time.Hour, must(c.Get(c.ctx, path)).ModRevision})
+	equal(t, "refusal", codeOf(VerifyReceiptWithoutStanding(must(c.Receipt(c.ctx, use.ChangeID)), c.config.ClusterID)), "PROOF_UNDECIDED")
+
+	extension := arrives(must(choose("debug", "2h")).ChangeID, "debug").ChangeID
+	must(c.Withdraw(c.ctx, c.carol, must(c.Review(c.ctx, extension)), ""))
+	end, entry := arrives(extension, "info").Rollback, must(c.Get(c.ctx, path))
+	equal(t, "an early end", []any{end.IsEnd, end.Writes, end.Index}, []any{true, []Write{entry.Write}, entry.ModRevision})
+
+	brief := arrives(must(choose(long, "1s")).ChangeID, long).ChangeID
+	equal(t, "an end by itself", arrives(brief, "info").Rollback.IsEnd, true)
+	must(c.Reject(c.ctx, c.bob, must(c.Review(c.ctx, approval)), "Enough"))
+	equal(t, "after a rejection", codeOf(choose("debug", "1h")), "SUSPENDED")
+}
+
 func TestClusterReasonsAndRejections(t *testing.T) {
 	c := newCluster(t)
 	review := c.proposed(Proposal{Set: map[string]any{"/prod/rejected": 1}, Reason: "Why not"})

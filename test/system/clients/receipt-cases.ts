@@ -3,7 +3,13 @@
  * each run, so a change of the rules shows in the clients' tests.
  */
 import fc from 'fast-check'
-import type { Rule, Stage, Tier } from '../../../src/approval/index.js'
+import {
+  decodeBody,
+  featureLevelMax,
+  type Rule,
+  type Stage,
+  type Tier,
+} from '../../../src/approval/index.js'
 import { renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
 import { emptyLineage } from '../../../src/audit/receipt/lineage.js'
 import {
@@ -42,11 +48,14 @@ import {
   honestLineages,
   joining,
   settle,
+  type ForgedLineage,
 } from '../../audit/receipt/lineage-cases.js'
 import { certifiedLie } from '../../audit/receipt/lying-nodes.js'
 import { forgedReached, grantedBy, honestReached } from '../../audit/receipt/reached-cases.js'
-import { provenBy, type ReceiptCase } from './receipt-verdict.js'
+import { forgedUses, honestEnds, honestUses } from '../../audit/receipt/standing-cases.js'
+import { provenBy, restsOnUse, type ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
+import { useCases } from './use-cases.js'
 import { wrongForms } from './wrong-forms.js'
 import { shortenIfLong } from '../../../src/signing/verify.js'
 import { manySettings } from '../../support/state-machine/many-settings.js'
@@ -86,6 +95,7 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
   const honest = await honestReceipts()
   const { plain, risky, rolledBack, planned, moved } = honest
   const lineages = { ...(await honestLineages()), ...(await honestReached()) }
+  const routine = await routineCases()
   const drafts = [
     ...Object.values(lineages).flatMap((each) => [...alteredLineage(each)]),
     ...[plain, risky, rolledBack, moved].flatMap((each) => [...altered(each)]),
@@ -99,6 +109,7 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
         () =>
           caseOf(name, make()),
     ),
+    ...routine.drafts,
   ]
   return [
     ...Object.entries(honest).map(([name, each]) => caseOf(name, each)),
@@ -107,8 +118,8 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
     ...madeUpStandings(risky),
     ...Object.entries(lineages).map(([name, each]) => caseOf(`lineage: ${name}`, each)),
     caseOf('one rule grants for all paths, at an older level', await grantedBy('/prod/a', 14)),
-    ...[...(await forgedLineages()), ...(await forgedReached())].map(({ name, receipt, verdict }) =>
-      caseOf(`lineage: ${name}`, receipt, { code: `PROOF_${verdict.toUpperCase()}` }),
+    ...[...(await forgedLineages()), ...(await forgedReached()), ...(await forgedUses())].map(
+      caseOfForgery,
     ),
     ...(await withAuthenticators()),
     ...(await withScopedService()),
@@ -116,6 +127,7 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
     caseOf('salted records and leaves', await salted()),
     ...(await widenedAndLapsed()),
     ...(await ratifiedOnce()),
+    ...routine.cases,
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isWhole || at % 8 === 0).map((make) => make()),
   ]
@@ -124,7 +136,37 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
 function caseOf(name: string, receipt: Receipt, more: Partial<ReceiptCase> = {}): ReceiptCase {
   const [, ofOrigin = ''] = receipt.proof.checkpoint.origin.split('/')
   const { receipt: text = renderReceipt(receipt), clusterId = ofOrigin } = more
-  return { name, clusterId, receipt: text, proves: provenBy(text, clusterId), ...more }
+  const proves = provenBy(text, clusterId)
+  const use = proves !== null && restsOnUse(text, clusterId) && ({ restsOnUse: true } as const)
+  return { name, clusterId, receipt: text, proves, ...use, ...more }
+}
+
+function caseOfForgery({ name, receipt, verdict }: ForgedLineage): ReceiptCase {
+  // The clients do not tell a malformed proposal from that of a later version.
+  const isMalformed = decodeBody(receipt.revision, featureLevelMax).kind === 'refused'
+  const code = isMalformed ? 'PROOF_UNDECIDED' : `PROOF_${verdict.toUpperCase()}`
+  return caseOf(`lineage: ${name}`, receipt, { code })
+}
+
+/** Returns the cases about standing approvals and temporary changes. */
+async function routineCases(): Promise<{ cases: ReceiptCase[]; drafts: Draft[] }> {
+  const [uses, ends] = [await honestUses(), await honestEnds()]
+  const cases = [
+    ...Object.entries(uses).map(([name, each]) => caseOf(`use: ${name}`, each)),
+    ...Object.entries(ends).map(([name, each]) => caseOf(`end: ${name}`, each)),
+  ]
+  const drafts = [
+    ...[uses.ended, uses.restoredForm, ends.policyExtended].flatMap((each) => [
+      ...alteredLineage(each),
+    ]),
+    ...madeUpRollbacks(ends.extended),
+    ...madeUpUses(uses.ended),
+  ]
+  for (const { name, isValid, make } of await useCases()) {
+    if (isValid === undefined) drafts.push(() => caseOf(name, make()))
+    else cases.push(caseOf(name, make(), isValid ? {} : { code: 'PROOF_INVALID' }))
+  }
+  return { cases, drafts }
 }
 
 const byOperators = (count: number) => [{ count, group: 'operators' }]
@@ -561,7 +603,7 @@ function* alteredLineage(receipt: Receipt): Generator<Draft> {
 const hex16 = 'cd'.repeat(16)
 const hex32 = 'ef'.repeat(32)
 
-/** Together they have every field of a proposal. */
+/** Together they have every field of a proposal but `standing`, which needs a lineage. */
 const proposalFields: readonly JsonObject[] = [
   {
     asserts: ['/prod/other', '/sys/federation/staging'].map((path) => ({ path, modRevision: 1 })),
@@ -609,7 +651,7 @@ const proposalFields: readonly JsonObject[] = [
     ],
     base: ['/prod/a', '/prod/b'].map((path) => ({ path, modRevision: 0 })),
   },
-  { kind: 'emergency', rationaleDigest: hex32 },
+  { kind: 'emergency', rationaleDigest: hex32, lasts: '1d' },
 ]
 
 const requiredStages: readonly Stage[] = [
@@ -772,6 +814,22 @@ function withDocument(receipt: Receipt, path: string, fields: JsonObject, like =
   const row = receipt.state.records[`entry/${like}`] as { content: { value: JsonObject } }
   const content = { kind: 'value', value: { ...row.content.value, ...fields } }
   return { [`entry/${path}`]: { ...row, modRevision: 1, content } }
+}
+
+/** Alters what the author signed, and what the nodes say of the use and its end. */
+function* madeUpUses(receipt: Receipt): Generator<Draft> {
+  const usual = bodyOf(receipt.revision)
+  for (const [name, proposal] of wrongForms(usual))
+    yield draftOf(`use ${name}`, receipt, { proposal })
+  for (const standing of [null, false, '', {}]) {
+    yield draftOf(`use of ${canonicalText(standing)}`, receipt, { body: { standing } })
+  }
+  const key = `change/${usual['changeId'] as string}`
+  for (const [name, record] of wrongForms(receipt.state.records[key] as JsonObject)) {
+    // Go's times have whole milliseconds.
+    if (!/^\/(end|closed)/.test(name) || name.endsWith(' half')) continue
+    yield draftOf(`end ${name}`, receipt, { records: { [key]: record } })
+  }
 }
 
 function* madeUpRollbacks(receipt: Receipt): Generator<Draft> {

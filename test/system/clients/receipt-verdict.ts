@@ -1,5 +1,10 @@
 /** The verdict of `verify.mjs` on a receipt, in the format of test/fixtures/receipts.ndjson. */
-import { checkReceiptFile, decodeReceiptFile } from '../../../src/audit/receipt/index.js'
+import { durationMs } from '../../../src/approval/index.js'
+import {
+  checkReceiptFile,
+  decodeReceiptFile,
+  provenSigners,
+} from '../../../src/audit/receipt/index.js'
 import type { Json, JsonObject } from '../../../src/signing/index.js'
 
 export interface ReceiptCase {
@@ -15,6 +20,8 @@ export interface ReceiptCase {
   readonly code?: string
   /** No node makes such a receipt, and a verifier that is stricter than `verify.mjs` may refuse it. */
   readonly isOdd?: true
+  /** It is valid, but not under a trust policy with the line `refuse standing`. */
+  readonly restsOnUse?: true
 }
 
 interface Written {
@@ -36,6 +43,8 @@ export function provenBy(receipt: string, clusterId: string): JsonObject | null 
     at,
     written,
     emergency,
+    standing,
+    temporary,
     takenBack: rolledBack,
   } = change
   return {
@@ -48,11 +57,35 @@ export function provenBy(receipt: string, clusterId: string): JsonObject | null 
     writes: writesOf(written),
     keysFrom,
     ratifiedBy: emergency?.ratifiedBy ?? [],
-    rollback: rolledBack ? { index: rolledBack.index, writes: writesOf(rolledBack.written) } : null,
+    rollback: rolledBack
+      ? {
+          index: rolledBack.index,
+          writes: writesOf(rolledBack.written),
+          ...(rolledBack.isEnd && { isEnd: true }),
+        }
+      : null,
+    ...(standing && { standing: { ...standing } }),
+    ...(temporary && {
+      temporary: {
+        lastsMs: durationMs(temporary.lasts),
+        until: temporary.until ?? null,
+        endedAt: temporary.endedAt ?? null,
+      },
+    }),
     ...(change.undoneBy && {
       undoneBy: { changeId: change.undoneBy.changeId, index: change.undoneBy.index },
     }),
   }
+}
+
+export function restsOnUse(receipt: string, clusterId: string): boolean {
+  const decoded = decodeReceiptFile(Buffer.from(receipt))
+  if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') return false
+  const nodes = provenSigners(decoded.value.receipt, { kind: 'genesis', clusterId })
+  if (nodes === null) return false
+  const policy = { ...nodes, refusesStanding: true } as const
+  const { findings } = checkReceiptFile(decoded.value, { kind: 'policy', policy })
+  return findings.some(({ found }) => found.startsWith('the trust policy refuses'))
 }
 
 function writesOf(written: readonly Written[]): JsonObject {

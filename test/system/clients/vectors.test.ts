@@ -1,5 +1,6 @@
 /** The files that the clients in other languages are tested with say what this code does. */
 import t from 'tap'
+import { checkReceiptFile } from '../../../src/audit/receipt/index.js'
 import {
   canonicalText,
   decodeCanonical,
@@ -14,6 +15,7 @@ import {
 import { signerFromSeed } from '../../../src/signing/key-file.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
+import { useCases } from './use-cases.js'
 
 interface Signed {
   readonly word: PayloadWord
@@ -63,4 +65,17 @@ await t.test('recorded receipts', (t) => {
     t.strictSame(provenBy(receipt, clusterId), proves, name)
   }
   t.end()
+})
+
+await t.test('a standing approval covers the uses that the cases say, and no others', async (t) => {
+  for (const { name, isValid, make } of await useCases()) {
+    if (isValid === undefined) continue
+    const receipt = make()
+    const [, clusterId = ''] = receipt.proof.checkpoint.origin.split('/')
+    const { verdict } = checkReceiptFile(
+      { kind: 'receipt', receipt },
+      { kind: 'genesis', clusterId },
+    )
+    t.equal(verdict, isValid ? 'valid' : 'invalid', name)
+  }
 })

@@ -139,6 +139,44 @@ class Cluster(unittest.TestCase):
         with self.refused('STAGES_REQUIRED'):
             self.client.propose(self.alice, 'Bold', {'/prod/staged': 1}, fields={'stages': stages[1:]})
 
+    def test_one_person_uses_a_standing_approval_extends_the_use_and_it_ends(self):
+        client, path, long = self.client, '/prod/routine/level', 'x' * 9000
+        self.activated({path: 'info'})
+        approval = self.activated({'/sys/standing/levels': {
+            'people': ['carol'], 'groups': [], 'until': time.time_ns() // 10**6 + 86_400_000, 'perDay': 10, 'stages': 'none',
+            'choices': [[{'path': path, 'values': ['debug', long]}]],
+        }})
+        batches = client.watch(path, client.get(path).mod_revision)
+
+        def chosen(value, lasts):
+            return client.propose(self.carol, 'Look closer', {path: value}, standing='levels', lasts=lasts).change_id
+
+        def arrives(change_id, value):
+            """The verified receipt of the next write."""
+            [entry] = next(batches).entries
+            self.assertEqual((entry.change_id, entry.value), (change_id, value))
+            return verify_receipt(client.receipt(change_id), client.cluster_id)
+
+        with self.refused('NOT_COVERED'):
+            chosen('trace', '1h')
+        use = arrives(chosen('debug', '1h'), 'debug')
+        self.assertEqual((use.approvers, use.standing.change_id, use.standing.approvers), ([], approval, ['bob', 'carol']))
+        self.assertEqual((use.temporary.lasts_ms, use.index), (3_600_000, client.get(path).mod_revision))
+        with self.refused('PROOF_UNDECIDED'):
+            verify_receipt(client.receipt(use.change_id), client.cluster_id, refuse_standing=True)
+
+        extension = arrives(chosen('debug', '2h'), 'debug').change_id
+        client.withdraw(self.carol, client.review(extension))
+        end = arrives(extension, 'info').rollback
+        self.assertEqual((end.is_end, end.writes, end.index), (True, {path: 'info'}, client.get(path).mod_revision))
+
+        brief = arrives(chosen(long, '1s'), long).change_id
+        self.assertTrue(arrives(brief, 'info').rollback.is_end)
+        client.reject(self.bob, client.review(approval), 'Enough')
+        with self.refused('SUSPENDED'):
+            chosen('debug', '1h')
+        batches.close()
+
     def test_reasons_and_rejections(self):
         review = self.proposed({'/prod/rejected': 1}, reason='Why not')
         self.assertEqual((review.author, review.reason), ('alice', 'Why not'))
