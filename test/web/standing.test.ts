@@ -97,6 +97,15 @@ await t.test('a click replaces only the value that was shown', async (t) => {
   await page.getByText(`${level} is "warn"`).waitFor()
 })
 
+await t.test('a value leads to its own buttons, among those for many paths', async (t) => {
+  const harness = shop()
+  allow(harness, 'many', { choices: [[{ path: flag, values: [false] }], ...debugging.choices] })
+  const { page } = await onPhone(t, harness, `/value?path=${level}`)
+  await page.getByRole('link', { name: 'many', exact: true }).click()
+  await button(page, 'Set to "debug"').waitFor()
+  t.equal(await button(page, 'Set to false').count(), 0)
+})
+
 await t.test('a use has the stages that its approval requires', async (t) => {
   const harness = shop()
   const stages = [
@@ -161,7 +170,7 @@ await t.test('a temporary use is extended and ended, and never reads as a rollba
     await go(page, view)
     await page.getByText(text).first().waitFor({ state: 'attached' })
     // The alarms are fixed texts of the fake node.
-    const parts = await page.locator('main > * > :not(.overview-alarms)').allTextContents()
+    const parts = await page.locator('main > * > :not(:has(.overview-alarms))').allTextContents()
     t.notMatch(parts.join(' '), /rolled back|incident|withdrew/i, view)
     await checkOnPhone(t, page, `standing-ended-${at}`)
   }

@@ -1,6 +1,6 @@
 /** One standing approval, with what the owner of the open key can do under it. */
 import { useState } from 'preact/hooks'
-import { deploymentsPrefix, pathsOfStanding } from '../../approval/index.js'
+import { deploymentsPrefix, pathsOfStanding, type AllowedValues } from '../../approval/index.js'
 import { readCurrent } from '../../client/in-browser.js'
 import { escapeLine, standingWarning } from '../../client/review/index.js'
 import { standingText } from '../../describe/index.js'
@@ -24,11 +24,18 @@ interface CardProps {
   readonly approval: StandingView
 }
 
-export function ApprovalCard({ approval }: CardProps) {
+/** `search` narrows an approval for many services down to the choices whose paths contain it. */
+export function ApprovalCard({ approval, search }: CardProps & { readonly search: string }) {
   const { name, changeId, document, approvers, maySuspend, suspended, state } = approval
   const signer = useSigner()
   const version = useLive(({ nodeState }) => nodeState?.version)
-  const paths = pathsOfStanding(document).filter((path) => !path.startsWith(deploymentsPrefix))
+  const choices = (document.choices ?? []).filter(
+    (choice) =>
+      name.includes(search) || choice.some(({ path }) => path.toLowerCase().includes(search)),
+  )
+  const paths = pathsOfStanding({ ...document, choices }).filter(
+    (path) => !path.startsWith(deploymentsPrefix),
+  )
   const [clicks, setClicks] = useState(0)
   const read = useRefreshed(async () => {
     const [{ entries }, { value }] = await Promise.all([
@@ -63,15 +70,17 @@ export function ApprovalCard({ approval }: CardProps) {
                 {escapeLine(text)}
               </Notice>
             ))}
-            {document.choices === undefined ? (
-              paths.map((path) => <Current key={path} path={path} entry={current.get(path)} />)
-            ) : (
-              <Choices
-                approval={approval}
-                current={current}
-                reread={() => setClicks((count) => count + 1)}
-              />
-            )}
+            {document.choices === undefined
+              ? paths.map((path) => <Current key={path} path={path} entry={current.get(path)} />)
+              : choices.map((choice, at) => (
+                  <UsableChoice
+                    key={at}
+                    choice={choice}
+                    approval={approval}
+                    current={current}
+                    reread={() => setClicks((count) => count + 1)}
+                  />
+                ))}
           </>
         )}
       </Answered>
@@ -83,12 +92,17 @@ export function ApprovalCard({ approval }: CardProps) {
   )
 }
 
-function Choices({
+function UsableChoice({
   approval,
+  choice,
   current,
   reread,
-}: CardProps & { readonly current: ReadonlyMap<string, EntryView>; readonly reread: () => void }) {
-  const { choices = [], lasts, stages } = approval.document
+}: CardProps & {
+  readonly choice: readonly AllowedValues[]
+  readonly current: ReadonlyMap<string, EntryView>
+  readonly reread: () => void
+}) {
+  const { lasts, stages } = approval.document
   const signer = useSigner()
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const obstacle = useObstacles()('propose')
@@ -106,23 +120,24 @@ function Choices({
     )
   }
   const isOffered = mayChoose(approval, signer?.person)
-  const isRollingOut = [...current.values()].some(({ rollout }) => rollout !== undefined)
+  const isRollingOut = choice.some(({ path }) => current.get(path)?.rollout !== undefined)
   return (
     <fieldset disabled={isBusy || obstacle !== null}>
-      {choices.map((choice, at) => (
-        <Choice
-          key={at}
-          choice={choice}
-          current={current}
-          lasts={lasts}
-          choose={isOffered ? choose : undefined}
-        />
-      ))}
+      <Choice
+        choice={choice}
+        current={current}
+        lasts={lasts}
+        choose={isOffered ? choose : undefined}
+      />
       {isOffered && isRollingOut && stages === 'none' && (
         <Notice tone="warn">Setting a value that not all units have yet pauses its rollout.</Notice>
       )}
       {/* This line always has text, so that no button below moves under a finger. */}
-      <p role="status" class={done === null ? 'quiet' : undefined}>
+      <p
+        role="status"
+        class={done === null ? 'small quiet' : 'small'}
+        hidden={!isOffered && done === null}
+      >
         {isBusy && 'Signing …'}
         {done !== null && (
           <>

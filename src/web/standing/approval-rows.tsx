@@ -10,23 +10,28 @@ export function ApprovalRows({
   title,
   approvals,
   shownMax,
+  path,
 }: {
   readonly title: string
   readonly approvals: readonly StandingView[]
   readonly shownMax?: number
+  /** The links then lead to the choices for this path. */
+  readonly path?: string | undefined
 }) {
   if (approvals.length === 0) return null
   return (
     <Panel
       title={title}
       count={approvals.length}
-      actions={shownMax !== undefined && <a href={linkTo(['standing'])}>See and use them</a>}
+      actions={
+        shownMax !== undefined && <a href={linkTo(['standing'], { q: path })}>See and use them</a>
+      }
     >
       <ul class="standing-rows" aria-label={title}>
         {approvals.slice(0, shownMax).map((approval) => (
           <li key={approval.name}>
             <p class="row">
-              <a href={linkTo(['standing'], { q: approval.name })}>{approval.name}</a>
+              <a href={linkTo(['standing'], { q: path ?? approval.name })}>{approval.name}</a>
               <ApprovalState approval={approval} />
             </p>
             <p>{standingText(approval.document, shortTimeText)}</p>

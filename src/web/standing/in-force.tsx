@@ -30,6 +30,7 @@ export function InForce({ path }: { readonly path?: string }) {
           title="Standing approvals"
           approvals={ownFirst(approvals, person)}
           shownMax={approvalsShown}
+          path={path}
         />
       )}
     </>

@@ -60,7 +60,7 @@ function Found({
       )}
       {approvals.length > 0 && found.length === 0 && <Empty>No standing approval matches.</Empty>}
       {found.slice(0, cardsMax).map((approval) => (
-        <ApprovalCard key={approval.changeId} approval={approval} />
+        <ApprovalCard key={`${approval.changeId} ${text}`} approval={approval} search={text} />
       ))}
       <TemporaryChanges
         approvals={approvals}
