@@ -174,7 +174,9 @@ export const limits = {
   /** How long a standing approval or a temporary change lasts. */
   lastsMsMax: 90 * 86_400_000,
   /** Temporary changes and extensions on top of each other at one path. Exceeded: `QUOTA_EXCEEDED`. */
-  temporaryDepthMax: 64,
+  temporaryDepthMax: 80,
+  /** The same for a choice, and the temporary choices of one person that have yet to end. Exceeded: `QUOTA_EXCEEDED`. */
+  temporaryChoicesMax: 64,
   /** Globs in `reads` or in `oneWay` of a service. */
   serviceGlobsMax: 64,
   /** `oneWay` globs of all services, from feature level 5 on. Exceeded: `TOO_LARGE`. */

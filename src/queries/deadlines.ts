@@ -29,6 +29,7 @@ import { selectsBarredUntil, selectsUnits } from '../state-machine/stages/tallie
 import { isRollingOut } from '../state-machine/state/change-index.js'
 import { type ChangeRow, type Staged, dayMs, dayOf } from '../state-machine/state/records.js'
 import { findReplaced } from '../state-machine/stages/replacement.js'
+import { findStalled } from '../state-machine/temporary/end.js'
 
 /**
  * Reports whether a Tick may have an effect before any deadline, given whether it might before these events. What
@@ -103,9 +104,10 @@ export function timedPendingOf(context: ReadContext): TimedPending {
 }
 
 /** Returns the ends of temporary changes, and the times at which a standing approval begins or ceases to hold. */
-function turningPointsOfRoutine({ state }: ReadContext): readonly Ms[] {
-  const { changeIndex, changes, governance, logTime } = state
+function turningPointsOfRoutine(context: ReadContext): readonly Ms[] {
+  const { changeIndex, changes, governance, logTime } = context.state
   const ends = [...changeIndex.temporary].flatMap((id) => changes.get(id)?.end?.until ?? [])
+  if (findStalled(context).length > 0) ends.push(logTime + 1)
   const expiries = [...governance.standing.values()]
     .map(({ until }) => until)
     .filter((until) => until > logTime)

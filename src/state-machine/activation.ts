@@ -10,7 +10,16 @@ import type { EffectiveRule, GenesisNode, PersonKey } from '../approval/document
 import { later } from '../approval/forms/duration.js'
 import { rulesText } from '../approval/rules/effective.js'
 import { ratifyWithinMs } from '../approval/rules/quorum.js'
-import type { ChangeKind, Hex16, Hex32, Id, Op, Revision, ProposeBody } from '../approval/types.js'
+import type {
+  ChangeKind,
+  Hex16,
+  Hex32,
+  Id,
+  Op,
+  Revision,
+  ProposeBody,
+  Path,
+} from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/json.js'
@@ -38,8 +47,10 @@ import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { findPassedRestrictions } from './readers/widenings.js'
 import { standingWrittenBy } from '../approval/documents/standing.js'
 import { countUse } from './standing/in-force.js'
-import { markExtended, planEnd } from './temporary/begin.js'
+import { markExtended, planEnd, findTemporaryUnder } from './temporary/begin.js'
 import { findExtended } from './temporary/extension.js'
+import { definedFields } from '../base/defined-fields.js'
+import { findUnseenSuspension } from './standing/suspension.js'
 
 type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
 
@@ -92,7 +103,11 @@ export function findAboutToEnd(context: ApplyContext): ReadonlySet<Hex16> {
 function makeWayFor(context: ApplyContext, change: ChangeRow): boolean {
   const replaced = findReplaced(context.state, context.reader.body(change))
   if (replaced === undefined) return true
-  if (replaced.closed !== undefined) return replaced.closed.index < context.index
+  if (replaced.closed !== undefined) {
+    const isWrittenNow = (path: Path): boolean =>
+      context.state.writeIndex.lastRevision(path) === context.index
+    return replaced.closed.index < context.index && !change.paths.some(isWrittenNow)
+  }
   // Verifiers take all writes of a change at the index of its rollback for that rollback.
   if (replaced.rollout?.moves.at(-1)?.index === context.index) return false
   const by = approvalsAsRequests(context, change, replaced)
@@ -140,6 +155,8 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
         ? 'quorum'
         : 'standing'
   const [end, extended] = [planEnd(context, body), findExtended(state, body)]
+  const overTemporary = extended ? [] : findTemporaryUnder(state, body)
+  const suspended = findUnseenSuspension(state, change, counted)
   const asksRisk = terms.asksRisk && !change.isChoice
   // A standing approval is bound by the rules of its paths, but changes nothing that could be observed there.
   const { bakeMs, reports } = standingWrittenBy(body.ops) ? { bakeMs: 0 } : terms
@@ -184,9 +201,14 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(bakeMs > 0 && {
       bake: { forMs: bakeMs, ...(overlap && { overlap }), ...(isForAll && untilOf(bakeMs)) },
     }),
-    ...(stages && { rollout: beginRollout(context, stages, activation) }),
+    ...(stages && {
+      rollout: {
+        ...beginRollout(context, stages, activation),
+        ...(overTemporary.length > 0 && { overTemporary }),
+      },
+    }),
     ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
-    ...(end && { end }),
+    ...definedFields({ end, suspended }),
   })
   if (extended !== undefined) markExtended(context, extended, change.changeId)
   context.events.push({ kind: 'activated', activation, written })

@@ -74,7 +74,7 @@ export type UndoAuthority =
   | { readonly kind: 'lapse'; readonly change: ChangeRow }
   /** The time of a temporary change is over, or the people in `by` end it early. */
   | { readonly kind: 'end'; readonly change: Temporary; readonly by: readonly Id[] }
-  /** A restore ends an unfinished rollout, and so does the lapse of an emergency under it. */
+  /** A restore ends an unfinished rollout, and so can a lapse or an end under it. */
   | { readonly kind: 'abort'; readonly change: ChangeRow }
 
 type Requests = readonly CountedApproval[]

@@ -44,7 +44,7 @@ import { inOwnTurn } from './state/large-change.js'
 import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
 import { activateNow } from './activation.js'
 import { checkStandingApproval } from './standing/reach.js'
-import { checkUse, isChoice } from './standing/use.js'
+import { checkUse, isChoice, checkNotIdle } from './standing/use.js'
 import type { Parts } from './state/config-tree.js'
 import { checkTemporary } from './temporary/begin.js'
 import { findExtended } from './temporary/extension.js'
@@ -90,7 +90,7 @@ export function propose(
     checkFiles(state, body, admitted.messageDigest, () => admitted.parts) ??
     checkPlannedFiles(state, body, admitted.messageDigest, admitted.parts) ??
     (isChosen
-      ? checkStaged(context, body, binding)
+      ? (checkNotIdle(state, body) ?? checkStaged(context, body, binding))
       : checkDemands(context, body, binding, admitted.parts))
   if (refused !== null) return refuse(refused)
   const origin = checkForeignProof(context, body, admitted.parts)

@@ -126,6 +126,7 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
     'emergency.ts',
     'rollback/roll-back.ts',
     'temporary/end.ts',
+    'temporary/end.ts',
   ])
   t.same(findCalls(/(?<!function )\brollBack\(context/g), [
     'emergency.ts',

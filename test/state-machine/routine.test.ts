@@ -63,9 +63,22 @@ await t.test('extensions are limited, and the last one returns to the first valu
   const scene = new RoutineScene(routineHarness(), 'shop')
   scene.allow()
   const extend = (): string => scene.use({ a: 2 }, { lasts: '1m' })
-  t.strictSame([...new Set(Array.from({ length: limits.temporaryDepthMax }, extend))], ['ACTIVE'])
+  t.strictSame([...new Set(Array.from({ length: limits.temporaryChoicesMax }, extend))], ['ACTIVE'])
   t.equal(extend(), 'QUOTA_EXCEEDED')
+  t.equal(scene.propose({ a: 3 }, { lasts: '1m' }), 'OPEN', 'a quorum has room left')
   t.strictSame(scene.after(minute), [1, 1])
   t.equal(extend(), 'ACTIVE')
+  t.end()
+})
+
+await t.test('one person has a limited number of choices that have yet to end', (t) => {
+  const scene = new RoutineScene(routineHarness(), 'shop')
+  scene.allow({ perDay: 1000 })
+  const hide = (): string => [scene.use({ a: 2 }, { lasts: '1d' }), scene.use({ a: 1 })].join()
+  t.strictSame(
+    [...new Set(Array.from({ length: limits.temporaryChoicesMax }, hide))],
+    ['ACTIVE,ACTIVE'],
+  )
+  t.equal(hide(), 'QUOTA_EXCEEDED,ACTIVE')
   t.end()
 })

@@ -28,7 +28,7 @@ export const readersRow: DocumentKind<Readers | 'deleted'> = {
 }
 
 /** Checks that the change gives no new reader access. */
-export function isAsClosed(old: Readers, after: Readers): boolean {
+function isAsClosed(old: Readers, after: Readers): boolean {
   const outer = parsedGlobs(after.paths)
   return (
     parsedGlobs(old.paths).every((inner) => outer.some((each) => globCovers(each, inner))) &&

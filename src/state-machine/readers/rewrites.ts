@@ -37,7 +37,7 @@ export function isRewrite(state: State, body: ProposeBody, partsOf?: () => Parts
 }
 
 /** Returns the path's value, unless it has not reached all readers or still needs ratification. */
-function settledAt(state: State, path: Path): WrittenPath['content'] | undefined {
+export function settledAt(state: State, path: Path): WrittenPath['content'] | undefined {
   const write = state.writes.get(writeRowId(path, state.modRevision(path)))
   if (write === undefined || findUnratified(state, write) !== undefined) return undefined
   const writer = state.changes.get(write.changeId)

@@ -21,7 +21,7 @@ import { isRollingOut, isUnderReview } from '../state/change-index.js'
 import type { Parts } from '../state/config-tree.js'
 import type { ChangeRow, RevisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { findSplits, isSplitByUndoing, layoutsIn, type Split } from './splits.js'
+import { findSplits, isSplitByUndoing, layoutsIn, type Split, isUnderChoices } from './splits.js'
 
 /** Runs at proposal and before activation. `digest` is that of the revision. */
 export function checkReaders(
@@ -131,8 +131,8 @@ export function checkRewriteUndoable(context: ReadContext, change: ChangeRow): R
   const { governance } = context.state
   if (!hasFeature(governance, 'sameReaders') || governance.readers.size === 0) return null
   if (!isSplitByUndoing(context, change, readershipOf(context.state))) return null
-  const message =
-    'The change altered no value, and its rollback would show paths that some of its readers may not read.'
+  const what = isUnderChoices(context.state, change) ? 'is overwritten' : 'altered no value'
+  const message = `The change ${what}, and its rollback would show paths that some of its readers may not read.`
   return refusal('NO_GRANT', message, { changeId: change.changeId })
 }
 

@@ -19,7 +19,13 @@ import type { Activation } from '../events.js'
 import { grantInForce } from '../rollback/grant.js'
 import { stillRestsOn, findTemporaryBefore, isOnlyChosenSince } from '../rollback/rests-on.js'
 import { isRollingOut, isUnderReview, isTemporary } from '../state/change-index.js'
-import { revisionOutside, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
+import {
+  revisionOutside,
+  contentAfter,
+  valueIn,
+  type Parts,
+  lastWriter,
+} from '../state/config-tree.js'
 import { loadHistory } from '../state/large-change.js'
 import {
   activationRowId,
@@ -98,15 +104,24 @@ export function findSplits(
     })
 }
 
-/** Reports whether the change is a finished rewrite whose rollback some of its readers could not verify. */
+/** Reports whether the change holds up no restriction, and some of its readers could not verify its rollback. */
 export function isSplitByUndoing(
   context: ReadContext,
   change: ChangeRow,
   readership: Readership,
 ): boolean {
-  if (!isFinishedRewrite(context.state, change)) return false
+  if (!isFinishedRewrite(context.state, change) && !isUnderChoices(context.state, change))
+    return false
   const finder = new HarmFinder(context, new Readership([], []), readership)
   return atOnce(finder.harmsOf(change)).ifUndone.writes.length > 0
+}
+
+export function isUnderChoices(state: State, change: ChangeRow): boolean {
+  const isChosenSince = (path: Path): boolean => {
+    const writer = state.changes.get(lastWriter(state, path) ?? '')
+    return writer?.isChoice === true && writer.changeId !== change.changeId
+  }
+  return change.paths.every(isChosenSince) && !isRollingOut(change)
 }
 
 function isFinishedRewrite(state: State, change: ChangeRow): boolean {

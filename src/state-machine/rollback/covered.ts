@@ -30,6 +30,7 @@ import {
   withWhatTheyRestOn,
   stillRestsOn,
   isOnlyChosenSince,
+  findTemporaryBefore,
 } from './rests-on.js'
 import { checkRestoresNoAccess } from './revocations.js'
 
@@ -90,7 +91,7 @@ function findUndoing(
     return grant.plan === 'inverse' ? withWhatTheyRestOn(state, activation, restored) : restored
   })
   return inOwnTurn(state, `covering ${changeId}`, writes, () =>
-    coverRestored(context, change, activation, writes),
+    coverRestored(context, change, activation, writes, { overChoices: true }),
   )
 }
 
@@ -99,12 +100,13 @@ export function coverRestored(
   change: ChangeRow,
   activation: Activation,
   restored: readonly Write[],
+  { overChoices = false } = {},
 ): Covered {
   const { state } = context
   const ops = restored.map(({ op }) => op)
   const paths = ops.map(({ path }) => path)
   const conflict =
-    checkUntouched(state, activation, paths) ??
+    checkUntouched(state, activation, paths, overChoices) ??
     checkPreviousRolledOut(state, activation, restored) ??
     checkNotLapsed(state, change, restored) ??
     checkAfterState(context, { kind: change.kind, ops }) ??
@@ -132,16 +134,24 @@ function checkUntouched(
   state: State,
   activation: Activation,
   paths: readonly Path[],
+  overChoices: boolean,
 ): Refusal | null {
   const since = paths.filter((path) => !stillRestsOn(state, activation, path))
   if (since.length === 0) return null
-  const hasItsValue = (path: Path): boolean =>
-    isSame(state.entries.get(path)?.content, contentAt(state, path, activation.index))
-  if (since.every((path) => isOnlyChosenSince(state, activation, path)) && paths.some(hasItsValue))
-    return null
+  const areChosen = overChoices && since.every((path) => isOnlyChosenSince(state, activation, path))
+  if (areChosen && paths.some((path) => hasOrRegains(state, activation, path))) return null
   return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: namePaths(since) }), {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),
   })
+}
+
+/** Reports whether the path has what the activation wrote, or gets that again when the temporary changes over it end. */
+function hasOrRegains(state: State, activation: Activation, path: Path, below = Infinity): boolean {
+  const revision = state.writeIndex.revisionBefore(path, below) ?? 0
+  if (isSame(contentAt(state, path, revision), contentAt(state, path, activation.index)))
+    return true
+  const over = state.activationOf(findTemporaryBefore(state, path, below))
+  return over !== undefined && hasOrRegains(state, activation, path, over.index)
 }
 
 /**

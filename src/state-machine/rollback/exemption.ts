@@ -10,7 +10,7 @@ import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import { writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isSame } from './plan.js'
-import { findUnfinishedBefore, findUnratifiedBefore } from './rests-on.js'
+import { findUnfinishedBefore, findUnratifiedBefore, findTemporaryBefore } from './rests-on.js'
 
 export function onlyGoesBack(state: State, body: ProposeBody, partsOf: () => Parts): boolean {
   const change = body.target && state.changes.get(body.target.changeId)
@@ -33,6 +33,8 @@ function undoesRollback(state: State, body: ProposeBody, partsOf: () => Parts): 
   const back = findLastRollback(state, ops[0]?.path ?? '')
   const writer = back && state.changes.get(back.changeId)
   if (writer === undefined || back?.written.length !== ops.length) return false
+  // A choice has had neither stages nor a promotion.
+  if (writer.isChoice) return false
   // Otherwise the answer would tell the author whether they have guessed a value that they may not read.
   const hidden = restrictionsAgainst(state.governance, body.person)
   if (ops.some(({ path }) => isRestrictedBy(hidden, path))) return false
@@ -45,6 +47,7 @@ function undoesRollback(state: State, body: ProposeBody, partsOf: () => Parts): 
       state.writeIndex.lastRevision(path) === back.index &&
       findUnfinishedBefore(state, back, path) === undefined &&
       findUnratifiedBefore(state, path, back.index) === undefined &&
+      findTemporaryBefore(state, path, back.index) === undefined &&
       isSame(contentAfter(op, parts), contentAt(state, path, previousModRevision))
     )
   }

@@ -41,6 +41,8 @@ import {
   checkNotLapsed,
   stillRestsOn,
   withWhatTheyRestOn,
+  findTemporaryBefore,
+  isOnlyChosenSince,
 } from './rests-on.js'
 import { findRevocations, sealsForNewKey, withTwoForPolicies } from './revocations.js'
 
@@ -271,7 +273,11 @@ export function checkTarget(
       return notInverse(machineText.notRestored, op.path)
     }
     const wrote = contentAt(state, op.path, write.modRevision)
-    if (!isSame(state.entries.get(op.path)?.content, wrote)) overwritten.push(op.path)
+    if (
+      !isSame(state.entries.get(op.path)?.content, wrote) &&
+      !isOnlyChosenSince(state, activation, op.path)
+    )
+      overwritten.push(op.path)
   }
   if (overwritten.length > 0) return conflict(state, overwritten)
   const oneWay = oneWayAmong(state, [...left.keys()])
@@ -282,7 +288,10 @@ export function checkTarget(
     const now = state.entries.get(path)?.content
     const mustGo = mustBeWhole(state, change) && stillRestsOn(state, activation, path)
     if (!mustGo && (oneWay.includes(path) || stays.includes(path))) continue
-    if (isSame(now, contentAt(state, path, previousModRevision))) continue
+    // The end of a later temporary change would bring the target's value back.
+    const isLasting =
+      (findTemporaryBefore(state, path, Infinity)?.changeId ?? changeId) === changeId
+    if (isLasting && isSame(now, contentAt(state, path, previousModRevision))) continue
     // All settings of a file share its layout, so a later import of other settings must not block the rollback.
     const mayStay = isLayoutPath(path) && hasFeature(state.governance, 'lateRollbacks')
     if (mayStay && !isSame(now, contentAt(state, path, modRevision))) continue

@@ -8,6 +8,7 @@ import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import type { ChangeRow, Suspension } from '../state/records.js'
 import { findStanding, type Standing } from './in-force.js'
+import type { CountedApproval } from '../events.js'
 
 /** Suspends every standing approval that shares a path with a change that was rolled back or blamed. */
 export function suspendOver(
@@ -38,6 +39,21 @@ export function suspend(
     suspended: { at: state.logTime, index, ...cause },
   })
   events.push({ kind: 'suspended', changeId, name, why: cause.why })
+}
+
+/** A renewal lifts a suspension only if all its approvers have signed after it. Call this before the renewal is written. */
+export function findUnseenSuspension(
+  state: State,
+  { changeId, paths: [path = ''] }: ChangeRow,
+  counted: readonly CountedApproval[],
+): Suspension | undefined {
+  if (!isStandingPath(path)) return undefined
+  const { suspended } = findStanding(state, path.slice(standingPrefix.length))?.change ?? {}
+  const latest = state.decisionIndex.latest(changeId)
+  return suspended &&
+    counted.some(({ person }) => (latest.get(person)?.index ?? 0) < suspended.index)
+    ? suspended
+    : undefined
 }
 
 /** Returns the standing approval that this change wrote, unless it has been renewed or removed since. */

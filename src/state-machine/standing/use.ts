@@ -9,14 +9,14 @@ import { isAsCareful, requiredPlan, stagingRules } from '../../approval/rules/re
 import { checkCovered, checkFormsAllowed, notCovered } from '../../approval/rules/standing.js'
 import { nextOpening } from '../../approval/rules/windows.js'
 import type { State } from '../state/state.js'
-import type { ChangeKind, Ms, ProposeBody } from '../../approval/types.js'
+import type { ChangeKind, Ms, ProposeBody, Op } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
-import { signerBefore } from '../readers/rewrites.js'
+import { signerBefore, contentText, settledAt, signedText } from '../readers/rewrites.js'
 import { isSame } from '../rollback/plan.js'
-import { findUnfinishedBefore, writeBefore } from '../rollback/rests-on.js'
+import { findUnfinishedBefore, writeBefore, findTemporaryBefore } from '../rollback/rests-on.js'
 import { checkRequiredStages } from '../stages/required.js'
 import { contentAfter, contentAt } from '../state/config-tree.js'
 import {
@@ -27,6 +27,8 @@ import {
   type Standing,
 } from './in-force.js'
 import { checkReach } from './reach.js'
+import { sortedIds } from '../../approval/governed.js'
+import { shortId } from '../../base/short-id.js'
 
 export function isChoice({ governance }: State, { standing }: ProposeBody): boolean {
   return standing !== undefined && governance.standing.get(standing)?.choices !== undefined
@@ -53,6 +55,17 @@ export function checkUse(
       ? (checkTime(state, binding) ?? checkStagesOfChoice(context, standing, body, binding))
       : checkFormsAllowed(name, constants.genesis.floor, binding.effect))
   )
+}
+
+/** A choice that alters nothing would only make the open changes on its paths stale. */
+export function checkNotIdle(state: State, { ops }: ProposeBody): Refusal | null {
+  const [changeId] = sortedIds(state.changeIndex.openOn(ops.map(({ path }) => path)))
+  const isThere = (op: Op): boolean =>
+    findTemporaryBefore(state, op.path, Infinity) === undefined &&
+    signedText(op) === contentText(settledAt(state, op.path))
+  if (changeId === undefined || !ops.every(isThere)) return null
+  const message = `These values are set already. Setting them again would only make change ${shortId(changeId)} stale.`
+  return refusal('TRANSITION_NOT_ALLOWED', message, { changeId })
 }
 
 /** Reports whether a choice only undoes the last write of its paths. No choice undoes that in turn. */

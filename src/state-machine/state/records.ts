@@ -199,6 +199,8 @@ export interface Rollout {
   readonly selections?: readonly (Selection & { readonly index: Revision; readonly at: Ms })[]
   /** The end of the current stage. Absent until the next Tick, and in the last stage, where `bake` applies. */
   readonly until?: Ms
+  /** The temporary changes whose values it replaces, sorted (feature level 16). */
+  readonly overTemporary?: readonly Hex16[]
   /** The stages that ended before their time, because they cured failing units (feature level 16). */
   readonly cured?: readonly number[]
   /** Requests to pause or resume count from this log index on. Earlier ones are used up. */

@@ -2,7 +2,7 @@
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
 import type { State } from '../state/state.js'
-import type { Hex16, ProposeBody, Path } from '../../approval/types.js'
+import type { Hex16, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
 import { oneWayAmong } from '../after-state.js'
@@ -12,8 +12,8 @@ import { findRevocations, sealsForNewKey } from '../rollback/revocations.js'
 import { inOwnTurn } from '../state/large-change.js'
 import type { End, Temporary } from '../state/records.js'
 import { findExtended } from './extension.js'
-import { isAsClosed } from '../../approval/documents/readers.js'
-import { decodeDocuments, pathOf } from '../../approval/documents/registry.js'
+import { sortedIds } from '../../approval/governed.js'
+import { mayAlterReaders } from '../readers/same-readers.js'
 
 /** Runs at proposal and before activation. */
 export function checkTemporary(context: ReadContext, body: ProposeBody): Refusal | null {
@@ -26,28 +26,49 @@ export function checkTemporary(context: ReadContext, body: ProposeBody): Refusal
     body.ops.map(({ path }) => path),
   )
   if (oneWay !== undefined) return cannotEnd(`${oneWay} is one-way`)
+  // Meanwhile one person could make a change that the earlier restriction would split.
+  if (body.ops.some(mayAlterReaders))
+    return cannotEnd(
+      'it alters a restriction. Add the person to a group of its readers for that time',
+    )
   if (sealsForNewKey(state, body))
     return cannotEnd('its earlier secrets are sealed for a replaced identity')
-  const [revoked] =
-    findExtended(state, body) === undefined
-      ? [...findRevocations(context, body), ...findNarrowed(state, body)]
-      : []
+  const [revoked] = findExtended(state, body) === undefined ? findRevocations(context, body) : []
   if (revoked !== undefined)
     return cannotEnd(`that could give back a right or an approval at ${revoked}`)
-  const most = limits.temporaryDepthMax
-  if (depthOf(state, body) <= most) return null
+  const most = body.standing === undefined ? limits.temporaryDepthMax : limits.temporaryChoicesMax
+  if (depthOf(state, body) <= most) return checkRunningChoices(state, body)
   const message = `These paths have had ${most} temporary changes without a break. Let the last one end, or make it permanent.`
   return refusal('QUOTA_EXCEEDED', message, { quota: 'extensions', most })
 }
 
-/** A name that a restriction loses may stand for nobody now, and for somebody at the end. */
-function findNarrowed({ governance }: State, { kind, ops }: ProposeBody): readonly Path[] {
-  const decoded = decodeDocuments(kind === 'policy' ? ops : [])
-  return (decoded.kind === 'ok' ? decoded.documents : []).flatMap((document) => {
-    if (document.kind !== 'readers' || document.value === 'deleted') return []
-    const before = governance.readers.get(document.name)
-    return before !== undefined && isAsClosed(document.value, before) ? [] : pathOf(document)
-  })
+/** Every Tick reads the changes that have yet to end, and one person must not add to them without a bound. */
+function checkRunningChoices(state: State, body: ProposeBody): Refusal | null {
+  const { changeIndex, changes } = state
+  const most = limits.temporaryChoicesMax
+  if (body.standing === undefined || changeIndex.temporary.size < most || findExtended(state, body))
+    return null
+  const own = [...changeIndex.temporary]
+    .map((id) => changes.get(id))
+    .filter((one) => one?.isChoice && one.author === body.person)
+  if (own.length < most) return null
+  const message = `${body.person} has ${most} temporary choices that have yet to end. Withdraw one first.`
+  return refusal('QUOTA_EXCEEDED', message, { quota: 'temporary', most })
+}
+
+/** Returns the temporary changes whose values the readers outside a rollout will keep. Call it before the writes. */
+export function findTemporaryUnder(
+  state: State,
+  { stages, ops, changeId }: ProposeBody,
+): readonly Hex16[] {
+  if (stages === undefined || state.changeIndex.temporary.size === 0) return []
+  return inOwnTurn(state, `temporary under ${changeId}`, ops, () =>
+    sortedIds(
+      new Set(
+        ops.flatMap(({ path }) => findTemporaryBefore(state, path, Infinity)?.changeId ?? []),
+      ),
+    ),
+  )
 }
 
 /** An end passes through all layers to find the earlier value, so their number is limited. */

@@ -21,6 +21,7 @@ import type { Accepted, Temporary, ChangeRow } from '../state/records.js'
 import { findReturning, mayAskToEnd, mayEndEarly } from './returning.js'
 import { endOver } from '../emergency.js'
 import { findUnsettledOver } from '../rollback/lapse.js'
+import { findAbort } from '../rollback/covered.js'
 
 /** Returns the temporary changes whose time is over, sorted. */
 function findDue(state: State): readonly Hex16[] {
@@ -52,6 +53,25 @@ export function endDue(context: ApplyContext): void {
     const change = context.state.changes.get(changeId)
     if (isTemporary(change)) endTemporary(context, change, [])
   }
+  const why =
+    'It was paused while some of its readers still had a temporary value that has ended. Propose it again.'
+  for (const change of findStalled(context))
+    undo(context, { kind: 'abort', change }, refusal('CHANGE_ROLLED_BACK', why))
+}
+
+/** Returns the paused rollouts that keep an ended value in use, which would let one person prolong it. They share no write. */
+export function findStalled(context: ReadContext): readonly ChangeRow[] {
+  const { state } = context
+  return [...state.stageIndex.rollingOut].sort(compareCodeUnits).flatMap((changeId) => {
+    const change = state.changes.get(changeId)
+    if (change?.rollout?.paused === undefined) return []
+    if ((change.rollout.overTemporary ?? []).every((id) => isTemporary(state.changes.get(id))))
+      return []
+    const abort = findAbort(context, change)
+    return abort.kind === 'covered' && abort.writes.some(({ skips }) => skips !== undefined)
+      ? change
+      : []
+  })
 }
 
 function endTemporary(context: ApplyContext, change: Temporary, by: readonly Id[]): void {

@@ -17,7 +17,9 @@ export function findExtended(state: State, body: ProposeBody): Temporary | undef
   if (!isTemporary(earlier) || activation === undefined) return undefined
   // A shorter time ends the earlier change sooner, which a weaker authority must not do.
   const isAsStrong =
-    kind === earlier.kind && (standing === undefined || standing === earlier.standing)
+    kind === earlier.kind &&
+    earlier.review?.ratified === undefined &&
+    (standing === undefined || standing === earlier.standing)
   // Otherwise the answer would tell the author whether they have guessed a value that they may not read.
   const hidden = restrictionsAgainst(state.governance, person)
   if (!isAsStrong || ops.some(({ path }) => isRestrictedBy(hidden, path))) return undefined

@@ -12,9 +12,8 @@ import { refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { checkAfterState, oneWayAmong } from '../after-state.js'
 import type { ReadContext } from '../apply-context.js'
-import { checkValues, findMisfits } from '../check-values.js'
+import { findMisfits } from '../check-values.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
-import { checkSplitsNothing } from '../readers/same-readers.js'
 import { withoutIdleDeletions, type Covered } from '../rollback/covered.js'
 import { restoredBy } from '../rollback/plan.js'
 import { isOver, stillRestsOn, withWhatTheyRestOn } from '../rollback/rests-on.js'
@@ -69,14 +68,11 @@ function findKept(
   if (checkMayWrite(state, change) !== null)
     return { paths, why: 'The cluster has been restored since.' }
   if (paths.some(isSystemPath)) {
-    const fault =
-      checkAfterState(context, { kind: change.kind, ops }) ??
-      checkSplitsNothing(context, ops) ??
-      checkValues(context, ops, () => new Map())
-    // The message of a schema can quote restricted values.
+    // A schema returns even if a value fails it now, or one person's choice could keep it away.
+    const fault = checkAfterState(context, { kind: change.kind, ops })
     return {
       paths: fault === null ? [] : paths,
-      why: `The earlier documents are refused now (${fault?.code ?? ''}).`,
+      why: `The earlier documents are refused now: ${fault?.message ?? ''}`,
     }
   }
   const ruledOut = new Set([

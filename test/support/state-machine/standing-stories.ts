@@ -394,4 +394,23 @@ export const standingStories: readonly RoutineStory[] = [
       })
     },
   ],
+  [
+    'a renewal that was signed before a suspension does not lift it',
+    ['ACTIVE', 'SUSPENDED'],
+    (scene) => {
+      scene.allow()
+      const approval = scene.last
+      scene.allow({}, ['bob'])
+      scene.harness.reject('dave', approval)
+      return [outcome(scene.harness.approve('carol', scene.last)), scene.use({ a: 2 })]
+    },
+  ],
+  [
+    'a choice that alters nothing makes no change stale',
+    ['ACTIVE', 'OPEN', 'TRANSITION_NOT_ALLOWED'],
+    (scene) => {
+      scene.allow()
+      return [scene.use({ a: 1 }), scene.propose({ a: 50 }), scene.use({ a: 1 })]
+    },
+  ],
 ]

@@ -276,16 +276,101 @@ export const temporaryStories: readonly RoutineStory[] = [
     },
   ],
   [
-    'a restriction can gain a name for a while, and lose none',
-    ['BODY_INVALID', 'OPEN'],
+    'a restriction is never temporary',
+    'BODY_INVALID',
     (scene) => {
-      scene.readers('vault/**', 'nobody')
-      return [['dev'], ['dev', 'nobody']].map((people) => {
-        const set = {
-          [`/sys/readers/${scene.name}`]: { paths: [scene.at('vault/**')], people, groups: [] },
-        }
-        return outcome(scene.harness.propose({ by: 'alice', kind: 'policy', lasts: '1h', set }))
-      })
+      scene.readers('vault/**', 'alice')
+      const set = { [`/sys/readers/${scene.name}`]: null }
+      return outcome(scene.harness.propose({ by: 'alice', kind: 'policy', lasts: '1h', set }))
+    },
+  ],
+  [
+    'no choice keeps a schema away',
+    'SCHEMA_INVALID',
+    (scene) => {
+      scene.allow()
+      scene.document(
+        'schemas',
+        { paths: [scene.at('a')], schema: { maximum: 3 } },
+        { kind: 'schema' },
+      )
+      scene.document('schemas', null, { kind: 'schema', lasts: '1h' })
+      scene.use({ a: 9 })
+      scene.after(hour)
+      return scene.use({ a: 8 })
+    },
+  ],
+  [
+    'a temporary choice shields no value from a rollback',
+    ['ROLLED_BACK', [1, 1]],
+    (scene) => {
+      scene.allow()
+      const bad = scene.set({ a: 99 })
+      scene.use({ a: 2 }, { lasts: '4h' })
+      return [scene.rollBack(bad), scene.after(day)]
+    },
+  ],
+  [
+    'nor from a proposed one',
+    ['BODY_INVALID', 'ACTIVE', [1, 1]],
+    (scene) => {
+      scene.allow()
+      const bad = scene.set({ a: 99, b: 99 })
+      scene.use({ a: 1 }, { lasts: '2h' })
+      return [
+        scene.propose({ b: 1 }, undoing(scene.harness, bad, {})),
+        scene.harness.state(scene.undo(bad, { a: 1, b: 1 })),
+        scene.after(day),
+      ]
+    },
+  ],
+  [
+    'a lapse undoes no choice, even at the Tick of an end',
+    [5, 1],
+    (scene) => {
+      scene.allow()
+      scene.emergency({ a: 5 })
+      scene.use({ a: 5 })
+      scene.use({ a: 6 }, { lasts: '1m' })
+      return scene.after(hour)
+    },
+  ],
+  [
+    'pausing a rollout over it does not prolong it',
+    [
+      [1, 7],
+      [1, 1],
+    ],
+    (scene) => {
+      scene.allow()
+      scene.set({ b: 7 }, { lasts: '10m' })
+      scene.set({ a: 50, b: 50 }, { stages: twoStages })
+      scene.use({ a: 1 })
+      return [scene.after(1), scene.after(hour)]
+    },
+  ],
+  [
+    'an ended value has not earned a way past the stages',
+    'STAGES_REQUIRED',
+    (scene) => {
+      scene.rules(usualRule({ stages: twoStages }))
+      scene.allow()
+      scene.use({ a: 7 }, { lasts: '1s' })
+      scene.after(hour)
+      return scene.propose({ a: 7 }, { rollback: { plan: 'none' } })
+    },
+  ],
+  [
+    'an unratified extension leaves a ratified emergency in place',
+    [5, 1],
+    (scene) => {
+      const urgent = (lasts: string): string =>
+        scene.harness.carry({ ...emergency(scene.under({ a: 5 })), lasts }, ['bob']).changeId
+      const first = urgent('1d')
+      for (const one of withoutGuard) scene.harness.decide('ratify', one, first)
+      urgent('2d')
+      scene.after(1)
+      return scene.after(hour)
     },
   ],
 ]
