@@ -116,8 +116,13 @@ function linesOf({ machine, unchecked, older, epoch }: LogReplay): readonly stri
     )
   }
   if (machine !== null) {
-    const { logTime, changesByState } = machine.status()
-    lines.push(`  log time ${timeText(logTime)}; changes: ${statesText(changesByState)}`)
+    const { logTime, changesByState, endedChanges: ended = 0 } = machine.status()
+    const states = {
+      ...changesByState,
+      ROLLED_BACK: changesByState.ROLLED_BACK - ended,
+      ENDED: ended,
+    }
+    lines.push(`  log time ${timeText(logTime)}; changes: ${statesText(states)}`)
   }
   return lines
 }

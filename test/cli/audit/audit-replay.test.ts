@@ -5,6 +5,8 @@ import t, { type Test } from 'tap'
 import { decodeLeaf } from '../../../src/audit/index.js'
 import { detachedDigest, encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { AuditHarness, story } from '../../support/state-machine/audit-harness.js'
+import { hour } from '../../support/state-machine/harness.js'
+import { chosen, flag, pass, routineHarness } from '../../audit/receipt/standing-cases.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 
@@ -15,11 +17,16 @@ const note = new TextDecoder().decode(harness.checkpointCommand({ cosigners }).n
 const bytes = harness.leaves.map((leaf) => leaf.bytes)
 const parts = harness.leaves.flatMap((leaf) => leaf.parts)
 
-async function served(t: Test, leaves: readonly Uint8Array[], checkpoint = note) {
+async function served(
+  t: Test,
+  leaves: readonly Uint8Array[],
+  checkpoint = note,
+  { genesis } = harness,
+) {
   const workingDirectory = t.testdir()
   await writeFile(
     path.join(workingDirectory, 'genesis.json'),
-    encodeCanonical(harness.genesis as unknown as Json),
+    encodeCanonical(genesis as unknown as Json),
   )
   const log = new StaticLog(leaves)
   log.checkpoint = checkpoint
@@ -42,6 +49,23 @@ await t.test('a log in order comes out as it stands', async (t) => {
   const said = await replay()
   t.match(said.stdout, /valid .* all 31 leaves verified in example\//)
 })
+
+await t.test(
+  'a use of a standing approval replays, and its end counts as no rollback',
+  async (t) => {
+    const routine = routineHarness()
+    chosen(routine, { [flag]: 'off' }, { lasts: '1h' })
+    pass(routine, hour)
+    const checkpoint = new TextDecoder().decode(routine.checkpointCommand().note)
+    const { replay } = await served(
+      t,
+      routine.leaves.map((leaf) => leaf.bytes),
+      checkpoint,
+      routine,
+    )
+    t.match(await replay(), { exit: 0, stdout: /changes: 2 ACTIVE, 1 ENDED\n/ })
+  },
+)
 
 await t.test('the same out of a mirror', async (t) => {
   const { url, workingDirectory } = await served(t, bytes)
