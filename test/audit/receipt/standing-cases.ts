@@ -57,7 +57,7 @@ export const forms: StandingApproval = {
   forms: [{ path: image, prefix: 'shop:' }],
 }
 
-const floor = { config: 2, sys: 2, lowRisk: ['/prod/test/**'] }
+const minimum = { config: 2, sys: 2, lowRisk: ['/prod/test/**'] }
 const people = [exampleAgent, ...['alice', 'bob', 'carol', 'dave', 'erin'].map((id) => person(id))]
 
 export const approving = (name: string, document: StandingApproval | null) =>
@@ -66,7 +66,7 @@ export const approving = (name: string, document: StandingApproval | null) =>
 /** On call (alice and bob) and the agent may set the flag and the replicas. An older cluster is raised first. */
 export function routineHarness(options: HarnessOptions = {}, level = 16): ReceiptHarness {
   const genesis = {
-    floor: { ...floor, ...(level === 16 && { lowRiskPipelines: 'allow' as const }) },
+    floor: { ...minimum, ...(level === 16 && { lowRiskPipelines: 'allow' as const }) },
   }
   const harness = companyHarness({ people, genesis, ...options }, level)
   if (level < 16) approved(harness, { '/sys/cluster/featureLevel': 16 })
@@ -340,7 +340,7 @@ async function forgedApprovals({
   const narrow = { ...exampleAgent, scope: ['/prod/test/**'] }
   const flagForm = { ...forms, forms: [{ path: flag, prefix: 'o' }] }
   const imageChoice = { ...choices, choices: [[{ path: image, values: ['shop:2'] }]] }
-  const withoutForms = routineHarness({ genesis: { floor } })
+  const withoutForms = routineHarness({ genesis: { floor: minimum } })
   const ofAgent = await receiptOf((it) => chosen(it, { [flag]: 'off' }, byAgent), withoutForms)
   const wary = {
     id: 'wary',
