@@ -87,7 +87,7 @@ await t.test('it asks for what it needs, and checks each answer at once', async 
     /\/prod\/flags\/\*\* overlaps \/prod\/\*\*/,
     /\/\*\* includes \/sys\//,
     /Write one or more of pipelines/,
-    /Permanent .*\n.*"payments"\n.*1 approval can be enough on \/staging\/\*\*.*\n.*after 12h/,
+    /Permanent .*\n.*"payments"\n.*1 approval can be enough on \/staging\/\*\*.*\n.*--no-low-risk-pipelines.*\n.*after 12h/,
   ]) {
     t.match(ran.stderr, said)
   }

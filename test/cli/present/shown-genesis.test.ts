@@ -92,7 +92,7 @@ const example = genesisOf({
   ],
   genesis: {
     featureLevel: featureLevelMax,
-    floor: { config: 2, sys: 3, lowRisk: ['/prod/texts/**'] },
+    floor: { config: 2, sys: 3, lowRisk: ['/prod/texts/**'], lowRiskPipelines: 'allow' },
     schemas: [
       {
         name: 'pools',
