@@ -8,7 +8,7 @@ import type { Hex16, ProposeBody } from './types.js'
 const markLength = 16
 
 export function linkMark(first: Hex16): string {
-  return sha256Hex(new TextEncoder().encode(`countersign link ${first}`)).slice(0, markLength)
+  return sha256Hex(new TextEncoder().encode(`linked-change:${first}`)).slice(0, markLength)
 }
 
 export const markIn = (changeId: Hex16): string => changeId.slice(-markLength)
