@@ -36,6 +36,9 @@ import type {
   SubmitResult,
 } from './types.js'
 import { watch } from './watch.js'
+import { standingPrefix, standingWrittenBy } from '../approval/index.js'
+import type { StandingView } from '../queries/index.js'
+import type { Json } from '../signing/index.js'
 
 const defaults = {
   deadlineMs: 10_000,
@@ -220,6 +223,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
       const request = { local: readOptions.local ?? false }
       try {
         const { revision, ...value } = await read(changesMethods.listStanding, request, readOptions)
+        value.approvals.forEach(checkDocument)
         return { value, revision }
       } catch (thrown) {
         // A cluster cannot have any while one of its nodes lacks this call.
@@ -405,3 +409,9 @@ const leavesUnknown: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'CANCELLED',
   'INTERNAL',
 ])
+
+/** The names and paths of a valid document are safe to print. */
+function checkDocument({ document }: StandingView): void {
+  if (standingWrittenBy([{ path: standingPrefix, value: document as unknown as Json }])) return
+  throw new CountersignError('CONTENT_MISMATCH', 'The node sent a malformed standing approval.')
+}

@@ -1,8 +1,8 @@
 /** Standing approvals, and the ends of temporary changes. */
-import { standingPrefix, standingWrittenBy, type StandingApproval } from '../../approval/index.js'
+import type { StandingApproval } from '../../approval/index.js'
 import type { EndView, StandingView } from '../../queries/index.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
-import { countersign, malformed } from '../protobuf.js'
+import { countersign } from '../protobuf.js'
 import {
   as,
   custom,
@@ -22,14 +22,10 @@ import { jsonFrom } from './values.js'
 
 const v1 = countersign.v1
 
+/** The client checks its form. */
 const document = custom<StandingApproval, Uint8Array>(
   (value) => encodeCanonical(value as unknown as Json),
-  (wire, name) => {
-    const value = jsonFrom(present(wire, name), name)
-    const approval = standingWrittenBy([{ path: standingPrefix, value }])
-    if (approval === undefined) throw malformed(`${name} is not a standing approval`)
-    return approval
-  },
+  (wire, name) => jsonFrom(present(wire, name), name) as unknown as StandingApproval,
 )
 
 export const standingApproval = message(() => v1.StandingApproval, {
