@@ -104,7 +104,7 @@ export function describeStanding(
   const isSameTerms = isSame({ ...before, until: 0 }, { ...after, until: 0 })
   const altered = before === undefined ? [] : compareFields(wordingOf(timeText), before, after)
   const others = isSameTerms ? 'on the same terms' : 'on other terms'
-  const renewal = `is renewed ${others}, which lifts any suspension and restarts the count of uses`
+  const renewal = `is renewed ${others}, which lifts any suspension so far and restarts the count of uses`
   return [
     clause(`until ${timeText(after.until)}, ${powerText(after)}`, !isSameTerms && 'bypass'),
     ...(before === undefined ? [] : [clause(renewal), ...altered]),

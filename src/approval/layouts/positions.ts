@@ -52,7 +52,7 @@ export function parsePosition({ bareNames }: Layout): Position | undefined {
   }
 }
 
-/** Of two layouts with the same name, the one with more names counts, and then the first by path. */
+/** If two layouts have the same name, the one with more names counts, and then the first by path. */
 export const positionsByFolder = caches.memoize(
   (layouts: ReadonlyMap<string, Layout>): ReadonlyMap<string, Positions> => {
     const size = (layout: Layout): number => positionedNames(layout).length

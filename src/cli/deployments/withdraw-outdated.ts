@@ -8,6 +8,7 @@ import { createLog } from '../output.js'
 import { decisionQuestion } from '../present/review.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { isOpen } from '../../approval/index.js'
 
 /** Returns false if it has not withdrawn the change. That must not fail the job, whose own proposal stands. */
 export async function withdrawOutdated(
@@ -22,6 +23,8 @@ export async function withdrawOutdated(
     // Only an agent has a sponsor, and it is never prompted.
     if (sponsor === undefined) await session.confirm(decisionQuestion('withdraw', [{ title }]))
     const { value: change } = await client.getChange(changeId, { asker: author })
+    // Withdrawing a temporary change that has become active would end it.
+    if (!isOpen(change)) return false
     const notAfter = await client.notAfter()
     const message = composeAction({ ...own, notAfter, change, comment, action: 'withdraw' })
     await client.withdraw(await signAsync(message, (await session.signer()).signer))

@@ -20,7 +20,7 @@ export type ChangedIn = 'file' | 'cluster' | 'both' | 'unknown'
 interface Pair {
   readonly file: string
   readonly cluster: string
-  /** Of the file's value without its types, which a file such as `.env` takes from the cluster. */
+  /** The fingerprint of the file's value without its types, which a file such as `.env` takes from the cluster. */
   readonly text: string
   readonly isStructured?: boolean
 }

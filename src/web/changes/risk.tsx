@@ -94,7 +94,6 @@ function Verdict({
   const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
   return (
     <>
-      {' '}
       <p>
         <Badge tone={toneOfRating[rating]}>{label}</Badge>{' '}
         <span>
