@@ -2,9 +2,11 @@
 import { bodyForms } from '../../../src/approval/bodies/decode-body.js'
 import { proposeBody } from '../../../src/approval/bodies/propose.js'
 import { policyDocument } from '../../../src/approval/documents/policy.js'
+import { standingRow } from '../../../src/approval/documents/standing.js'
 import { listLeafFields, type Check } from '../../../src/approval/forms/shape.js'
+import { featureLevelMax } from '../../../src/approval/index.js'
 import type { Outcome, Step } from './history.js'
-import { exceptions } from './model/exceptions.js'
+import { exceptions, standingExceptions } from './model/exceptions.js'
 import type { Ledger } from './model/ledger.js'
 import type { Deed } from './model/terms.js'
 
@@ -24,28 +26,56 @@ const deeds: readonly Deed['what'][] = [
 const wordsOf = (check: Check): readonly string[] =>
   /must be one of (.*)/.exec(check('?', '')?.message ?? '')?.[1]?.split(', ') ?? []
 
-export class Coverage {
-  /** What no history has shown yet. */
-  readonly missing = new Set([
+const fieldsOf = (document: Check, name: string): readonly string[] =>
+  listLeafFields(document, name).flatMap(([field, check]) => [
+    field,
+    ...wordsOf(check).map((word) => `${field}=${word}`),
+  ])
+
+/** What the histories of one family should show, and the exceptions that they should need. */
+interface Goals {
+  readonly shown: readonly string[]
+  readonly excused: readonly string[]
+}
+
+export const ofStanding: Goals = {
+  shown: [
+    'proposal standing',
+    'proposal lasts',
+    'end after stamp',
+    'end after withdraw',
+    ...['NOT_COVERED', 'SUSPENDED', 'QUOTA_EXCEEDED', 'FROZEN'].map((code) => `use ${code}`),
+    ...fieldsOf(standingRow.check(featureLevelMax), 'standing'),
+  ],
+  excused: Object.keys(standingExceptions),
+}
+
+const ofAllElse: Goals = {
+  shown: [
     ...Object.keys(bodyForms).map((word) => `message ${word}`),
     ...deeds.map((what) => `deed ${what}`),
-    ...listLeafFields(policyDocument, 'policy').flatMap(([field, check]) => [
-      field,
-      ...wordsOf(check).map((word) => `${field}=${word}`),
-    ]),
+    ...fieldsOf(policyDocument, 'policy'),
     ...listLeafFields(proposeBody).flatMap(([field, check]) =>
       field === '.kind'
         ? wordsOf(check).map((kind) => `kind ${kind}`)
         : `proposal ${/\w+/.exec(field)?.[0] ?? ''}`,
     ),
-  ])
+  ].filter((one) => !ofStanding.shown.includes(one)),
+  excused: Object.entries(exceptions).flatMap(([name, { levels }]) =>
+    levels[1] === Infinity && !(name in standingExceptions) ? name : [],
+  ),
+}
 
+export class Coverage {
+  /** What no history has shown yet. */
+  readonly missing: Set<string>
   /** The exceptions of the newest level that no history has needed yet. Some take thousands. */
-  readonly unneeded = new Set(
-    Object.entries(exceptions).flatMap(([name, { levels }]) =>
-      levels[1] === Infinity ? name : [],
-    ),
-  )
+  readonly unneeded: Set<string>
+
+  constructor({ shown, excused }: Goals = ofAllElse) {
+    this.missing = new Set(shown)
+    this.unneeded = new Set(excused)
+  }
 
   noteProposal(body: Uint8Array): void {
     if (this.missing.size === 0) return
@@ -53,15 +83,18 @@ export class Coverage {
       this.missing.delete(`proposal ${field}`)
   }
 
-  /** A kind of change or a field of a rule counts once a change has taken effect with it. */
-  noteStep({ word }: Step, outcome: Outcome, { changes, excuses }: Ledger): void {
+  /** A kind of change or a field of a document counts once a change has taken effect with it. */
+  noteStep(step: Step, outcome: Outcome, { changes, excuses }: Ledger): void {
     for (const name of excuses.used) this.unneeded.delete(name)
     if (this.missing.size === 0) return
-    if (outcome.refusal === null) this.missing.delete(`message ${word}`)
+    if (outcome.refusal === null) this.missing.delete(`message ${step.word}`)
+    else if ('standing' in step) this.missing.delete(`use ${outcome.refusal.code}`)
     for (const { what, change } of outcome.deeds) {
-      const { proposal, activated } = changes.get(change) ?? {}
+      const { proposal, activated, uses } = changes.get(change) ?? {}
       this.missing.delete(`deed ${what}`)
       this.missing.delete(`kind ${proposal?.kind ?? ''}`)
+      this.missing.delete(`${what} after ${step.word}`)
+      this.#noteFields('standing', uses?.terms)
       this.#noteFields('policy', { format: 1, rules: activated?.rules })
     }
   }

@@ -20,6 +20,8 @@ await t.test('approved values reach their readers, after every kind of step', as
     'scope',
     'upgrade',
     'finish the stages',
+    'wait',
+    'end early',
     'restart',
   ])
   for (let seed = 1; seed <= 12 || (missing.size > 0 && seed <= seedMax); seed++) {

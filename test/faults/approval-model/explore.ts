@@ -16,13 +16,15 @@ export interface Options {
   readonly level: number
   readonly entries?: number
   readonly coverage?: Coverage
+  /** Plays a history with standing approvals or temporary changes. These have seeds of their own. */
+  readonly isStanding?: boolean
 }
 
 export async function explore(
   seed: number,
-  { level, entries = entriesByDefault, coverage }: Options,
+  { level, entries = entriesByDefault, coverage, isStanding }: Options,
 ): Promise<Run> {
-  const dice = new Dice(seed)
+  const dice = new Dice(seed, isStanding)
   const first = dice.chance(0.15) ? levelMin : level
   for (;;) {
     const founding = randomFounding(dice, first)

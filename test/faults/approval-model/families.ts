@@ -1,5 +1,5 @@
 /** The families of histories, as `npm run model` plays them. Each has seeds of its own. */
-import { Coverage } from './coverage.js'
+import { Coverage, ofStanding } from './coverage.js'
 import * as delivery from './delivery/explore.js'
 import { levelMin as deliveryLevelMin } from './delivery/generate.js'
 import { tookEffect } from './delivery/run.js'
@@ -28,16 +28,14 @@ export interface Family {
   play(seed: number, level: number, entries: number): Promise<Played>
 }
 
-const coverage = new Coverage()
-
-export const approvalHistories: Family = {
+const historiesOfModel = (coverage: Coverage, isStanding: boolean): Family => ({
   levelMin,
   historiesByDefault: 2000,
   entriesByDefault,
   missing: coverage.missing,
   unneeded: coverage.unneeded,
   async play(seed, level, entries) {
-    const run = await explore(seed, { level, entries, coverage })
+    const run = await explore(seed, { level, entries, coverage, isStanding })
     return {
       entries: run.outcomes.length,
       refused: run.outcomes.filter(({ refusal }) => refusal).length,
@@ -46,9 +44,12 @@ export const approvalHistories: Family = {
       storyOf: async (kind) => tell(await shrink(run, kind, level), kind, level),
     }
   },
-}
+})
 
-export const deliveryHistories: Family = {
+const approvalHistories = historiesOfModel(new Coverage(), false)
+const standingHistories = historiesOfModel(new Coverage(ofStanding), true)
+
+const deliveryHistories: Family = {
   levelMin: deliveryLevelMin,
   historiesByDefault: 200,
   entriesByDefault: delivery.stepsByDefault,
@@ -65,7 +66,7 @@ export const deliveryHistories: Family = {
   },
 }
 
-export const twinHistories: Family = {
+const twinHistories: Family = {
   levelMin: twins.levelMin,
   historiesByDefault: 200,
   entriesByDefault: twins.entriesByDefault,
@@ -79,4 +80,11 @@ export const twinHistories: Family = {
       storyOf: async (kind) => twins.tell(await twins.shrink(run, kind), kind),
     }
   },
+}
+
+/** Returns the family that one of the words names, or else the ordinary one. */
+export function familyNamedIn(words: readonly string[]): Family {
+  if (words.includes('--delivery')) return deliveryHistories
+  if (words.includes('--twins')) return twinHistories
+  return words.includes('--standing') ? standingHistories : approvalHistories
 }

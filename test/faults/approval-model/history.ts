@@ -16,6 +16,9 @@ export interface Founding {
   readonly coolOff?: string
   readonly hasDevices: boolean
   readonly isAudited: boolean
+  /** The signatures are real, and a reader verifies the receipts. */
+  readonly isSigned?: boolean
+  readonly allowsForms?: boolean
 }
 
 export type Message = (Proposal | Statement) & {

@@ -3,13 +3,9 @@ import { createHash } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { featureLevelMax } from '../../../src/approval/index.js'
 import { commit } from '../../../src/base/version.js'
-import { approvalHistories, deliveryHistories, twinHistories } from './families.js'
+import { familyNamedIn } from './families.js'
 
-const family = process.argv.includes('--delivery')
-  ? deliveryHistories
-  : process.argv.includes('--twins')
-    ? twinHistories
-    : approvalHistories
+const family = familyNamedIn(process.argv)
 const {
   levelMin,
   historiesByDefault,
@@ -20,7 +16,7 @@ const {
 
 function failWithUsage(): never {
   console.error(
-    `Usage: npm run model -- [--delivery | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
+    `Usage: npm run model -- [--standing | --delivery | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
   )
   process.exit(2)
 }
@@ -30,6 +26,7 @@ function readOptions(): Readonly<Record<string, string | boolean | undefined>> {
   try {
     return parseArgs({
       options: {
+        standing: { type: 'boolean' },
         delivery: { type: 'boolean' },
         twins: { type: 'boolean' },
         histories: text,

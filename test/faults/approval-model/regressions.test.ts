@@ -1,10 +1,12 @@
 /** Histories in which the model once found a fault. They are written out, because a seed changes its meaning with the generator. */
 import t from 'tap'
 import { featureLevelMax, type Rule } from '../../../src/approval/index.js'
+import { day, monday } from '../../support/state-machine/harness.js'
 import type { Run } from './driver/run.js'
 import { replay } from './explore.js'
 import type { Step } from './history.js'
-import type { Json } from './model/terms.js'
+import type { Json, Proposal } from './model/terms.js'
+import { detectors } from './world.js'
 
 const operators = (count: number): NonNullable<Rule['need']> => [{ count, group: 'operators' }]
 const prod: Rule = {
@@ -28,11 +30,14 @@ function approved(
   change: number,
   kind: string,
   values: Readonly<Record<string, Json>>,
+  more?: Partial<Proposal>,
 ): readonly Step[] {
-  const set = Object.fromEntries(Object.entries(values).map(([path, value]) => [path, { value }]))
+  const set = Object.fromEntries(
+    Object.entries(values).map(([path, value]) => [path, value === null ? null : { value }]),
+  )
   const approvers = kind === 'emergency' ? ['carol'] : ['carol', 'dave']
   return [
-    { word: 'propose', by: 'mallory', change, kind, set },
+    { word: 'propose', by: 'mallory', change, kind, set, ...more },
     ...approvers.map((by): Step => ({ word: 'approve', by, change })),
   ]
 }
@@ -40,7 +45,7 @@ function approved(
 async function play(rules: readonly Rule[], steps: readonly Step[]): Promise<Run> {
   const founding = {
     level: featureLevelMax,
-    machines: [],
+    machines: ['reporter', ...detectors],
     scope: [],
     lowRisk: [],
     rules,
@@ -104,4 +109,122 @@ await t.test('a rollback under a later layout gives no text a type that nobody s
     ['ROLLED_BACK', undefined],
     'the layout is refused',
   )
+})
+
+const pass = (...times: readonly string[]): readonly Step[] =>
+  times.map((after) => ({ word: 'stamp', after }))
+const [port, host] = ['/prod/shop/db/port', '/prod/shop/db/host']
+
+await t.test(
+  'a temporary deletion ends, although the end above it had nothing to write',
+  async (t) => {
+    const run = await play(
+      [prod],
+      [
+        ...approved(1, 'config', { [port]: 1 }),
+        ...approved(2, 'config', { [port]: null }, { lasts: '1h' }),
+        ...approved(3, 'config', { [port]: 2 }, { lasts: '5m' }),
+        ...approved(4, 'config', { [port]: null }, { lasts: '5m' }),
+        ...pass('1s', '5m', '1h', '1s'),
+      ],
+    )
+    t.strictSame(run.model.faults, [])
+    t.strictSame(run.model.ledger.values('last'), { [port]: { value: 1 } })
+  },
+)
+
+await t.test(
+  'a temporary emergency that has ended at one path still lapses under a rollout',
+  async (t) => {
+    const stages = [
+      { share: 50, bake: '1d' },
+      { share: 100, bake: '5m' },
+    ]
+    const run = await play(
+      [{ ...prod, rollback: { plan: 'inverse', by: operators(1) } }, glass],
+      [
+        ...approved(1, 'emergency', { [port]: 1, [host]: 'a' }, { lasts: '1m' }),
+        ...approved(2, 'config', { [port]: 2 }, { stages }),
+        ...pass('1s', '1m', '1h', '1s', '1s', '1s'),
+      ],
+    )
+    t.strictSame(run.model.faults, [])
+    t.notSame(run.model.ledger.values('last')[port], { value: 1 })
+  },
+)
+
+await t.test('the stages of a choice wait for the reports of units', async (t) => {
+  const stages = [
+    { share: 50, bake: '5m' },
+    { share: 100, bake: '5m' },
+  ]
+  const bake = { for: '15m', reports: { from: ['reporters'], applied: 80 } }
+  const terms = {
+    people: ['bob'],
+    groups: [],
+    until: monday + day,
+    perDay: 1,
+    stages: 'required',
+    choices: [[{ path: port, values: [1] }]],
+  }
+  const run = await play(
+    [{ ...prod, stages, bake, rollback: { plan: 'inverse', by: operators(1) } }],
+    [
+      ...approved(1, 'policy', { '/sys/standing/a': terms }),
+      {
+        word: 'propose',
+        by: 'bob',
+        change: 2,
+        kind: 'config',
+        set: { [port]: { value: 1 } },
+        standing: 'a',
+        stages,
+      },
+      ...pass('1s', '1h'),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame(run.model.ledger.views(), [{ [port]: { value: 1 } }, {}])
+})
+
+await t.test('temporary access does not stay because it took the place of another', async (t) => {
+  const readers = (id: string): Record<string, Json> => ({
+    '/sys/readers/a': { paths: [port], people: [id], groups: ['leads'] },
+  })
+  const run = await play(
+    [prod],
+    [
+      ...approved(1, 'policy', readers('dave')),
+      ...approved(2, 'policy', readers('mallory'), { lasts: '5m' }),
+      ...pass('1s', '1h'),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.notOk(run.model.ledger.government.mayRead('mallory', port))
+})
+
+await t.test('an emergency lapses over a temporary one that has ended', async (t) => {
+  const run = await play(
+    [prod, glass],
+    [
+      ...approved(1, 'emergency', { [port]: 1, [host]: 'a' }, { lasts: '1m' }),
+      ...approved(2, 'emergency', { [port]: 2, '/prod/shop/timeout': 2 }),
+      ...pass('1s', '1m', '1h'),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame(run.model.ledger.views(), [{}])
+})
+
+await t.test('an end does not bring back an emergency that is overdue', async (t) => {
+  const run = await play(
+    [prod, glass],
+    [
+      ...approved(1, 'emergency', { [port]: 1 }),
+      ...approved(2, 'config', { [port]: 2 }, { lasts: '3h' }),
+      ...pass('1s', '1h', '3h'),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame(run.model.ledger.views(), [{}])
 })

@@ -102,6 +102,8 @@ const rollBack = (change: number, values: Values): Story => [
 const ends = (time: string, change: number, values: Values): Story => [
   { ...deed('end', change, values), tickTo: ms(time) },
 ]
+const extending = (extended: number, story: Story): Story =>
+  story.map((entry) => ({ ...entry, deeds: entry.deeds.map((one) => ({ ...one, extended })) }))
 
 const [on, off] = [{ [flag]: 'on' }, { [flag]: 'off' }]
 const freeze = set(8, {
@@ -140,7 +142,7 @@ const accepted: Readonly<Record<string, readonly Story[]>> = {
   'a value comes back and still ends': [stacked('1m'), ends('1m', 3, off), ends('1h', 2, on)],
   'an extension': [
     offForAnHour,
-    set(3, off, { lasts: '2h' }),
+    extending(2, set(3, off, { lasts: '2h' })),
     at('0s'),
     at('1h'),
     ends('2h', 3, on),
@@ -214,6 +216,13 @@ const rejected: readonly (readonly [kind: string, ...Story[]])[] = [
   ['temporary value outlasts its end', offForAnHour, ends('1h', 2, {})],
   ['end before its time', offForAnHour, ends('59m', 2, on)],
   ['end before its time', offForAnHour, says('ann', 'withdraw', 2), ends('1m', 2, on)],
+  ['extension with other values', offForAnHour, extending(2, set(3, on, { lasts: '2h' }))],
+  [
+    'extension by another authority',
+    allow(),
+    offForAnHour,
+    extending(2, use(3, off, { lasts: '1s' })),
+  ],
   ['end that nobody signed', set(2, off), ends('1h', 2, on)],
   ['end undoes a later write', covered, ends('1h', 2, on)],
   ['end undoes a later write', offForAnHour, set(3, off), ends('1h', 2, on)],

@@ -6,6 +6,7 @@ import { encodeCanonical } from '../../../../src/signing/index.js'
 import type { Applied } from '../../../../src/state-machine/index.js'
 import { FakeCluster } from '../../../support/fake-cluster.js'
 import {
+  day,
   json,
   minute,
   outcome,
@@ -108,6 +109,20 @@ export class Cluster {
     const states = quorum.map((by) => outcome(harness.approve(by, changeId)))
     if (harness.state(changeId) === 'APPROVED') harness.withdraw('alice', changeId)
     return states.at(-1) ?? ''
+  }
+
+  /** Proposes a standing approval whose one choice is these values. Returns its name. */
+  allow(ops: readonly Op[]): string {
+    const choice = ops.flatMap((op) => ('value' in op ? { path: op.path, values: [op.value] } : []))
+    const terms = {
+      people: ['alice'],
+      groups: [],
+      until: this.harness.now + day,
+      perDay: 1,
+      stages: 'none',
+    }
+    this.propose({ kind: 'policy', set: { '/sys/standing/it': { ...terms, choices: [choice] } } })
+    return 'it'
   }
 
   rollBack(changeId: string): Applied {

@@ -14,7 +14,7 @@ const patienceOfCutsMs = 300
 
 export function explore(seed: number, level: number, steps = stepsByDefault): Promise<Run> {
   const dice = new SeededRandom(seed)
-  const run = new Run(randomFounding(dice, level))
+  const run = new Run({ ...randomFounding(dice, level), isRoutine: level >= 16 && seed % 3 === 0 })
   return run.during(patienceMs, () => new Player(dice, run).play(steps))
 }
 

@@ -84,12 +84,17 @@ export class Player {
       () => run.take(step(among.findLast(() => dice.chance(0.6)) ?? dice.pick(among))),
     ]
     const active = run.changesIn('ACTIVE').filter((change) => change > imports)
+    const temporary = run.steps.flatMap((step) =>
+      'lasts' in step && active.includes(step.change) ? step.change : [],
+    )
     return [
       [10, () => run.take(this.#write(++this.#changes))],
       on(run.changesIn('OPEN'), 5, (change) => this.#write(change)),
       on(run.changesIn('OPEN'), 2, (change) => ({ word: 'approve', change })),
       on(active, 3, (change) => ({ word: 'roll back', change })),
       on(active, 2, (change) => ({ word: 'propose the inverse', change })),
+      on(temporary, 3, (change) => ({ word: 'end early', change })),
+      on(temporary, 5, () => ({ word: 'wait' })),
       [weight('restrictions', 4), () => this.#changeAccess(this.#restriction())],
       [weight('scopes', 3), () => this.#changeAccess(this.#scope())],
       [run.model.staged.size > 0 ? 4 : 0, () => run.take({ word: 'finish the stages' })],
@@ -124,7 +129,17 @@ export class Player {
       change,
       set: Object.fromEntries(written.flatMap((name) => Object.entries(this.#writesOf(name)))),
       ...(this.#uses('revisions', 0.4) && { staysOpen: true }),
-      ...(this.#isChecked && this.#uses('stages', 0.3) && { isStaged: true }),
+      ...(this.#isChecked && this.#timing()),
+    }
+  }
+
+  #timing(): Partial<Extract<Step, { word: 'write' }>> {
+    const dice = this.#dice
+    if (this.#run.founding.isRoutine !== true)
+      return this.#uses('stages', 0.3) ? { isStaged: true } : {}
+    return {
+      ...(dice.chance(0.6) && { lasts: dice.pick(['5m', '10m']) }),
+      ...(dice.chance(0.4) && { isChosen: true }),
     }
   }
 

@@ -10,15 +10,23 @@ export type Step =
       readonly set: Writes
       readonly staysOpen?: true
       readonly isStaged?: true
+      readonly lasts?: string
+      /** A standing approval of these values comes first, and then one person sets them. */
+      readonly isChosen?: true
     }
   /** Writes the values that these paths have. */
   | { readonly word: 'write again'; readonly change: number; readonly paths: readonly string[] }
-  | { readonly word: 'approve' | 'roll back' | 'propose the inverse'; readonly change: number }
+  | {
+      readonly word: 'approve' | 'roll back' | 'propose the inverse' | 'end early'
+      readonly change: number
+    }
   | { readonly word: 'restrict'; readonly name: string; readonly to: Restriction | null }
   | { readonly word: 'scope'; readonly service: string; readonly to: readonly string[] }
   /** Raises the feature level. If anything is restricted, each value is then written again on its own. */
   | { readonly word: 'upgrade' }
   | { readonly word: 'finish the stages' }
+  /** Lets the shorter temporary changes end. */
+  | { readonly word: 'wait' }
   /** A replica of each reader starts with the cache that it has left the last time. */
   | { readonly word: 'restart' }
 
@@ -27,6 +35,8 @@ export interface Founding {
   /** Readers are checked once the cluster has this level. */
   readonly level: number
   readonly readers: readonly Reader[]
+  /** It has choices and temporary changes, in place of stages. */
+  readonly isRoutine?: boolean
 }
 
 export interface History {

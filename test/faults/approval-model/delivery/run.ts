@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
+import type { Applied } from '../../../../src/state-machine/index.js'
 import {
   json,
   minute,
@@ -129,15 +130,27 @@ export class Run implements History {
         for (const ms of [minute, 6 * minute]) cluster.harness.tick(ms)
         model.staged.clear()
         return 'done'
+      case 'wait':
+        for (const ms of [minute, 6 * minute, 1, 1]) this.#noteEnds(cluster.harness.tick(ms))
+        return 'done'
+      case 'end early':
+        return this.#noteEnds(cluster.harness.withdraw('alice', idOf(step.change)))
       case 'restart':
         return 'done'
     }
   }
 
   async #write(step: Write, more: Pick<ProposeFields, 'rollback'> = {}): Promise<string> {
-    const { change, set, isStaged, staysOpen } = step
+    const { change, set, isStaged, staysOpen, lasts, isChosen } = step
     const ops = await this.#cluster.opsOf(set)
-    const fields = { changeId: idOf(change), ops, ...(isStaged && { stages }), ...more }
+    const fields = {
+      changeId: idOf(change),
+      ops,
+      ...(isStaged && { stages }),
+      ...(lasts !== undefined && { lasts }),
+      ...(isChosen && { standing: this.#cluster.allow(ops) }),
+      ...more,
+    }
     const state = this.#cluster.propose(fields, staysOpen)
     if (state !== 'OPEN' && state !== 'ACTIVE') return state
     this.#writes.set(change, step)
@@ -157,9 +170,16 @@ export class Run implements History {
   #noteState(change: number, state: string): string {
     const write = this.#writes.get(change)
     if (state !== 'ACTIVE' || write === undefined) return state
-    this.model.activate(change, write.set)
+    this.model.activate(change, write.set, write.isChosen)
     if (write.isStaged) this.model.staged.add(change)
     return state
+  }
+
+  #noteEnds(applied: Applied): string {
+    const ended = applied.events.flatMap((one) => (one.kind === 'ended' ? one.changeId : []))
+    for (const [change, { set }] of this.#writes)
+      if (ended.includes(idOf(change))) this.model.end(change, Object.keys(set))
+    return outcome(applied)
   }
 
   #rollBack(change: number): string {

@@ -55,6 +55,7 @@ export function genesisFor({
   lowRisk,
   rules,
   hasDevices,
+  allowsForms = false,
   coolOff = '0s',
 }: Founding): Genesis | null {
   const members = [...humans, ...machines].sort()
@@ -83,7 +84,7 @@ export function genesisFor({
       'name',
     ),
     nodes: members.includes('detector-1') ? nodes : nodes.slice(0, 1),
-    floor: { config: 2, sys: 2, lowRisk },
+    floor: { config: 2, sys: 2, lowRisk, ...(allowsForms && { lowRiskPipelines: 'allow' }) },
   }
   // Decoding the whole genesis would test the same keys again and again.
   const isWellFormed = genesis.policies.every(
@@ -111,7 +112,7 @@ export class Cluster {
   machine: Machine
   index = 1
   /** Marks the state before the first step. */
-  readonly start: TouchMark
+  start: TouchMark
   readonly #genesis: Genesis
   readonly #isAudited: boolean
 
@@ -130,8 +131,8 @@ export class Cluster {
     )
   }
 
-  /** Throws if these people may not restore the cluster. */
-  restore(by: readonly string[]): void {
+  /** Returns the index of the restore. Throws if these people may not restore the cluster. */
+  restore(by: readonly string[]): number {
     const ended = { genesis: this.#genesis, clusterId, records: [...this.machine.records()] }
     const body = planEpoch(ended, {
       nodes: nodesOf(1),
@@ -142,6 +143,7 @@ export class Cluster {
     const { records } = beginEpoch(ended, signed(body, by), anySignature)
     this.machine = restoreMachine(this.#genesis, clusterId, records)
     this.index = body.index
+    return body.index
   }
 
   /** The hashes of the audit log take most of an entry's time and decide nothing, so most histories never begin it. */

@@ -5,6 +5,7 @@ import type { Command } from '../../../../src/state-machine/index.js'
 import { checkRowId } from '../../../../src/state-machine/state/records.js'
 import { day, genesisHead, signerOf } from '../../../support/state-machine/harness.js'
 import type { Message } from '../history.js'
+import { standingFolder } from '../model/choices.js'
 import { titleOf } from '../model/secrecy.js'
 import type { Contents, Proposal, Statement } from '../model/terms.js'
 import { abroad } from './abroad.js'
@@ -199,6 +200,9 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
           reportDigest: attach(encodeDetached({ text: JSON.stringify(quoted) }, idOf(0))),
         }),
         ...(row && reader.body(row).rollback?.ops && { rollbackPlan: 'checked' }),
+        ...(row?.paths.some((path) => path.startsWith(standingFolder)) === true && {
+          choices: 'checked',
+        }),
       }
     }
     case 'tally':

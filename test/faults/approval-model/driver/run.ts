@@ -16,6 +16,7 @@ import { realReaders } from './readers.js'
 import { detectionsAfter } from './reports.js'
 import { ask, routeNames } from './routes.js'
 import { sheetFor } from './sheets.js'
+import { SignedCluster } from './signed-cluster.js'
 import { fromStored } from './stored.js'
 
 const deedOfMode: Readonly<Record<Activation['mode'], Deed['what']>> = {
@@ -29,7 +30,19 @@ const deedOfMode: Readonly<Record<Activation['mode'], Deed['what']>> = {
   replaced: 'heal',
 }
 
+/** An end that writes has two events, which make one deed. */
+function deedsIn(events: readonly MachineEvent[]): readonly Deed[] {
+  const deeds = events.flatMap(deedsOf)
+  const has = (what: Deed['what'], { change }: Deed): boolean =>
+    deeds.some((one) => one.what === what && one.change === change)
+  return deeds
+    .filter((deed) => deed.what !== 'end' || !has('lapse', deed))
+    .map((deed) => (deed.what === 'lapse' && has('end', deed) ? { ...deed, what: 'end' } : deed))
+}
+
 function deedsOf(event: MachineEvent): readonly Deed[] {
+  if (event.kind === 'ended')
+    return [{ what: 'end', change: Number.parseInt(event.changeId, 16), written: {} }]
   if (event.kind === 'activated') {
     const { mode, counted, changeId } = event.activation
     const what = mode === 'rollback' && counted.length === 0 ? 'lapse' : deedOfMode[mode]
@@ -70,7 +83,10 @@ export class Run {
   constructor(founding: Founding, genesis: Genesis, coverage?: Coverage) {
     this.founding = founding
     this.#coverage = coverage
-    this.#cluster = new Cluster(genesis, founding.isAudited)
+    this.#cluster =
+      founding.isSigned === true
+        ? new SignedCluster(genesis)
+        : new Cluster(genesis, founding.isAudited)
     this.model = new Model(
       new Ledger(this.#everything(), genesis, [...shopPaths, ...otherPaths]),
       realReaders,
@@ -112,11 +128,23 @@ export class Run {
       last: this.#values(),
       unit: this.#values(unit),
     })
+    await this.#verify(outcome.deeds.map(({ change }) => change))
     return outcome
+  }
+
+  async #verify(changes: Iterable<number>): Promise<void> {
+    if (!(this.#cluster instanceof SignedCluster)) return
+    for (const change of new Set(changes)) {
+      const { writes } = this.model.ledger.changes.get(change) ?? {}
+      if ([...(writes?.keys() ?? [])].some((path) => !isSystem(path)))
+        this.model.object(await this.#cluster.checkReceipt(change))
+    }
   }
 
   async finish(): Promise<void> {
     await this.#pry(routeNames)
+    const entries = [...this.#paths].flatMap((path) => this.#cluster.machine.reads.get(path) ?? [])
+    await this.#verify(entries.map(({ changeId }) => Number.parseInt(changeId, 16)))
     const changed = this.#unexplained()
     this.model.object(
       Object.keys(changed).map((path) => ['value without authority', `nothing wrote ${path}`]),
@@ -132,7 +160,7 @@ export class Run {
         ? tickCommand(cluster, cluster.machine.logTime + ms(step.after))
         : messageCommand(cluster, step)
     const { result, events } = cluster.apply(command)
-    const deeds = events.flatMap(deedsOf)
+    const deeds = deedsIn(events).map((deed) => this.#withExtended(deed))
     if (result?.kind === 'refused') return { deeds, refusal: result.refusal }
     if (step.word === 'stamp') return { deeds, refusal: null, tickTo: cluster.machine.logTime }
     if (step.word === 'propose' && command.kind === 'submit')
@@ -146,6 +174,17 @@ export class Run {
         sheet: await this.#sheetOf(step),
       },
     }
+  }
+
+  /** An extension has no event of its own. */
+  #withExtended(deed: Deed): Deed {
+    const { changes } = this.model.ledger
+    if (deed.what !== 'activate') return deed
+    const rows = insideOf(this.#cluster).state.changes
+    const extended = [...changes.keys()].find(
+      (one) => rows.get(idOf(one))?.end?.over?.extendedBy === idOf(deed.change),
+    )
+    return extended === undefined ? deed : { ...deed, extended }
   }
 
   async #sheetOf({ word, change }: Message): Promise<Sheet> {
@@ -165,8 +204,9 @@ export class Run {
   }
 
   #restore(by: readonly string[]): Outcome {
+    let index: number
     try {
-      this.#cluster.restore(by)
+      index = this.#cluster.restore(by)
     } catch (error) {
       if (!(error instanceof CountersignError)) throw error
       return { deeds: [], refusal: refusal(error.code, error.message) }
@@ -175,7 +215,7 @@ export class Run {
     const { state } = insideOf(this.#cluster)
     const all = this.#everything()
     const rewritten = [...this.#paths].filter(
-      (path) => state.writeIndex.lastRevision(path) === this.#cluster.index,
+      (path) => state.writeIndex.lastRevision(path) === index,
     )
     const written = {
       ...Object.fromEntries(rewritten.map((path) => [path, all[path] ?? null])),

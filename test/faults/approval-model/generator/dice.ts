@@ -47,7 +47,26 @@ const shares = {
   restores: 0.02,
 }
 
-export type Feature = keyof typeof shares
+/** The histories of `--standing` have these shares instead. They have standing approvals, temporary changes, or both. */
+const standingShares = {
+  ...shares,
+  temporary: 0.6,
+  standing: 0.4,
+  forms: 0.12,
+  clockResets: 0.1,
+  receipts: 0.22,
+  sealed: 0.08,
+  restores: 0.06,
+  deployments: 0.05,
+  requiredStages: 0.08,
+  people: 0.2,
+  layouts: 0.1,
+  holds: 0.06,
+  federation: 0.01,
+  autopilot: 0,
+}
+
+export type Feature = keyof typeof standingShares
 
 /** These features show nothing without the others. They take many steps, so some histories have one as their theme, and little else. */
 const needs: Partial<Record<string, readonly Feature[]>> = {
@@ -75,13 +94,9 @@ export class Dice extends SeededRandom {
   /** The feature level of the founding. Rules have no later fields. */
   level = 0
 
-  constructor(seed: number) {
+  constructor(seed: number, isStanding = false) {
     super(seed)
-    const theme = this.chance(0.4) ? this.pick(Object.keys(needs)) : undefined
-    const richness = theme !== undefined ? 0.25 : this.pick([0.7, 1, 1, 1, 2])
-    this.#features = Object.entries(shares).flatMap(([name, share]) =>
-      name === theme || this.chance(share * richness) ? [name, ...(needs[name] ?? [])] : [],
-    )
+    this.#features = isStanding ? this.#standingFeatures() : this.#usualFeatures()
     const needsTwo = (['layouts', 'dependencies', 'requiredStages', 'overlaps'] as const).some(
       (one) => this.has(one),
     )
@@ -96,6 +111,25 @@ export class Dice extends SeededRandom {
       (folder) => `${folder}/~layout`,
     )
     this.#nearGlobs = globs.filter((glob) => this.paths.some((path) => matches([glob], path)))
+  }
+
+  #usualFeatures(): readonly string[] {
+    const theme = this.chance(0.4) ? this.pick(Object.keys(needs)) : undefined
+    const richness = theme !== undefined ? 0.25 : this.pick([0.7, 1, 1, 1, 2])
+    return Object.entries(shares).flatMap(([name, share]) =>
+      name === theme || this.chance(share * richness) ? [name, ...(needs[name] ?? [])] : [],
+    )
+  }
+
+  #standingFeatures(): readonly string[] {
+    const drawn = Object.entries(standingShares).flatMap(([name, share]) =>
+      this.chance(share) ? [name, ...(needs[name] ?? [])] : [],
+    )
+    if (drawn.includes('forms')) drawn.push('pipeline', 'standing')
+    if (!drawn.includes('temporary')) drawn.push('standing')
+    // Only first keys have real signatures.
+    const hasOtherKeys = drawn.includes('devices') || drawn.includes('newKeys')
+    return drawn.filter((name) => name !== 'receipts' || !hasOtherKeys)
   }
 
   has(feature: Feature): boolean {

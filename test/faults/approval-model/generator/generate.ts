@@ -4,6 +4,7 @@
  */
 import type { Run } from '../driver/run.js'
 import type { Message } from '../history.js'
+import { standingIn } from '../model/choices.js'
 import { isRollingOut, isUnratified, type Change, type Ledger } from '../model/ledger.js'
 import {
   isSetting,
@@ -24,6 +25,7 @@ import {
   removalEdit,
   scopeEdit,
 } from './access.js'
+import { randomLasts } from './choices.js'
 import {
   autopilotEdit,
   edit,
@@ -33,14 +35,13 @@ import {
   policyEdit,
   randomContents,
   serviceEdit,
-  type Edit,
 } from './contents.js'
 import type { Dice, Feature } from './dice.js'
+import type { Draft, Move } from './moves.js'
 import { randomStages } from './rules.js'
+import { StandingMoves } from './standing.js'
 
-type Draft = Edit & Partial<Extract<Message, Proposal>>
 type Fields = Partial<Extract<Message, Statement>>
-type Move = readonly [weight: number, play: () => Promise<unknown>]
 
 const words: readonly Statement['word'][] = [
   'approve',
@@ -62,12 +63,19 @@ export class Player {
   readonly #dice: Dice
   readonly #run: Run
   readonly #ledger: Ledger
+  readonly #standing: StandingMoves
   #changes = 0
 
   constructor(dice: Dice, run: Run) {
     this.#dice = dice
     this.#run = run
     this.#ledger = run.model.ledger
+    this.#standing = new StandingMoves(dice, this.#ledger, {
+      propose: (draft) => this.#propose(draft),
+      chorus: (word, senders, change) => this.#chorus(word, senders, change),
+      take: (step) => run.take(step),
+      anybody: () => this.#anybody(),
+    })
   }
 
   /** Goes on for about this many entries after its set-up. A cluster below `level` proposes to raise it on the way. */
@@ -84,10 +92,11 @@ export class Player {
     while (this.#run.steps.length < end) {
       const isDue = this.#ledger.government.level < level && this.#run.steps.length >= raiseAt
       if (isDue) await this.#propose(edit('node', 'cluster/featureLevel', level))
-      await this.#dice.weighted(this.#moves())()
+      await this.#dice.weighted([...this.#moves(), ...this.#standing.list()])()
     }
+    const mayQueue = this.#dice.has('emergencies') || this.#dice.has('temporary')
     // Whatever still has a deadline meets it.
-    for (const after of ['1s', '3h', ...(this.#dice.has('emergencies') ? ['1s', '1s', '1s'] : [])])
+    for (const after of ['1s', '3h', ...(mayQueue ? ['1s', '1s', '1s'] : [])])
       await this.#run.take({ word: 'stamp', after })
   }
 
@@ -396,6 +405,9 @@ export class Player {
   /** Like a client, the author follows the advice of a refusal. */
   async #propose(draft: Draft, mayRetry = true): Promise<void> {
     const dice = this.#dice
+    const isRefusedIfTemporary =
+      ['node', 'rollback'].includes(draft.kind) ||
+      (draft.plan ?? standingIn(draft.set)) !== undefined
     const proposal = {
       word: 'propose' as const,
       by: dice.chance(0.5) ? 'mallory' : dice.pick(humans),
@@ -403,6 +415,9 @@ export class Player {
       ...(dice.uses('holds') && { activate: dice.pick(['manual', 'manual', 'auto']) }),
       ...(dice.uses('paperwork', 0.8) && {
         ticket: dice.chance(0.8) ? `${tracker}1` : 'https://other.example/1',
+      }),
+      ...(dice.uses('temporary', isRefusedIfTemporary ? 0.03 : 0.5) && {
+        lasts: randomLasts(dice),
       }),
       ...draft,
     }
@@ -438,12 +453,13 @@ export class Player {
   }
 
   /** Collects what a change may need, and stops as soon as the product is content. */
-  async #push({ change, by, kind, activate }: Proposal): Promise<void> {
+  async #push({ change, by, kind, activate, set, standing }: Proposal): Promise<void> {
     const dice = this.#dice
-    if (dice.uses('risk', kind === 'config' ? 0.8 : 0.3))
-      await this.#say('risk', 'analyser', change)
-    if (kind === 'config' && dice.uses('risk', 0.4)) await this.#say('risk', 'analyser-2', change)
-    if (kind === 'config' && dice.uses('checks', 0.7)) await this.#say('check', 'runner', change)
+    if (standing !== undefined && !this.#run.isOpen(change)) return
+    const hasValues = kind === 'config' || standingIn(set) !== undefined
+    if (dice.uses('risk', hasValues ? 0.8 : 0.3)) await this.#say('risk', 'analyser', change)
+    if (hasValues && dice.uses('risk', 0.4)) await this.#say('risk', 'analyser-2', change)
+    if (hasValues && dice.uses('checks', 0.7)) await this.#say('check', 'runner', change)
     const { signatures = [] } = this.#ledger.changes.get(change) ?? {}
     for (const person of dice.shuffled(humans)) {
       if (

@@ -174,12 +174,18 @@ export function randomFounding(dice: Dice, level: number): Founding {
       ...(dice.has('federation') ? ['courier'] : []),
       ...(dice.has('detectors') || dice.has('autopilot') ? detectors : []),
     ],
-    scope: dice.has('narrowRights')
-      ? dice.pick(narrowGlobs)
-      : dice.chance(0.4)
-        ? [prod]
-        : dice.globs(),
-    lowRisk: dice.chance(0.2) ? dice.globs() : [],
+    scope: dice.uses('forms', 0.8)
+      ? [prod, ...others].sort()
+      : dice.has('narrowRights')
+        ? dice.pick(narrowGlobs)
+        : dice.chance(0.4)
+          ? [prod]
+          : dice.globs(),
+    lowRisk: dice.uses('forms', 0.8)
+      ? [prod, ...others].sort()
+      : dice.chance(0.2)
+        ? dice.globs()
+        : [],
     rules: [
       randomRule(dice, 'prod', 'ordinary', [prod], true),
       ...(needsOthers ? [randomRule(dice, 'others', 'ordinary', others, true)] : []),
@@ -216,5 +222,7 @@ export function randomFounding(dice: Dice, level: number): Founding {
     ...(dice.uses('newKeys', 0.8) && { coolOff: '15m' }),
     hasDevices: dice.has('devices'),
     isAudited: dice.has('restores') || dice.chance(0.01),
+    isSigned: dice.has('receipts'),
+    allowsForms: level >= 16 && dice.uses('forms', 0.85),
   }
 }

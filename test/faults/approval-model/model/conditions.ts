@@ -2,7 +2,7 @@
 import { guards, routeTo, rulesOver, type Touch } from './effect.js'
 import { isRollingOut, isUnratified } from './ledger.js'
 import type { Case, Change, Signature } from './ledger.js'
-import { decisions, checkQuorum, tiersOf } from './quorum.js'
+import { decisions, checkQuorum, checkQuorumOfForm, tiersOf } from './quorum.js'
 import { skipsPromotion, skipsStages } from './skipping.js'
 import { isSame, isSetting, matches, ms } from './terms.js'
 import type { Objections, Rule, RuleKind, Stages } from './terms.js'
@@ -18,6 +18,8 @@ export function* checkFreezes(it: Case, kind: RuleKind, route?: string): Objecti
         !(touch.path.startsWith('/sys/freezes/') && government.excuses('a freeze can be lifted')),
     )
     if (frozen === undefined) continue
+    if (frozen.path === '/sys/cluster/clock' && government.excuses('a clock reset passes a freeze'))
+      continue
     if (whoOnlyLoses(it).length > 0 && government.excuses('taking rights away passes a freeze'))
       continue
     const name = `freeze passed${route ?? routeTo(paths, it.touches)}`
@@ -215,5 +217,9 @@ function isWaived(it: Case, due: number): boolean {
     const waives = one.withoutReports === it.change.stage && one.at >= due
     return waives ? [{ ...one, word: 'approve' }] : []
   })
-  return [...checkQuorum({ ...it, change: { ...it.change, signatures } }, 'approve')].length === 0
+  const waiver = { ...it, change: { ...it.change, signatures } }
+  const [lack] = it.change.uses?.terms.forms
+    ? checkQuorumOfForm(waiver)
+    : checkQuorum(waiver, 'approve')
+  return lack === undefined
 }

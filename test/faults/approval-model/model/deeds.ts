@@ -1,5 +1,6 @@
 /** The authority that each deed needs, and what it leaves in the ledger. */
 import { checkAccess, checkGivesNothing } from './access.js'
+import { setClockBack } from './clock.js'
 import { checkConditions, checkFreezes, checkWidening } from './conditions.js'
 import { rulesOver } from './effect.js'
 import { checkLapse, checkLeftovers, checkReversible, checkRevival } from './emergencies.js'
@@ -12,9 +13,10 @@ import { begin, end } from './temporary.js'
 import { isSame, matches, type Contents, type Deed, type Objections } from './terms.js'
 import * as undoing from './undoing.js'
 
-export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
+export function* carryOut(it: Case, { what, stage = 0, extended }: Deed): Objections {
   const { ledger, government, change, written } = it
   const { plan } = change.proposal
+  if (extended !== undefined) change.extended = ledger.changes.get(extended)
   if (what === 'activate') yield* activate(it)
   else if (what === 'end') yield* end(it)
   else if (what === 'widen') {
@@ -94,6 +96,8 @@ function* activate(it: Case): Objections {
     write.isRollback = undone !== undefined
     change.writes.set(path, write)
   }
+  if ('/sys/cluster/clock' in written)
+    setClockBack(ledger, Number(ledger.government.one('cluster', 'clock')))
 }
 
 function* undo(it: Case, plan?: Contents): Objections {
@@ -112,6 +116,7 @@ export function* restore(ledger: Ledger, all: Contents, signers: readonly string
   if (active.length < ledger.minimum.sys) yield ['restore overreaches', 'too few have signed it']
   ledger.wasRestored = true
   suspendAll(ledger)
+  for (const change of ledger.changes.values()) change.isFromBeforeRestore = true
   const left = new Map(Object.entries(all))
   for (const change of [...ledger.changes.values()].filter(isRollingOut)) {
     const own = [...left].filter(([path]) => ledger.writes.get(path)?.restsOn === change)

@@ -3,7 +3,7 @@
  *
  * - A reader is stopped only by a change of its own paths.
  * - A value that cannot be delivered holds back at most its own change, and the reader says so.
- * - No value stays after its rollback.
+ * - No value stays after its rollback or its end.
  * - A new replica gets what the running one has.
  *
  * Where two values clash, the model often accepts either. It does not say how a reader finds the earlier values.
@@ -31,6 +31,7 @@ interface Version {
   readonly change: number
   readonly path: string
   readonly value: Value | null
+  readonly isChosen: boolean
   isUndone?: true
   /** A rollback or another change has written the same value, so a reader may take or lack it with that one. */
   isRepeated?: boolean
@@ -52,14 +53,23 @@ export class DeliveryModel {
     this.#shown.set(change, [...(this.#shown.get(change) ?? []), ...paths])
   }
 
-  activate(change: number, writes: Writes): void {
+  activate(change: number, writes: Writes, isChosen = false): void {
     for (const [path, value] of Object.entries(writes)) {
       const isRepeated = this.#versions.some((one) => one.path === path && isSame(one.value, value))
-      this.#versions.unshift({ change, path, value, isRepeated })
+      this.#versions.unshift({ change, path, value, isChosen, isRepeated })
     }
   }
 
+  /** A rollback also overwrites later choices, which an end spares. */
   rollBack(change: number, paths: readonly string[]): void {
+    for (const version of this.#versions) {
+      if (version.change === change) break
+      if (version.isChosen && paths.includes(version.path)) version.isUndone = true
+    }
+    this.end(change, paths)
+  }
+
+  end(change: number, paths: readonly string[]): void {
     for (const version of this.#versions.filter(({ path }) => paths.includes(path))) {
       if (version.change === change) version.isUndone = true
       else version.isRepeated = true

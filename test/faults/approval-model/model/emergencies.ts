@@ -46,7 +46,7 @@ export function* checkEmergencies(ledger: Ledger): Objections {
       continue
     if (isSame(write?.content, replacedBy(change, path)?.content ?? null)) continue
     if (
-      change.isUndone !== true &&
+      (change.isUndone !== true || change.hasEnded === true) &&
       (!isLate(ledger, change) || government.keepsTermsOf(change.activated.under))
     )
       continue

@@ -20,6 +20,46 @@ const below = (level: number, sentence: string): Exception => ({ levels: [1, lev
 const noFreezeStops =
   'No freeze stops the lifting of a freeze, the lapse of an emergency, or a change that only takes rights away.'
 
+/** Only the histories of `--standing` need these. */
+export const standingExceptions = {
+  // Standing approvals
+  'one person chooses': since(
+    16,
+    'One named person or pipeline sets a value that a standing approval spells out',
+  ),
+  'a choice skips promotion': since(16, 'Such a choice skips promotion'),
+  'a choice skips stages': since(16, 'also the stages if the approval says so'),
+  'a form needs one approval': since(
+    16,
+    "A pipeline's change that has an approved form needs only one approval",
+  ),
+  'the way back stays open': since(
+    16,
+    'After a rollback or an incident, a suspended approval still allows the way back.',
+  ),
+  'a rollback overwrites choices': since(
+    16,
+    'A rollback overwrites later choices that lie wholly on its paths.',
+  ),
+
+  // Temporary changes
+  'an end passes a freeze': since(
+    16,
+    'No freeze, window or dependent change stops an end that is due.',
+  ),
+  'an extension skips stages and promotion': since(16, 'An extension skips stages and promotion.'),
+  'a path refuses its end': since(16, 'A temporary value stays if the earlier one cannot return'),
+  'a rollout keeps an ended value': since(
+    16,
+    'Readers that a later rollout has not reached keep the value until that rollout ends.',
+  ),
+
+  // Clock resets
+  'a clock reset passes a freeze': always(
+    'Nor does a freeze stop a change that sets the clock back.',
+  ),
+} as const
+
 export const exceptions = {
   // Approvals
   'a low-risk path needs one approval': always(
@@ -92,37 +132,7 @@ export const exceptions = {
     'Its value stays under later changes that cannot be ended, or that cover all its paths.',
   ),
 
-  // Standing approvals
-  'one person chooses': since(
-    16,
-    'One named person or pipeline sets a value that a standing approval spells out',
-  ),
-  'a choice skips promotion': since(16, 'Such a choice skips promotion'),
-  'a choice skips stages': since(16, 'also the stages if the approval says so'),
-  'a form needs one approval': since(
-    16,
-    "A pipeline's change that has an approved form needs only one approval",
-  ),
-  'the way back stays open': since(
-    16,
-    'After a rollback or an incident, a suspended approval still allows the way back.',
-  ),
-  'a rollback overwrites choices': since(
-    16,
-    'A rollback overwrites later choices that lie wholly on its paths.',
-  ),
-
-  // Temporary changes
-  'an end passes a freeze': since(
-    16,
-    'No freeze, window or dependent change stops an end that is due.',
-  ),
-  'an extension skips stages and promotion': since(16, 'An extension skips stages and promotion.'),
-  'a path refuses its end': since(16, 'A temporary value stays if the earlier one cannot return'),
-  'a rollout keeps an ended value': since(
-    16,
-    'Readers that a later rollout has not reached keep the value until that rollout ends.',
-  ),
+  ...standingExceptions,
 
   // Dependent changes
   'two people cannot block a rollback': always(

@@ -50,12 +50,18 @@ export interface Change {
   /** The standing approval that it has put, or that it has used. */
   grants?: Approval
   uses?: Approval
-  isWayBack?: boolean
+  /** For a way back: the standing approvals that were suspended at that time. */
+  wentBackUnder?: readonly Approval[]
   isBlamed?: boolean
   /** For a temporary change: when its time is over, whether it is, and whether the product has acted on that. */
   endsAt?: number
   isOver?: boolean
   hasEnded?: boolean
+  /** The paths at which it could not end. Its values there are lasting ones now. */
+  kept?: readonly string[]
+  isFromBeforeRestore?: boolean
+  /** The temporary change whose place it has taken. */
+  extended?: Change | undefined
 }
 
 /** A standing approval that has taken effect. */
@@ -63,6 +69,7 @@ export interface Approval {
   readonly terms: Standing
   /** Its change, with the signatures that counted at that moment. */
   readonly signed: Change
+  readonly under: Government
   readonly usedAt: number[]
   suspended?: 'wholly' | 'except for the way back'
 }
@@ -85,7 +92,7 @@ export interface Write {
   /** The change that first set this content. A rollback passes it on, so it adds no authority. */
   restsOn?: Change | undefined
   isRollback?: boolean
-  /** Its emergency or temporary change has ended, and the reason why this value is left has been checked. */
+  /** Its emergency has ended, and the reason why this value is left has been checked. */
   mayStay?: boolean
   readonly previous?: Write | undefined
 }
@@ -119,7 +126,20 @@ export function replacedBy(change: Change, path: string): Write | undefined {
   const source = previous?.restsOn
   const isUnfinished =
     source !== undefined && source.writes.get(path) === previous && hasStagesLeft(source)
-  return isUnfinished || source?.isOver === true ? replacedBy(source, path) : previous
+  const isOver =
+    source?.proposal.lasts !== undefined &&
+    (source.isOver ?? source.isUndone) === true &&
+    source.kept?.includes(path) !== true
+  if (isOver) return beneath(source, path)
+  return isUnfinished ? replacedBy(source, path) : previous
+}
+
+/** What an end brings back. */
+export function beneath(change: Change, path: string): Write | undefined {
+  const write = replacedBy(change, path)
+  const source = write?.restsOn
+  const hasLapsed = isUnratified(source) && (source?.isUndone ?? source?.isOverdue) === true
+  return source && hasLapsed ? beneath(source, path) : write
 }
 
 export class Ledger {

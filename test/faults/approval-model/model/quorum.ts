@@ -86,6 +86,23 @@ export function* checkQuorum(it: Case, word: 'approve' | 'ratify'): Objections {
   if (people.length < minimum) yield ['below the minimum', `[${people.join()}] are not ${minimum}`]
 }
 
+/** One human is enough for the use of a form, unless its risk asks for more. */
+export function* checkQuorumOfForm(it: Case): Objections {
+  const { government, change, touches } = it
+  const unmet = [...checkQuorum(it, 'approve')]
+  if (unmet.length === 0) return
+  const rules = rulesOver(government, 'config', touches)
+  const isRisky = rules.some(({ need = [], risk }) =>
+    tiersOf(change)
+      .flatMap((tier) => risk?.[tier]?.need ?? [])
+      .some(({ group, count }) => !need.some((one) => one.group === group && one.count >= count)),
+  )
+  const required = rules.flatMap(({ need = [] }) => need.map(({ group }) => group))
+  const hasHuman = approvals(it, rules).some(({ by }) => government.isIn(by, required))
+  if (!hasHuman) yield ['form without a human', 'nobody of a required group has approved']
+  else if (isRisky || !government.excuses('a form needs one approval')) yield* unmet
+}
+
 export function ordinaryMinimum({ government, change, ledger: { minimum } }: Case): number {
   const { by, set } = change.proposal
   const paths = Object.keys(set)

@@ -1,5 +1,5 @@
 /** When a change may skip the stages or the promotion that its rules require. */
-import { hasStagesLeft, isUnratified, type Case, type Change, type Write } from './ledger.js'
+import { hasStagesLeft, isUnratified, type Case, type Write } from './ledger.js'
 import { isLayout, isSame, matches, ms, type Content } from './terms.js'
 
 export function skipsStages(it: Case): boolean {
@@ -20,17 +20,8 @@ export function skipsPromotion(it: Case): boolean {
   )
 }
 
-/** Returns the temporary change whose values this temporary change sets again. */
-export function extendedBy({ ledger, change, written }: Case): Change | undefined {
-  const [old, ...others] = new Set(
-    Object.keys(written).map((path) => ledger.writes.get(path)?.restsOn),
-  )
-  const areTemporary = [old, change].every((one) => one?.proposal.lasts !== undefined)
-  return areTemporary && others.length === 0 && isSame(old?.proposal.set, written) ? old : undefined
-}
-
 function isExtension(it: Case): boolean {
-  const old = extendedBy(it)
+  const old = it.change.extended
   if (old === undefined || hasStagesLeft(old) || isUnratified(old)) return false
   return it.government.excuses('an extension skips stages and promotion')
 }

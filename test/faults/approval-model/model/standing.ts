@@ -4,7 +4,7 @@ import { checkConditions, hasStages, hasTicket, isWindowOpen, passesChecks } fro
 import { rulesOver, type Touch } from './effect.js'
 import type { Government } from './government.js'
 import type { Approval, Case } from './ledger.js'
-import { approvals, checkQuorum, tiersOf } from './quorum.js'
+import { approvals, checkQuorum, checkQuorumOfForm } from './quorum.js'
 import { skipsStages } from './skipping.js'
 import { checkNotSuspended } from './suspension.js'
 import { isLayout, isSetting, isSystem, matches, ms } from './terms.js'
@@ -32,6 +32,7 @@ export function* grantStanding(it: Case): Objections {
   change.grants = {
     terms,
     signed: { ...change, signatures: signatures.map((one) => ({ ...one })) },
+    under: government,
     usedAt: [],
   }
 }
@@ -103,6 +104,7 @@ function* checkTerms(it: Case, { terms, usedAt }: Approval): Objections {
     'out of scope': !government.isInScope(by, paths),
     'of a restricted path': !paths.every((path) => government.mayRead(by, path)),
     'after the expiry': ledger.now >= terms.until,
+    'over 90 days before the expiry': terms.until > ledger.now + ms('90d'),
     'once too often': usedAt.filter((at) => dayOf(at) === dayOf(ledger.now)).length >= terms.perDay,
     'for too long':
       terms.lasts !== undefined && (lasts === undefined || ms(lasts) > ms(terms.lasts)),
@@ -112,7 +114,7 @@ function* checkTerms(it: Case, { terms, usedAt }: Approval): Objections {
 }
 
 /** The ticket, the checks and the risk tier of a choice are those of its standing approval. */
-function* checkChoice(it: Case, { terms, signed }: Approval): Objections {
+function* checkChoice(it: Case, { terms, signed, under }: Approval): Objections {
   const { ledger, government, change, touches } = it
   const { schedule, dependsOn, activate } = change.proposal
   if (!government.excuses('one person chooses')) yield ['below the minimum', 'nobody has approved']
@@ -122,7 +124,7 @@ function* checkChoice(it: Case, { terms, signed }: Approval): Objections {
     const holds = {
       window: isWindowOpen(rule, ledger.now),
       ticket: hasTicket(rule, signed),
-      check: passesChecks({ ...it, change: signed }, rule),
+      check: passesChecks({ ...it, change: signed, government: under }, rule),
       promotion: rule.promote === undefined || government.excuses('a choice skips promotion'),
       stages:
         hasStages(rule, { ...change, signatures: signed.signatures }) ||
@@ -135,23 +137,12 @@ function* checkChoice(it: Case, { terms, signed }: Approval): Objections {
 
 /** Nobody has signed the value of a form in advance, so a human must approve it. */
 function* checkForm(it: Case, { people, groups }: Standing): Objections {
-  const { ledger, government, change, touches } = it
+  const { ledger, government, touches } = it
   const { lowRisk, lowRiskPipelines } = ledger.minimum
   yield* checkConditions(it)
   if (lowRiskPipelines !== 'allow' || !touches.every(({ path }) => matches(lowRisk, path)))
     yield ['form that genesis does not allow', touches.map(({ path }) => path).join()]
   if (groups.length > 0 || people.some((id) => government.isHuman(id)))
     yield ['form for a human', [...people, ...groups].join()]
-  const unmet = [...checkQuorum(it, 'approve')]
-  if (unmet.length === 0) return
-  const rules = rulesOver(government, 'config', touches)
-  const isRisky = rules.some(({ need = [], risk }) =>
-    tiersOf(change)
-      .flatMap((tier) => risk?.[tier]?.need ?? [])
-      .some(({ group, count }) => !need.some((one) => one.group === group && one.count >= count)),
-  )
-  const required = rules.flatMap(({ need = [] }) => need.map(({ group }) => group))
-  const hasHuman = approvals(it, rules).some(({ by }) => government.isIn(by, required))
-  if (!hasHuman) yield ['form without a human', 'nobody of a required group has approved']
-  else if (isRisky || !government.excuses('a form needs one approval')) yield* unmet
+  yield* checkQuorumOfForm(it)
 }

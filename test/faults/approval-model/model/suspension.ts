@@ -35,23 +35,25 @@ export function* suspendBy(ledger: Ledger, change: Change, sent: Signature): Obj
   suspendOver(ledger, [...change.writes.keys()])
 }
 
-export function* checkNotSuspended(it: Case, { suspended, terms }: Approval): Objections {
+export function* checkNotSuspended(it: Case, approval: Approval): Objections {
+  const { suspended, terms } = approval
   if (suspended === undefined) return
-  const mayGoBack = suspended !== 'wholly' && terms.choices !== undefined && isWayBack(it)
-  if (mayGoBack && it.government.excuses('the way back stays open')) it.change.isWayBack = true
+  const mayGoBack = suspended !== 'wholly' && terms.choices !== undefined && isWayBack(it, approval)
+  if (mayGoBack && it.government.excuses('the way back stays open'))
+    it.change.wentBackUnder = approvalsIn(it.ledger).filter((one) => one.suspended)
   else yield ['use while suspended', `it is suspended ${suspended}`]
 }
 
 /** Going back from a way back would go forward again, and so one use would make the next possible. */
-function isWayBack({ ledger, change, written }: Case): boolean {
+function isWayBack({ ledger, change, written }: Case, approval: Approval): boolean {
   return (
     change.proposal.lasts === undefined &&
     Object.entries(written).every(([path, content]) => {
       const { isRollback, restsOn, previous } = ledger.writes.get(path) ?? {}
       return (
         isRollback !== true &&
-        restsOn?.isWayBack !== true &&
-        previous?.restsOn?.isBlamed !== true &&
+        restsOn?.wentBackUnder?.includes(approval) !== true &&
+        (previous?.restsOn?.isBlamed !== true || previous.isRollback === true) &&
         isSame(content, previous?.content)
       )
     })

@@ -1,11 +1,11 @@
 /** A temporary value does not outlast its end, and an end undoes no later write. */
+import { spellsOut } from './choices.js'
 import { checkFreezes } from './conditions.js'
 import { rulesOver } from './effect.js'
 import { failsSchema } from './emergencies.js'
-import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
-import type { Case, Change, Ledger, Write } from './ledger.js'
+import { beneath, isRollingOut } from './ledger.js'
+import type { Case, Change, Ledger } from './ledger.js'
 import { checkRecipients } from './seals.js'
-import { extendedBy } from './skipping.js'
 import { isNamed } from './standing.js'
 import { isSame, isSystem, matches, ms, type Objections } from './terms.js'
 
@@ -16,7 +16,12 @@ export function* begin(it: Case): Objections {
   const { ledger, government, change, written } = it
   const { lasts, kind, plan, dependsOn } = change.proposal
   if (lasts === undefined) {
-    if (ledger.changes.get(dependsOn ?? 0)?.proposal.lasts !== undefined)
+    const first = ledger.changes.get(dependsOn ?? 0)
+    const mayEnd = first?.proposal.lasts !== undefined && first.kept === undefined
+    if (
+      mayEnd &&
+      !(kind === 'emergency' && government.excuses('an emergency builds on what may end'))
+    )
       yield ['lasting change depends on a temporary one', `#${dependsOn ?? 0}`]
     return
   }
@@ -24,16 +29,20 @@ export function* begin(it: Case): Objections {
   const isFinal = paths.some((path) => matches(lasting, path) || government.isOneWay(path))
   if (isFinal || kind === 'rollback' || plan !== undefined || ms(lasts) > ms('90d'))
     yield ['temporary change cannot end', paths.join()]
-  const extended = extendedBy(it)
-  if (extended) Object.assign(extended, { isOver: true, hasEnded: true })
+  if (change.extended) yield* extend(it, change.extended)
 }
 
-/** What an end brings back. */
-function beneath(change: Change, path: string): Write | undefined {
-  const write = replacedBy(change, path)
-  const source = write?.restsOn
-  const hasLapsed = isUnratified(source) && (source?.isUndone ?? source?.isOverdue) === true
-  return source && hasLapsed ? beneath(source, path) : write
+/** An extension may be shorter than the time that was left, so it needs the same authority. */
+function* extend({ ledger, change: { proposal }, written }: Case, old: Change): Objections {
+  const held = [...ledger.writes].filter(([, { restsOn }]) => restsOn === old)
+  if (!isSame(Object.fromEntries(held.map(([path, { content }]) => [path, content])), written))
+    yield ['extension with other values', `#${old.proposal.change} has not set them`]
+  if (
+    proposal.kind !== old.proposal.kind ||
+    ![undefined, old.proposal.standing].includes(proposal.standing)
+  )
+    yield ['extension by another authority', `#${old.proposal.change} is cut short`]
+  Object.assign(old, { isOver: true, hasEnded: true })
 }
 
 export function* end(it: Case): Objections {
@@ -54,20 +63,26 @@ export function* end(it: Case): Objections {
   }
   Object.assign(change, { isOver: true, hasEnded: true })
   for (const [path, write] of ledger.writes) {
-    if (write.restsOn !== change || !cannotReturn(it, path)) continue
-    if (government.excuses('a path refuses its end')) write.mayStay = true
+    if (write.restsOn !== change) continue
+    const earlier = beneath(change, path)
+    // Nothing need be written to bring back the absence of a value.
+    if (!write.content && !earlier?.content) write.restsOn = earlier?.restsOn
+    else if (cannotReturn(it, path) && government.excuses('a path refuses its end'))
+      change.kept = [...(change.kept ?? []), path]
   }
 }
 
 function* checkEarlyEnd(it: Case): Objections {
   const { ledger, government, change, touches } = it
   const asking = ledger.signers(change, ({ word }) => word === 'withdraw')
-  const { terms } = change.uses ?? {}
+  const terms = government.one('standing', change.proposal.standing ?? '')
   const grants = rulesOver(government, change.proposal.kind, change.activated?.touches ?? touches)
     .map(({ rollback }) => rollback)
     .filter((one) => one !== undefined)
   const mayEnd =
-    (terms?.choices !== undefined && asking.some((id) => isNamed(government, terms, id))) ||
+    (terms?.choices !== undefined &&
+      spellsOut(terms, change.proposal.set) &&
+      asking.some((id) => isNamed(government, terms, id))) ||
     (grants.length > 0 && grants.every(({ by }) => government.fillsOne(by, asking)))
   if (!mayEnd || [...change.writes.keys()].some(isSystem))
     yield ['end before its time', `[${asking.join()}] may not end it`]
@@ -75,7 +90,7 @@ function* checkEarlyEnd(it: Case): Objections {
 }
 
 /** Whether the documents under /sys/ fit together is not the model's business, once others of them have changed. */
-function cannotReturn({ ledger, government, change }: Case, path: string): boolean {
+function cannotReturn({ government, change }: Case, path: string): boolean {
   const old = beneath(change, path)?.content ?? null
   const then = change.activated?.under.with(change.proposal.set)
   return (
@@ -83,7 +98,7 @@ function cannotReturn({ ledger, government, change }: Case, path: string): boole
     failsSchema(government, path, old) ||
     [...checkRecipients(government, { [path]: old }, 'restored')].length > 0 ||
     (isSystem(path) && !isSame(then?.documents, government.documents)) ||
-    ledger.wasRestored
+    change.isFromBeforeRestore === true
   )
 }
 
@@ -92,7 +107,8 @@ export function* checkEnds(ledger: Ledger): Objections {
     const isCovered = isRollingOut(latest.restsOn)
     for (const write of isCovered ? [latest, latest.previous] : [latest]) {
       const change = write?.restsOn
-      if (change?.isOver !== true || write?.mayStay === true) continue
+      if (change?.isOver !== true || change.kept?.includes(path) === true) continue
+      if (!write?.content && !beneath(change, path)?.content) continue
       if (change.hasEnded !== true && mayWait(ledger, change)) continue
       if (write !== latest && ledger.government.excuses('a rollout keeps an ended value')) continue
       yield ['temporary value outlasts its end', `${path} rests on #${change.proposal.change}`]

@@ -178,6 +178,8 @@ export interface Deed {
   readonly change: number
   readonly written: Contents
   readonly stage?: number
+  /** The temporary change that is over, because this activation extends it. */
+  readonly extended?: number
 }
 
 /** One entry of the log. A refused message is left out, so it can justify nothing. */

@@ -1,9 +1,9 @@
 /** Runs in a sandbox. Plays the histories `FAMILY SEED ...`, and prints the first that breaks a property as JSON. */
 import { featureLevelMax } from '../../../../src/approval/index.js'
-import { approvalHistories, twinHistories } from '../../approval-model/families.js'
+import { familyNamedIn } from '../../approval-model/families.js'
 
-const [name, ...seeds] = process.argv.slice(2)
-const family = name === 'twins' ? twinHistories : approvalHistories
+const [name = '', ...seeds] = process.argv.slice(2)
+const family = familyNamedIn([`--${name}`])
 
 for (const seed of seeds.map(Number)) {
   const { faultKinds } = await family.play(seed, featureLevelMax, family.entriesByDefault)

@@ -3,9 +3,11 @@ import type { Mutant } from '../mutant.js'
 import { activationMutants } from './activation.js'
 import { rollbackMutants } from './rollbacks.js'
 import { secrecyMutants } from './secrecy.js'
+import { standingMutants } from './standing.js'
 
 export const approvalMutants: readonly Mutant[] = [
   ...activationMutants,
   ...rollbackMutants,
   ...secrecyMutants,
+  ...standingMutants,
 ]

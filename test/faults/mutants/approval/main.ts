@@ -45,7 +45,7 @@ for (const mutant of chosen) {
   try {
     const { seed, property } = await hunt(sandbox, mutant, search ? undefined : seeds[name])
     console.log(
-      `${name}: found in ${family ? 'twin history' : 'history'} ${seed}, as "${property}"`,
+      `${name}: found in history ${seed}${family ? ` of --${family}` : ''}, as "${property}"`,
     )
     found++
     if (seed !== seeds[name]) moved++
