@@ -107,7 +107,10 @@ async function extending(
   const [{ end }, id] = [change, shortId(change.changeId)]
   if (end?.state === 'running') {
     // Whether it needs stages is decided when it is composed.
-    const { isUnstaged: _isUnstaged, ...same } = await requestOfExtension(client, opened)
+    const { isUnstaged: _isUnstaged, ...same } = await requestOfExtension(client, {
+      change,
+      opened,
+    })
     return mergeRequests(same, requested)
   }
   if (end === undefined) {

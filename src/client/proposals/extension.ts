@@ -3,7 +3,8 @@ import type { Duration } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { DiffView } from '../../queries/index.js'
+import type { ChangeView, DiffView } from '../../queries/index.js'
+import { detachedDigest } from '../../signing/index.js'
 import { entriesAt } from '../raw.js'
 import { isSameWritten } from '../review/index.js'
 import { diffOps, type OpenedRevision } from '../signed-content.js'
@@ -13,7 +14,7 @@ import { requestOf, type ProposalRequest } from './request.js'
 /** `lasts` counts from when the extension takes effect. By default it is as long as the change itself. */
 export async function requestOfExtension(
   client: Pick<CountersignClient, 'get'>,
-  opened: OpenedRevision,
+  { change, opened }: { readonly change: ChangeView; readonly opened: OpenedRevision },
   lasts: Duration | undefined = opened.body.lasts,
 ): Promise<ProposalRequest & { readonly title: string }> {
   const { body, values } = opened
@@ -34,10 +35,19 @@ export async function requestOfExtension(
     )
   }
   const earlier = requestOf(opened, false)
+  const parts = new Map(
+    change.revisions.at(-1)?.detached.map((part) => [detachedDigest(part), part]),
+  )
+  // The nodes compare a large value by its digest, so it keeps its bytes and their salt.
+  const ops = earlier.ops.map((op, at) => {
+    const signed = body.ops[at]
+    const part = signed && 'detached' in signed ? parts.get(signed.detached.digest) : undefined
+    return { ...op, ...definedFields({ part }) }
+  })
   return {
     ...definedFields(earlier, ['reason', 'notSecret', 'ticket']),
     ...definedFields({ lasts }),
-    ops: earlier.ops.filter(({ path }) => held.has(path)),
+    ops: ops.filter(({ path }) => held.has(path)),
     title: body.title,
     asserts: [],
     dependsOn: [],

@@ -103,7 +103,7 @@ function Extend({ changeId, forMs, approval, signer }: ExtendProps) {
       reason: _reason,
       ticket: _ticket,
       ...request
-    } = await requestOfExtension(nodeValues, opened, lasts)
+    } = await requestOfExtension(nodeValues, { change, opened }, lasts)
     await signUse({ approval, request, seen, signer, logTimeMs })
   }
   return (

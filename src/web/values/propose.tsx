@@ -46,7 +46,7 @@ export function Propose({ query }: { readonly query: Query }) {
 function Extension(requested: RequestedChange) {
   const request = useSettled(async () => {
     const { change, opened } = valueIn(await readOpened(requested, undefined))
-    if (change.end?.state === 'running') return requestOfExtension(nodeValues, opened)
+    if (change.end?.state === 'running') return requestOfExtension(nodeValues, { change, opened })
     throw new CountersignError(
       'INPUT_INVALID',
       'Only a temporary change that is running can be extended. Propose its values again instead.',

@@ -32,6 +32,16 @@ await t.test('an extension leaves a later write alone', async (t) => {
   t.same([await valueOf('log_level'), await valueOf('replicas')], ['debug', 9])
 })
 
+await t.test('an extension of a large value takes the place of its change too', async (t) => {
+  const { carry, pass, valueOf } = await shopTeam(t)
+  const first = await carry(debug.replace('=debug', `=${'verbose,'.repeat(2000)}`))
+  await pass(1000)
+  await carry(`propose --extend ${first} --for 10m`)
+  await pass(1000)
+  await pass(hour)
+  t.ok((await valueOf('log_level')) === 'info')
+})
+
 await t.test('--for ever makes the values permanent', async (t) => {
   const { carry, pass, valueOf } = await shopTeam(t)
   const first = await carry(debug)
@@ -48,7 +58,10 @@ await t.test('one person extends a use, and ends it without suspending anything'
   await json(debug)
   const { result } = await json(debug)
   t.match(result, { state: 'ACTIVE', remarks: ['has set these values already'] })
-  t.match(await said(`withdraw ${String(result['changeId'])} --as carol`), /return at once[^]*ENDED/)
+  t.match(
+    await said(`withdraw ${String(result['changeId'])} --as carol`),
+    /return at once[^]*ENDED/,
+  )
   t.equal(await valueOf('log_level'), 'info')
   t.match(await said('allow'), 'debug: in force')
 })
