@@ -10,7 +10,7 @@ const veryManyPaths = 100
 
 /** These findings say that content goes unreviewed, which is no harm. They raise the tier, but not the rating. */
 export const isAboutUnseen = ({ ruleId }: Finding): boolean =>
-  ['values.sealed', 'values.unread', 'extent.many-paths'].includes(ruleId)
+  ['values.sealed', 'values.unread', 'values.unrated-choices', 'extent.many-paths'].includes(ruleId)
 
 /** Reports large changes and deletions. Size is the simplest predictor of risk, and hard to beat. */
 export function checkExtent({

@@ -11,6 +11,8 @@ export {
   type Plan,
   type Severity,
   type Subject,
+  type TriedChoice,
+  type TriedChoices,
 } from './subject.js'
 export { editWeight, weightOf, weightOfEdit } from './weight.js'
 export { assess, readReport, type Analyses, type RiskReport } from './report.js'
@@ -50,3 +52,4 @@ export {
 export { findApplyFaults } from './kubernetes/find-faults.js'
 export { fitted } from './fitted.js'
 export { startWarningGist, startWarningOf } from './start-warnings.js'
+export { choiceName, choicesToTry, triedChoicesMax } from './choices.js'

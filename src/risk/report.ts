@@ -9,6 +9,7 @@ import { fitted } from './fitted.js'
 import { findLayoutEffects, withoutLayouts } from './layouts.js'
 import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Edit, type Finding, type Severity, type Subject } from './subject.js'
+import { choiceFindings, choiceSubjects, findUnratedChoices } from './choices.js'
 
 interface Forecast {
   /** The probability of a bad outcome, in parts per million. */
@@ -66,7 +67,7 @@ const labelsMin = 100
 
 const findingsMax = 100
 
-/** The score is the higher of the change's and that of its rollback plan. */
+/** The score is the highest of the change's, its rollback plan's and those of its choices. */
 export function assess(
   subject: Subject,
   analyses: Analyses,
@@ -76,7 +77,16 @@ export function assess(
   const own = rate(subject, analyses)
   const plans = planSubjects(subject)
   const planned = plans.map((each) => rate(each, analysesOfPlan))
-  const found = [...own.found, ...planFindings(planned.map((each) => each.found))]
+  const chosen = choiceSubjects(subject).map((each) => rate(each, analysesOfPlan))
+  const later = [...planned, ...chosen]
+  const found = [
+    ...own.found,
+    ...planFindings(planned.map((each) => each.found)),
+    ...choiceFindings(
+      subject,
+      chosen.map((each) => each.found),
+    ),
+  ]
     .map((one): Finding => (isAboutUnseen(one) ? { ...one, severity: 'low' } : one))
     .sort(bySeverity)
   const findings = listed(found).map((one) => ({
@@ -84,7 +94,7 @@ export function assess(
     message: fitted(one.message),
     advice: fitted(one.advice),
   }))
-  const { scorePpm, reasons } = planned.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
+  const { scorePpm, reasons } = later.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
   const { forecast } = own
   const stays = found.flatMap(({ ruleId, path }) =>
     ruleId.startsWith('way-back.') && path !== undefined ? [path] : [],
@@ -97,7 +107,7 @@ export function assess(
   const tier = tierOf(scorePpm)
   const explained = analyses.explain?.(subject, plans.at(-1))
   const learned = { outcomes: forecast?.labels ?? 0, needed: labelsMin }
-  const harm = tierOf(planned.reduce((most, each) => Math.max(most, each.harmPpm), own.harmPpm))
+  const harm = tierOf(later.reduce((most, each) => Math.max(most, each.harmPpm), own.harmPpm))
   const basis =
     explained === undefined ? null : { ...explained, learned, ...(harm !== tier && { harm }) }
   return {
@@ -141,6 +151,7 @@ function rate(subject: Subject, analyses: Analyses): Score {
   const settings = withoutLayouts(subject)
   const found = analyses.find.flatMap((find) => find(settings))
   pushAll(found, findLayoutEffects(subject))
+  pushAll(found, findUnratedChoices(subject))
   pushAll(found, subject.undeliverable ?? [])
   found.sort(bySeverity)
   const forecast = analyses.predict?.(subject)

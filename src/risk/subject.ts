@@ -77,6 +77,19 @@ export interface Plan {
   readonly approvals?: Approvals
 }
 
+/** The ops of one possible use of a standing approval. */
+export type TriedChoice = readonly {
+  readonly action: 'put'
+  readonly path: string
+  readonly value: Json
+}[]
+
+export interface TriedChoices {
+  readonly tried: readonly TriedChoice[]
+  /** The paths of the choices that have more combinations than were tried. */
+  readonly untried: readonly string[]
+}
+
 /** A part of the input that was left out to bound its size, or because not every reader of the report may see it. */
 export type InputLimit =
   'history' | 'folder' | 'environment' | 'large-values' | 'documents' | 'restricted'
@@ -88,6 +101,8 @@ export interface Subject extends OpenChange {
   readonly sealsFirstValues?: true
   /** Absent if a rollback would restore the current values, or if there is no rollback. */
   readonly plan?: Plan
+  /** Set for a standing approval. `configuration` has the current values of its paths, except the `restricted` ones. */
+  readonly choices?: TriedChoices & { readonly restricted: readonly string[] }
   readonly author: string
   /** Log time, in milliseconds since the Unix epoch. */
   readonly now: number

@@ -1,8 +1,9 @@
 /** Reports each weakening of a document under `/sys/`, in the sentences that its signers read. */
+import { isStandingPath } from '../approval/index.js'
 import { describeDocuments, type Sentence, type Weakening } from '../describe/index.js'
 import { listOf, membersOf } from '../base/unknown-json.js'
 import { servicesPrefix } from './impact/services.js'
-import type { ConfigurationView, Finding, Severity, Subject } from './subject.js'
+import type { ConfigurationView, Edit, Finding, Severity, Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
 /** A rule counts once for the score, so a new person with a key and a group is as risky as one of the three. */
@@ -38,16 +39,39 @@ export function findWeakenings({
   configuration,
 }: Pick<Subject, 'edits' | 'approvals' | 'configuration'>): readonly Finding[] {
   let claimed: ReadonlySet<unknown> | undefined
-  const described = describeDocuments(edits, {
-    timeText: (ms) => (ms < msMax ? utcText(ms) : 'a time after the year 9999'),
-    defaults: approvals?.defaults,
-    isClaimed: (signal) => (claimed ??= signalsOfServices(configuration)).has(signal),
-  })
+  const described = describeDocuments(
+    edits.filter(({ path }) => !isStandingPath(path)),
+    {
+      timeText: (ms) => (ms < msMax ? utcText(ms) : 'a time after the year 9999'),
+      defaults: approvals?.defaults,
+      isClaimed: (signal) => (claimed ??= signalsOfServices(configuration)).has(signal),
+    },
+  )
   return [
     ...[...described].flatMap(([path, sentences]) =>
       sentences.flatMap(findingOf).map((finding) => ({ ...finding, path })),
     ),
+    ...edits.flatMap(findStandingApproval),
     ...(approvals?.lostPowers ?? []).flatMap(findingOf),
+  ]
+}
+
+/** Choices are as risky as their values, which are rated one by one. The values of a form are not known yet. */
+function findStandingApproval({ path, after }: Edit): readonly Finding[] {
+  if (!isStandingPath(path) || after === undefined) return []
+  const hasForms = membersOf(after)['forms'] !== undefined
+  return [
+    {
+      ruleId: 'rules.standing',
+      severity: hasForms ? 'medium' : 'low',
+      path,
+      message: hasForms
+        ? 'Changes that fit its forms will need only one approval'
+        : 'Its choices are rated against the current values, and not again when they are used',
+      advice: hasForms
+        ? 'Check who can publish under its prefixes, and who controls its pipelines.'
+        : 'Check that each is safe at any time, also together with the others. Of a range, only its ends and zero are rated.',
+    },
   ]
 }
 

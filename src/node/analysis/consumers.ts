@@ -120,7 +120,8 @@ export class RiskReports {
   }
 
   readonly assess = (subject: Subject): Promise<RiskReport> => {
-    const consumers = this.#options.consumers.of(subject.edits.map(({ path }) => path))
+    const written = subject.choices?.tried.flat() ?? subject.edits
+    const consumers = this.#options.consumers.of(written.map(({ path }) => path))
     return this.#options.assess({ ...subject, consumers })
   }
 

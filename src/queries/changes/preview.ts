@@ -85,10 +85,11 @@ function dependsOnClock(signed: SignedBody | undefined): boolean {
   return standing !== undefined || ops.some(({ path }) => isStandingPath(path))
 }
 
-/** Returns undefined if the command is not a proposal, or if a detached value is missing. */
+/** Returns undefined if the command is not a proposal, if it is a choice, which was rated with its approval, or if a detached value is missing. */
 export function proposalIn(context: ReadContext, command: Command): Proposal | undefined {
   const signed = signedBodyOf(context, command)
   if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
+  if (context.state.governance.standing.get(signed.body.standing ?? '')?.choices) return undefined
   const { changeId, title, person: author, ops, rollback, dependsOn = [] } = signed.body
   const planOps = rollback?.ops ?? []
   const parts = decodeParts(command.detached)

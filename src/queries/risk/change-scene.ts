@@ -30,6 +30,9 @@ import { filterFor, filterForReadersOf, shownByOps } from '../access/state-filte
 import { findStoppedReaders, type StoppedReaders } from '../access/stopped-readers.js'
 import { listServices } from '../services.js'
 import { first } from './surroundings.js'
+import { choicesToTry, type TriedChoice, type TriedChoices } from '../../risk/index.js'
+import { checkFiles } from '../../state-machine/files/check-files.js'
+import type { Refusal } from '../../base/errors.js'
 
 export interface ReaderRights {
   readonly services: ReadonlyMap<Id, ServiceRecord>
@@ -45,9 +48,13 @@ export interface ChangeScene {
   readonly digest: Hex32
   /** Changes whenever any value or document does. */
   readonly stateMark: string
-  /** True for an emergency, a rollback, and a change that locks out a key or a person. */
+  /** True for an emergency, a rollback, a choice, and a change that locks out a key or a person. */
   readonly isUrgent: boolean
+  /** For a standing approval, one value for each path of its choices. */
   readonly writes: Writes
+  readonly choices: TriedChoices | undefined
+  /** Returns why the schema of a file would refuse one of them. The work is paced. */
+  checkFiles(choice: TriedChoice): Refusal | null
   /** What its own rollback plan writes. */
   readonly planned: Writes
   readonly before: ReaderRights
@@ -77,14 +84,25 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
   const writesOf = (ops: readonly Op[]): Writes =>
     new Map(ops.map((op) => [op.path, contentAfter(op, parts)]))
   const before = rightsNow(state)
+  const choices = choicesToTry(body.ops)
+  const isChoice = state.governance.standing.get(body.standing ?? '')?.choices !== undefined
   return {
     digest,
     stateMark: state.writeIndex.latestActivations(1)[0] ?? '',
-    isUrgent: body.kind === 'emergency' || body.kind === 'rollback' || body.ops.some(locksOut),
-    writes: writesOf(body.ops),
+    isUrgent:
+      isChoice || body.kind === 'emergency' || body.kind === 'rollback' || body.ops.some(locksOut),
+    writes: writesOf(choices?.tried.flat() ?? body.ops),
+    choices,
+    checkFiles(ops) {
+      // Everybody may read the result, which would tell of the other values in a restricted file.
+      const { sees } = filterFor(current, null)
+      if (!ops.every(({ path }) => sees(path))) return null
+      const id = `${digest} choice ${choices?.tried.indexOf(ops) ?? 0}`
+      return checkFiles(current().state, { ...body, kind: 'config', ops }, id, () => parts)
+    },
     planned: writesOf(planOps),
     before,
-    after: rightsAfter(state, body.ops) ?? before,
+    after: choices ? before : (rightsAfter(state, body.ops) ?? before),
     hasRestrictions:
       state.governance.readers.size > 0 ||
       body.ops.some(({ path }) => path.startsWith('/sys/readers/')),

@@ -13,11 +13,18 @@ import {
 import type { Json } from '../../signing/index.js'
 import type { Activation } from '../../state-machine/events.js'
 import { valueIn } from '../../state-machine/state/config-tree.js'
-import { indexOfActivationRowId, writeRowId } from '../../state-machine/state/records.js'
+import {
+  indexOfActivationRowId,
+  writeRowId,
+  type ChangeRow,
+} from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import { hasEnded } from '../../state-machine/state/change-index.js'
 
 /** Older changes say little about the present. */
 export const pastMax = 400
+/** The activations that are searched for so many, if the latest ones are routine. */
+const searchedMax = 10 * pastMax
 /** The weight (approximate bytes) of about 70 small edits. A heavier change counts as large. */
 const ordinaryWeightMax = 16_000
 /** Each kind has its own weight budget, so that an import does not crowd out the ordinary changes. */
@@ -30,6 +37,7 @@ interface CachedActivation {
   readonly changeId: Hex16
   readonly author: Id
   readonly at: Ms
+  readonly isRoutine: boolean
   /** A lower bound until the whole change has been read. */
   weight: number
   /** Stays the same object while the outcome does, so that it is sent to the analysis thread only once. */
@@ -76,30 +84,38 @@ export function hasOlderChanges(state: State): boolean {
 function* latestChanges(state: State): Steps<readonly CachedActivation[]> {
   const cache = caches.get(state) ?? new Map<string, CachedActivation | null>()
   caches.set(state, cache)
-  const ids = state.writeIndex.latestActivations(pastMax)
+  const hasRoutine = state.governance.standing.size > 0
+  const ids = state.writeIndex.latestActivations(hasRoutine ? searchedMax : pastMax)
   for (const id of cache.keys()) if (id < (ids[0] ?? '')) cache.delete(id)
   const latest: CachedActivation[] = []
-  for (const id of ids) {
+  let ordinary = 0
+  for (const [age, id] of ids.toReversed().entries()) {
     let past = cache.get(id)
     if (past === undefined) {
       past = outlineOf(state, id)
       cache.set(id, past)
       yield past?.weight ?? 0
     }
-    if (past !== null) latest.push(past)
+    // One person can make many uses, which must not push a failed change out of the history.
+    if (past === null || (past.isRoutine && age >= pastMax)) continue
+    if (ordinary < pastMax) latest.push(past)
+    else past.whole = undefined
+    if (!past.isRoutine) ordinary += 1
   }
-  return latest
+  return latest.reverse()
 }
 
 function outlineOf(state: State, id: string): CachedActivation | null {
   const activation = state.activations.get(id)
   if (!activation || activation.mode === 'rollback' || activation.mode === 'freeze') return null
   const { changeId, at, written } = activation
+  const change = state.changes.get(changeId)
   return {
     id,
     changeId,
     at,
-    author: state.changes.get(changeId)?.author ?? '',
+    author: change?.author ?? '',
+    isRoutine: isRoutine(change),
     weight: written.length * editWeight,
     whole: undefined,
     isUndone: written[0]?.path ?? false,
@@ -205,9 +221,28 @@ function* findUndone(state: State, past: CachedActivation): Steps<CachedActivati
     const next = state.writeIndex.revisionAfter(path, modRevision)
     const row = next === undefined ? undefined : state.writes.get(writeRowId(path, next))
     if (row === undefined) return path
+    if (past.isRoutine || isRoutine(state.changes.get(row.changeId))) {
+      // Going back and forth is what routine changes are for. Only a rollback, which may still come, says more.
+      const change = state.changes.get(past.changeId)
+      const mayFail = change?.state === 'ACTIVE' && state.logTime < past.at + quietMs
+      return mayFail ? path : wasRolledBack(change)
+    }
     const before = comparable(state.writes.get(writeRowId(path, previousModRevision))?.content)
     if (row.at >= past.at + quietMs || !isSame(comparable(row.content), before)) return false
     yield weightOf(before)
   }
   return true
+}
+
+const isRoutine = (change: ChangeRow | undefined): boolean =>
+  (change?.standing ?? change?.end) !== undefined
+
+const wasRolledBack = (change: ChangeRow | undefined): boolean =>
+  change?.state === 'ROLLED_BACK' && !hasEnded(change)
+
+/** People want a standing approval for the values that they have often switched back and forth, so that is no failure. */
+export function* unlessSwitchedBack(state: State, past: PastChange): Steps<PastChange> {
+  if (past.outcome !== 'rolled-back') return past
+  yield 0
+  return wasRolledBack(state.changes.get(past.changeId)) ? past : { ...past, outcome: 'open' }
 }

@@ -31,6 +31,7 @@ import {
   type PastChange,
   type Plan,
   type Subject,
+  choicesToTry,
 } from '../../risk/index.js'
 import {
   isBlindWrite,
@@ -51,7 +52,7 @@ import { filterForReadersOf, shownByOps } from '../access/state-filters.js'
 import { findService } from '../services.js'
 import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
 import { aroundLayouts } from './around-layouts.js'
-import { hasOlderChanges, pastChanges } from './past-changes.js'
+import { hasOlderChanges, pastChanges, unlessSwitchedBack } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
 import { areFirstValues } from '../../state-machine/stages/first-values.js'
 import { actingTriggers } from '../changes/acting-triggers.js'
@@ -89,8 +90,14 @@ type Safeguards = Pick<
 export function safeguardsOf(
   state: State,
   body: ProposeBody,
-  { rules, terms }: BindingRules,
+  { rules, terms }: Pick<BindingRules, 'rules' | 'terms'>,
 ): Safeguards {
+  const chosen = choicesToTry(body.ops)?.tried.flat()
+  // A standing approval is guarded by what will guard its uses.
+  if (chosen !== undefined) {
+    const ops = [...new Map(chosen.map((op) => [op.path, op])).values()]
+    return safeguardsOf(state, { ...body, kind: 'config', ops }, { rules, terms })
+  }
   const grant = decideGrantTerms(rules, body, terms)
   const granted = { paths: body.ops.map(({ path }) => path), stages: body.stages }
   const triggers =
@@ -205,20 +212,30 @@ function* subjectOf(
     .filter((other) => other.changeId !== proposal.replaced?.changeId)
     .map((other) => filter.titled({ ...other, paths: other.paths.filter(filter.sees) }))
     .filter(({ paths }) => paths.length > 0)
+  const choices = choicesToTry(ops)
+  const chosenOps = [...new Map(choices?.tried.flat().map((op) => [op.path, op])).values()]
+  const restricted = chosenOps.map(({ path }) => path).filter((path) => !filter.sees(path))
+  const chosen = yield* editsOf(
+    state,
+    chosenOps.filter(({ path }) => filter.sees(path)),
+    proposal,
+  )
+  const paths = choices ? new Set(chosen.map(({ path }) => path)) : footprint.paths
   const history: PastChange[] = []
-  for (const past of yield* pastChanges(state, footprint.paths)) {
-    const seen = withOpenEdits(past, filter)
+  for (const past of yield* pastChanges(state, paths)) {
+    const seen = withOpenEdits(choices ? yield* unlessSwitchedBack(state, past) : past, filter)
     if (seen.edits.length > 0) history.push(seen)
     if (!filter.seesAll) yield 0
   }
-  const { values, limits } = yield* surroundingsOf(state, written, history, filter)
+  const { values, limits } = yield* surroundingsOf(state, [...written, ...chosen], history, filter)
   return {
     ...own,
     ...sealedAmong(ops),
     ...(plan && { plan }),
+    ...(choices && { choices: { ...choices, restricted } }),
     ...approvals,
     ...(undeliverable.length > 0 && { undeliverable }),
-    ...(yield* aroundLayouts(state, own.edits, plan?.edits ?? [], filter)),
+    ...(yield* aroundLayouts(state, choices ? chosen : own.edits, plan?.edits ?? [], filter)),
     ...proposal.safeguards,
     limits: [...(hasOlderChanges(state) ? ['history' as const] : []), ...limits],
     author,

@@ -8,17 +8,23 @@ import type { Subject } from '../subject.js'
 import type { Basis, Coverage, Unevaluated } from './basis.js'
 import { findUnevaluated, type UnevaluatedPath } from './find-unevaluated.js'
 import { SchemaProbe } from './schema-probe.js'
+import { choiceSubjects } from '../choices.js'
 
 const namesMax = 5
 const examplesMax = 3
 
 /** `plan` is the change's own rollback plan, as a change of the current values. */
 export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'learned'> {
-  const { edits, sealed = [], configuration, signals = [], checks = [], limits = [] } = subject
+  const { sealed = [], configuration, signals = [], checks = [], limits = [] } = subject
+  const changes = [subject, ...choiceSubjects(subject)]
+  const edits = onePerPath(changes.flatMap((change) => change.edits))
   const paths = [...edits.map(({ path }) => path), ...sealed]
   const plain = edits.filter(({ path }) => !isSystemPath(path))
-  const known = { earlier: earlierValuesOf(subject), schemas: new SchemaProbe(configuration) }
-  const own = findUnevaluated(subject, known)
+  const known = {
+    earlier: earlierValuesOf({ ...subject, edits }),
+    schemas: new SchemaProbe(configuration),
+  }
+  const own = onePerPath(changes.flatMap((change) => findUnevaluated(change, known)))
   const listed = new Set(own.map(({ path }) => path))
   const planned = plan ? findUnevaluated(plan, known).filter(({ path }) => !listed.has(path)) : []
   const counts = plain.map(({ path }) => known.earlier.get(path)?.length ?? 0)
@@ -43,6 +49,10 @@ export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'lear
     ...definedFields(subject, ['stages', 'unitReports']),
     limits,
   }
+}
+
+function onePerPath<Item extends { readonly path: string }>(all: readonly Item[]): readonly Item[] {
+  return [...new Map(all.map((item) => [item.path, item])).values()]
 }
 
 const schemasOfFile = ({ fileSchemas = [] }: Subject, path: string): readonly string[] =>

@@ -34,6 +34,7 @@ import {
 } from '../../support/state-machine/harness.js'
 import { approvers, withRollouts } from '../../support/state-machine/required-rollouts.js'
 import { joiningShop } from '../../support/state-machine/scoped-services.js'
+import { approvalOf, listed } from '../../support/choices.js'
 
 type Fields = Omit<ProposeFields, 'by'>
 
@@ -70,8 +71,8 @@ const scoped = (glob: string, status: 'active' | 'suspended' = 'active'): Fields
   set: { '/sys/people/shop': json(person('shop', { kind: 'service', scope: [glob], status })) },
 })
 
-function cluster(mode?: ReadMode, prod: Partial<Rule> = {}) {
-  const harness = new AuditHarness(withRollouts(prod), 15)
+function cluster(mode?: ReadMode, prod: Partial<Rule> = {}, level = 15) {
+  const harness = new AuditHarness(withRollouts(prod), level)
   harness.tick(minute)
   const carry = (fields: Fields): void => {
     const { changeId } = harness.propose({ by: 'alice', ...fields })
@@ -331,3 +332,29 @@ await t.test('a list that would lack one of its secrets is named', async (t) => 
     t.match(await said({ ops: [{ action: 'delete', path }] }), `needs the secret ${path}`)
   }
 })
+
+await t.test(
+  'each choice of a standing approval is tried, also against the schema of its file',
+  async (t) => {
+    const { harness, carry, said, rated } = cluster(exec, {}, 16)
+    const allowing = (...values: Json[]): Fields => ({
+      kind: 'policy',
+      set: {
+        '/sys/standing/db': approvalOf(harness.machine.logTime, [
+          listed('/prod/shop/db_host', ...values),
+        ]),
+      },
+    })
+    t.equal(await said(allowing('a', 'b', 'c')), '')
+    t.match(
+      await said(allowing('a', null, 'c')),
+      'shop could not start with the choice /prod/shop/db_host=null: ',
+    )
+    const schema = { type: 'object', properties: { db_host: { enum: ['a', 'c'] } } }
+    carry({ set: { '/sys/schemas/shop': { paths: ['/prod/shop'], schema } } })
+    t.equal(await said(allowing('a', 'c')), '')
+    t.match(await rated(allowing('a', 'b', 'c')), [
+      { ruleId: 'values.refused-choice', message: 'db_host="b"' },
+    ])
+  },
+)

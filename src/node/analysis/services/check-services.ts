@@ -11,6 +11,7 @@ import {
   type FileInput,
   type Path,
   type Restriction,
+  isAtOrBelow,
 } from '../../../approval/index.js'
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { pushAll } from '../../../base/lists.js'
@@ -28,6 +29,7 @@ import type { KnownReader } from './known-readers.js'
 import { untrustedShare, weightMax } from './limits.js'
 import { StoredValues, type Contents } from './stored-values.js'
 import { prepareTrials, runTrial, type Trial } from './trial.js'
+import { choiceName } from '../../../risk/index.js'
 
 export interface CheckOptions {
   readonly scene: ChangeScene
@@ -55,7 +57,7 @@ interface View {
   readonly trials: Map<string, readonly Cause[]>
 }
 
-/** The change, or the change followed by its rollback plan. */
+/** The change, the change followed by its rollback plan, or one choice of a standing approval. */
 interface Round {
   readonly writes: Writes
   readonly isInPlan: boolean
@@ -108,6 +110,23 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const filters = await turns.run(paced(() => scene.filters()))
   const stored = new StoredValues(scene, isTrusted ? 1 : untrustedShare)
   const check = new InputCheck(options, filters, stored)
+  if (scene.choices !== undefined) {
+    for (const ops of scene.choices.tried) {
+      const writes: Writes = new Map(ops.map(({ path, value }) => [path, { kind: 'value', value }]))
+      const round: Round = { writes, isInPlan: false, views: new Map() }
+      const choice = choiceName(ops)
+      for (const [reader, inputs] of reached) {
+        if (turns.isSpent()) await turns.next()
+        for (const input of inputs) {
+          if (check.isSpent || !ops.some(({ path }) => isAtOrBelow(path, input.from))) continue
+          for (const fault of await check.run(reader, input, round))
+            faults.push({ ...fault, choice })
+        }
+      }
+    }
+    const isCut = check.isSpent || scene.choices.untried.length > 0
+    return { faults, isPartial: isCut || stored.isPartial || check.isPartial }
+  }
   const rounds: Round[] = [{ writes: scene.writes, isInPlan: false, views: new Map() }]
   if (scene.planned.size > 0 && !isOfDocuments) {
     rounds.push({
@@ -163,6 +182,10 @@ class InputCheck {
     this.#usable = options.isTrusted ? author : shown
     this.#stored = stored
     this.#weightLeft = weightMax.review * (options.isTrusted ? 1 : untrustedShare)
+  }
+
+  get isSpent(): boolean {
+    return this.#weightLeft < 0
   }
 
   async run(reader: KnownReader, input: FileInput, round: Round): Promise<readonly Fault[]> {

@@ -17,6 +17,8 @@ export interface Fault extends Cause {
   /** `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads. */
   readonly certainty: 'certain' | 'likely' | 'if-environment'
   readonly isInPlan?: boolean
+  /** Names the choice of a standing approval that has this fault. */
+  readonly choice?: string
   /** The service starts, but without what the change writes. */
   readonly isUnused?: true
 }
@@ -58,10 +60,10 @@ export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
 }
 
 function findingOf(
-  { certainty, isInPlan, isUnused, path, why, advice }: Fault,
+  { certainty, isInPlan, choice, isUnused, path, why, advice }: Fault,
   who: string,
 ): Finding {
-  const what = isInPlan === true ? "this change's rollback plan" : 'this'
+  const what = isInPlan === true ? "this change's rollback plan" : (choice ?? 'this')
   const head =
     certainty === 'if-environment'
       ? `No unit has said how ${who} reads. Under exec, it could not start with ${what}`

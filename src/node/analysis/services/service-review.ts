@@ -15,6 +15,7 @@ import type { Clock, ServiceReviewPort, WatchMode } from '../../ports/index.js'
 import { checkServices, type CheckOptions } from './check-services.js'
 import { findingsOf } from './faults.js'
 import { KnownReaders, overlap, type KnownReader } from './known-readers.js'
+import { checkChoiceFiles } from './check-choice-files.js'
 
 interface ServiceReviewOptions {
   readonly machine: Pick<Machine, 'reads'>
@@ -89,6 +90,7 @@ export class ServiceReview implements ServiceReviewPort {
     const { machine, turns, watchModes } = this.#options
     const scene = await turns.run(paced(() => machine.reads.scene(of)))
     if (scene === undefined || scene.hasRestrictions || scene.before.services.size > 0) return scene
+    if (scene.choices !== undefined) return scene
     return this.#readers.isEmpty && watchModes().length === 0 ? undefined : scene
   }
 
@@ -118,8 +120,11 @@ export class ServiceReview implements ServiceReviewPort {
     const runAside = isTrusted && !scene.isUrgent ? runTrial : undefined
     this.#running[whose] += 1
     const review = checkServices({ scene, readers, isTrusted, turns, runAside })
-      .then(({ faults, isPartial }): Review => ({
-        findings: findingsOf(faults),
+      .then(async ({ faults, isPartial }): Promise<Review> => ({
+        findings: [
+          ...findingsOf(faults),
+          ...(isTrusted && scene.choices ? await turns.run(checkChoiceFiles(scene)) : []),
+        ],
         ...(isPartial && { gap: partial }),
       }))
       .catch((thrown: unknown) => {
