@@ -180,6 +180,8 @@ export interface CheckInput extends Omit<AboutChange, 'comment' | 'seq'> {
   readonly reads?: readonly Path[]
   /** The check also covered the values of the change's own rollback plan. A pass needs this if there are any. */
   readonly rollbackPlanChecked?: boolean
+  /** The check covered the choices of the standing approval that the change writes. A pass needs this if there are any. */
+  readonly choicesChecked?: boolean
   /** Anybody who may read the change and `reads` sees the text and the link. */
   readonly text?: string
   readonly link?: string
@@ -351,6 +353,7 @@ export function composeCheck(input: CheckInput): Composed<CheckBody> {
     basedOn,
     ...(reads.length > 0 && { reads: reads.sort(compareCodeUnits) }),
     ...(input.rollbackPlanChecked === true && { rollbackPlan: 'checked' }),
+    ...(input.choicesChecked === true && { choices: 'checked' }),
     ...(part && { reportDigest: part.digest }),
   }
   return composed('check', body, part === undefined ? [] : [part.bytes])

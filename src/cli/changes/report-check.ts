@@ -1,10 +1,15 @@
 /** `countersign report-check`: a pipeline signs the result of one check, for the revision that it has tried. */
 import { Argument, type Command } from 'commander'
-import { isOfDrill } from '../../approval/index.js'
+import { isOfDrill, standingWrittenBy, type Readership } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { isDrillFolder, readChange, refuseProductionChange } from '../../client/changes/index.js'
+import {
+  isDrillFolder,
+  readChange,
+  refuseProductionChange,
+  readReadership,
+} from '../../client/changes/index.js'
 import { composeCheck, signAsync } from '../../client/index.js'
 import { refuseUnrequired } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -21,6 +26,7 @@ interface Options {
   readonly reads?: readonly string[]
   readonly basedOn?: number
   readonly rollbackChecked?: true
+  readonly choicesChecked?: true
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -41,10 +47,11 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--based-on <index>', 'with --reads: the log index of the values tried', countOption)
     .option('--rollback-checked', "the change's own rollback plan was tried too")
+    .option('--choices-checked', 'each choice of this standing approval was tried')
     .addHelpText('after', remarks)
     .action(async (id: string, name: string, outcome: 'pass' | 'fail', options: Options) => {
-      const { code, text, link, reads, basedOn, rollbackChecked = false } = options
-      if ((reads === undefined) !== (basedOn === undefined)) {
+      const { code, text, link, basedOn, rollbackChecked = false, choicesChecked = false } = options
+      if ((options.reads === undefined) !== (basedOn === undefined)) {
         throw usage(
           'Use --reads and --based-on together.',
           'Take --based-on from `revision` in the `show --json` that ran before the values were read.',
@@ -67,6 +74,20 @@ export function define(command: Command, open: OpenSession): void {
           'Try the values of signed.rollback.ops in `show --json`, then add --rollback-checked.',
         )
       }
+      const chosen =
+        standingWrittenBy(body.ops)
+          ?.choices?.flat()
+          .map(({ path }) => path) ?? []
+      const hasChoices = chosen.length > 0
+      if (outcome === 'pass' && hasChoices && !choicesChecked) {
+        throw usage(
+          `Change ${shortId(change.changeId)} is a standing approval, so a pass must cover each of its choices.`,
+          'Try the values of signed.ops[0].value.choices in `show --json`, then add --choices-checked.',
+        )
+      }
+      const restricted = hasChoices ? oneOfEachRestricted(chosen, await readReadership(client)) : []
+      const reads =
+        restricted.length === 0 ? options.reads : [...(options.reads ?? []), ...restricted]
       const signatory = { ...author, notAfter: await client.notAfter() }
       const message = composeCheck({
         ...signatory,
@@ -76,6 +97,7 @@ export function define(command: Command, open: OpenSession): void {
         outcome,
         basedOn: basedOn ?? found.revision,
         rollbackPlanChecked: rollbackChecked && body.rollback?.ops !== undefined,
+        choicesChecked: choicesChecked && hasChoices,
         ...definedFields({ text, link, reads }),
       })
       const values = reads && `${reads.join(', ')} at index ${message.body.basedOn}`
@@ -87,6 +109,7 @@ export function define(command: Command, open: OpenSession): void {
           value === undefined ? [] : fact(label, escapeLine(value)),
         ),
         message.body.rollbackPlan === undefined ? [] : fact('rollback', 'its plan was tried'),
+        message.body.choices === undefined ? [] : fact('choices', 'each was tried'),
         signatoryLines({ ...signatory, asserts: body.asserts ?? [] }, cluster.name),
         '',
       )
@@ -94,6 +117,12 @@ export function define(command: Command, open: OpenSession): void {
       const json = { check: name, outcome, attempt: message.body.attempt }
       await reportSubmitted(session, client, result, contentDigest, json)
     })
+}
+
+/** Everybody may read a standing approval. With these among its `reads`, only their readers see the text of a result. */
+function oneOfEachRestricted(paths: readonly string[], readership: Readership): readonly string[] {
+  const restricted = paths.filter((path) => readership.of(path).lists.length > 0)
+  return [...new Map(restricted.map((path) => [readership.of(path).key, path])).values()]
 }
 
 const remarks = `

@@ -8,6 +8,8 @@ import type { CountersignClient } from '../../../src/client/index.js'
 import { Runner, readPlan, type RunnerEvent } from '../../../src/daemons/file-agent/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
+import { approvalOf, listed, range } from '../../support/choices.js'
+import type { JsonObject } from '../../../src/signing/index.js'
 
 const cluster = await checkedCluster(t)
 const { at, client, cs, csWith, signed, propose, approve, put, change, checkOf } = cluster
@@ -136,6 +138,40 @@ await t.test('a rollback plan with its own values has to pass too', async (t) =>
   await once()
   t.has(await resultOf(good), { text: 'validate passed. So did its rollback plan.' })
   t.match(await resultOf(bad), { outcome: 'fail', text: /^After its rollback plan: .*a=bad/ })
+})
+
+await t.test('each choice of a standing approval has to pass', async (t) => {
+  const allowing = (...choice: JsonObject[]) =>
+    propose('--set', `/sys/standing/shop=${JSON.stringify(approvalOf(Date.now(), choice))}`)
+  const bad = await allowing(range('/prod/shop/a', 2, 9), range('/prod/shop/b', 1, 3))
+  const large = await allowing(
+    ...'a b c d e f g h'.split(' ').map((name) => range(`/prod/shop/${name}`, 6, 7)),
+  )
+  const good = await approve(await allowing(listed('/prod/shop/a', 5, 6)))
+  for (const id of [bad, large]) await agent(client, '--recheck', id)
+  t.match(await resultOf(bad), {
+    outcome: 'fail',
+    text: 'With the choice /prod/shop/a=2, /prod/shop/b=3: validate failed',
+  })
+  t.match(await resultOf(large), { outcome: 'fail', text: 'Split it' })
+
+  const byHand = [
+    'report-check',
+    bad,
+    'lint',
+    'pass',
+    '--as',
+    'linter',
+    '--code',
+    (await change(bad)).contentDigest,
+  ]
+  t.match(await cs(...byHand), { exit: 2, stderr: '--choices-checked' })
+  t.has(await cs(...byHand, '--choices-checked'), { exit: 0 })
+
+  t.equal((await change(good)).state, 'APPROVED')
+  t.match((await once()).stdout, 'validate passed with 2 choices.')
+  t.equal((await change(good)).state, 'ACTIVE')
+  await approve(await propose('--delete', '/sys/standing/shop'))
 })
 
 await t.test("the runner's own trouble is reported, and nothing is signed", async (t) => {

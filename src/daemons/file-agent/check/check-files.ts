@@ -20,6 +20,13 @@ import { namesOutsideFile, quotesKey } from './local-files.js'
 import { cleanLines, plainText } from './output-text.js'
 import { readSarif } from './read-sarif.js'
 import { runCommand } from './run-command.js'
+import {
+  choiceName,
+  choicesToTry,
+  triedChoicesMax,
+  type TriedChoices,
+} from '../../../risk/index.js'
+import { counted } from '../../../base/wording.js'
 
 type Values = ReadonlyMap<string, Json>
 
@@ -61,23 +68,63 @@ export async function checkFiles(
   const { change, earlier, values } = subject
   const { ops, rollback } = change.body
   const before = earlier.reduce((now, each) => written(now, each, each.body.ops), values)
+  const choices = choicesToTry(ops)
+  if (choices !== undefined) return checkChoices(context, subject, choices, before)
   const after = written(before, change, ops)
   const outcome = await checkValues(context, subject, after, before)
   if (!outcome.passed) return outcome
   if (rollback?.ops !== undefined) {
     const back = await checkValues(context, subject, written(after, change, rollback.ops), after)
-    if (!back.passed) {
-      // They are about other values than the diff shows, so they get no place in it.
-      const findings = (back.findings ?? []).map(({ level, path: at, message }) => ({
-        level,
-        message: at === undefined ? message : `${at} ${message}`,
-      }))
-      return { ...back, findings, text: `After its rollback plan: ${back.text}` }
-    }
+    if (!back.passed) return aboutOtherValues('After its rollback plan', back)
     return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
   }
   if (ops.some((op) => isRead(plan, op.path))) return outcome
   return { ...outcome, text: `${outcome.text} The files of ${plan.service} use none of its paths.` }
+}
+
+/** A use waits for no check, so each choice must pass now. */
+async function checkChoices(
+  context: CheckContext,
+  subject: CheckSubject,
+  { tried, untried }: TriedChoices,
+  before: Values,
+): Promise<CheckOutcome> {
+  const { plan } = context
+  const verdict = (passed: boolean, text: string): CheckOutcome => ({
+    passed,
+    text,
+    output: [],
+    isConfidential: false,
+  })
+  if (untried.some((at) => isRead(plan, at))) {
+    return verdict(
+      false,
+      `Its choices have more than ${triedChoicesMax} combinations of values. Split it into several standing approvals.`,
+    )
+  }
+  const read = tried.filter((ops) => ops.some((op) => isRead(plan, op.path)))
+  if (read.length === 0) return verdict(true, `The files of ${plan.service} use none of its paths.`)
+  let warned: CheckOutcome | undefined
+  for (const ops of read) {
+    const after = written(before, subject.change, ops)
+    const outcome = aboutOtherValues(
+      `With ${plainText(choiceName(ops))}`,
+      await checkValues(context, subject, after, before),
+    )
+    if (!outcome.passed) return outcome
+    if (outcome.findingsTotal !== undefined) warned ??= outcome
+  }
+  const text = `${path.basename(plan.check.program)} passed with ${counted(read.length, 'choice')}.`
+  return warned ? { ...warned, text: `${text} ${warned.text}` } : verdict(true, text)
+}
+
+/** Findings about other values than the diff shows get no place in it. */
+function aboutOtherValues(lead: string, outcome: CheckOutcome): CheckOutcome {
+  const findings = (outcome.findings ?? []).map(({ level, path: at, message }) => ({
+    level,
+    message: at === undefined ? message : `${at} ${message}`,
+  }))
+  return { ...outcome, findings, text: `${lead}: ${outcome.text}` }
 }
 
 function isRead({ files }: Plan, at: string): boolean {

@@ -2,7 +2,7 @@
  * Follows the open changes that require a check, runs it, and signs the results. The cluster says which results are
  * missing or outdated, so a runner keeps nothing across a restart, and several can share one check.
  */
-import { isOpen, limits, openStates } from '../../../approval/index.js'
+import { isOpen, limits, openStates, standingWrittenBy } from '../../../approval/index.js'
 import { pause } from '../../../base/backoff.js'
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
@@ -257,6 +257,7 @@ export class Runner {
         outcome: outcome.passed ? 'pass' : 'fail',
         text: outcome.text,
         rollbackPlanChecked: outcome.passed && opened.body.rollback?.ops !== undefined,
+        choicesChecked: outcome.passed && standingWrittenBy(opened.body.ops)?.choices !== undefined,
         ...(reads.length > 0 && { reads }),
         ...(plan.check.link !== undefined && { link: linkFor(plan.check.link, changeId) }),
       })
