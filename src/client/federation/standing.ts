@@ -20,21 +20,33 @@ export interface Standing {
   readonly note?: string
 }
 
-/** `change` lists only carried paths. `successor` is the first later change to one of them that is still active. */
+/**
+ * `change` lists only carried paths. `successor` is the first later change to one of them that is still active, apart
+ * from the uses and temporary changes in `routine`, which never follow it here.
+ */
 export async function findStanding(
   client: CountersignClient,
   { after }: FederatedCluster,
   { changeId, paths, activatedIndex = 0 }: ChangeSummary,
   successor: ChangeSummary | undefined,
+  routine: ReadonlyMap<string, ChangeSummary>,
 ): Promise<Standing> {
+  const covering: ChangeSummary[] = []
   const writes = await mapInGroups(paths, async (path) => {
     const [last] = (await client.history(path, { limit: 1 })).value
     if (last?.modRevision === activatedIndex) return last
     const [own] = (await client.history(path, { before: activatedIndex + 1, limit: 1 })).value
-    return isSameValue(own, last) ? last : undefined
+    if (isSameValue(own, last)) return last
+    const writer = routine.get(last?.changeId ?? '')
+    if (writer?.state === 'ACTIVE') covering.push(writer)
+    return undefined
   })
   const kept = writes.filter((write) => write !== undefined)
-  if (kept.length === 0) return replacedBy(successor)
+  const [cover] = covering
+  // It comes again by itself, so nobody is asked to set the rest by hand.
+  if (cover !== undefined && covering.every(({ end }) => end?.state === 'running'))
+    return { ...replacedBy(cover), note: `${replacedBy(cover).note} until that ends` }
+  if (kept.length === 0) return replacedBy(successor ?? cover)
   const { rules, rollout } = (await client.getChange(changeId)).value
   if (kept.some((write) => write.rollout))
     return { kept, note: 'not all readers there have it yet' }
@@ -50,8 +62,8 @@ export async function findStanding(
   if (kept.length === paths.length) return { kept, time: { from, until: Infinity } }
 
   // A part of a change was never approved alone. The whole comes if it stood long enough, and its successor will follow.
-  const note = `partly ${replacedBy(successor).note}`
-  if (successor?.kind === 'config') {
+  const note = `partly ${replacedBy(cover ?? successor).note}`
+  if (cover === undefined && successor?.kind === 'config') {
     const until = (await client.getChange(successor.changeId)).value.activation?.at ?? 0
     if (until - from >= durationMs(after)) return { kept, note, time: { from, until } }
   }

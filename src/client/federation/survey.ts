@@ -43,16 +43,21 @@ export async function survey(
   const { cluster } = followed
   const all: Surveyed[] = []
   const nextWriters = new Map<Path, ChangeSummary>()
-  const changes = await mapInGroups(await listFollowed(route, followed, newest), async (there) => ({
-    there,
-    here: await proposalsOf(route, there, 'carry'),
-    back: there.state === 'ACTIVE' ? none : await proposalsOf(route, there, 'take back'),
-  }))
+  const listed = await listFollowed(route, followed, newest)
+  const routine = new Map(listed.filter(isRoutine).map((one) => [one.changeId, one]))
+  const changes = await mapInGroups(
+    listed.filter((one) => !isRoutine(one)),
+    async (there) => ({
+      there,
+      here: await proposalsOf(route, there, 'carry'),
+      back: there.state === 'ACTIVE' ? none : await proposalsOf(route, there, 'take back'),
+    }),
+  )
   const imported = new Set(changes.flatMap(({ here, back }) => [here.nextId, back.nextId]))
   const isSettled = async (path: Path, write: HistoryView): Promise<boolean> => {
     const [local] = (await route.here.history(path, { limit: 1 })).value
     if (isSameValue(local, write)) return true
-    const isByHand = local !== undefined && !imported.has(local.changeId)
+    const isByHand = local !== undefined && local.isEnd !== true && !imported.has(local.changeId)
     return isByHand && isWrittenAfter(route, local, write)
   }
   for (const { there, here, back } of changes.toReversed()) {
@@ -64,7 +69,7 @@ export async function survey(
     if (isActive && (here.state === undefined || isOpen(here.state))) {
       if (later.length === there.paths.length) standing = replacedBy(later[0])
       else if (there.kind === 'config')
-        standing = await findStanding(route.there, cluster, there, later[0])
+        standing = await findStanding(route.there, cluster, there, later[0], routine)
       else standing = { kept: [], note: 'an emergency, which only people can propose here' }
     }
     const { time, isReplaced, kept } = standing
@@ -82,7 +87,23 @@ export async function survey(
     })
     all.push({ there, here, back, next, ...standing, ...due, lacking: lacking.flat() })
   }
-  return all.reverse()
+  for (const there of latestOnTheirPaths(listed).filter(isRoutine)) {
+    const what = there.end ? 'a temporary change' : 'a use of a standing approval'
+    const note = `${what}, which holds only there`
+    all.push({ there, here: none, back: none, next: 'none', kept: [], lacking: [], note })
+  }
+  return all.reverse().sort((a, b) => byActivation(a.there, b.there))
+}
+
+const isRoutine = ({ standing, end }: ChangeSummary): boolean => (standing ?? end) !== undefined
+
+function latestOnTheirPaths(changes: readonly ChangeSummary[]): readonly ChangeSummary[] {
+  const latest = new Map<Path, ChangeSummary>()
+  for (const change of changes) {
+    if (change.state !== 'ACTIVE' || (change.end?.state ?? 'running') !== 'running') continue
+    for (const path of change.paths) latest.set(path, change)
+  }
+  return [...new Set(latest.values())]
 }
 
 const none: Proposals = { nextId: '' }

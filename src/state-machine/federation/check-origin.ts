@@ -143,6 +143,11 @@ function verifyProposal(
     body.changeId === origin.changeId &&
     body.revision === facts.revision
   if (!isThis) return originText.otherChange
+  // Only ops are carried, so a copy would be permanent. These fields do not decode below feature level 16.
+  if (body.lasts !== undefined)
+    return 'it is a temporary change, which holds only in its own cluster'
+  if (body.standing !== undefined)
+    return 'it uses a standing approval, which holds only in its own cluster'
   return body.kind === 'config' ? body : originText.notConfig({ kind: body.kind })
 }
 

@@ -33,6 +33,7 @@ import {
   person,
   second,
 } from '../../support/state-machine/harness.js'
+import { approvalOf, listed } from '../../support/choices.js'
 
 const courier = person('courier', { kind: 'service' })
 
@@ -390,5 +391,27 @@ await t.test('from level 15, an update of the document loses no waiting change',
     else follow(us, between)
     follow(us, documentOf(eu, { since: 1000 }))
     t.equal(outcome(bring({ eu, us }, proof)), expected, name)
+  }
+})
+
+await t.test('a temporary change and a use hold only in their own cluster', async (t) => {
+  const eu = new ReceiptHarness({}, 16)
+  eu.tick(minute)
+  const approval = approvalOf(eu.machine.logTime, [listed('/prod/flag', false)])
+  eu.carry({ by: 'alice', kind: 'policy', set: { '/sys/standing/flag': approval } }, [
+    'bob',
+    'carol',
+  ])
+  const use = eu.propose({ by: 'alice', standing: 'flag', set: { '/prod/flag': false } })
+  const temporary = eu.propose({ by: 'alice', lasts: '1h', set: { '/prod/level': 'debug' } })
+  for (const by of ['bob', 'carol']) eu.approve(by, temporary.changeId)
+  const lasting = eu.activated({ '/prod/limit': 5 })
+  for (const featureLevel of [15, 16]) {
+    const both = { eu, us: usHarness({}, featureLevel) }
+    follow(both.us, documentOf(eu))
+    const outcomes: string[] = []
+    for (const id of [use.changeId, temporary.changeId, lasting])
+      outcomes.push(outcome(bring(both, await proofOf(eu, id))))
+    t.same(outcomes, ['ORIGIN_INVALID', 'ORIGIN_INVALID', 'OPEN'])
   }
 })
