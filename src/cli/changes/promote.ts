@@ -109,6 +109,9 @@ function whyLeftOut({ promote, path, before, after, doubt }: Candidate): string 
     return 'sealed, so not copied (use --seal)'
   }
   if (isSameWritten(before, after)) return 'the same already'
+  if (doubt === 'temporary') return 'temporary in the source, so not copied (use --set)'
+  if (doubt === 'chosen')
+    return 'set under a standing approval or for a time, so kept (use --promote PATH)'
   return doubt === 'unaltered'
     ? 'different, but not by an edit, so kept (use --promote PATH)'
     : null

@@ -18,6 +18,7 @@ import {
   type FileComparison,
   planLayouts,
   readInheritedLayout,
+  temporaryLines,
 } from '../../client/import/index.js'
 import { readLevel } from '../../client/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../client/review/index.js'
@@ -46,7 +47,10 @@ export function define(command: Command, open: OpenSession): void {
       const comparison = await compareFiles(client, copy, read)
       await refuseUnreadable(client, comparison)
       const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
-      const certain = divergences.filter(({ isUncertain }) => !isUncertain)
+      const certain = divergences.filter(({ isUncertain, willAgree }) => !isUncertain && !willAgree)
+      const returning = new Set(
+        divergences.flatMap(({ item, willAgree }) => (willAgree ? item.path : [])),
+      )
       const values = maskSealed(
         certain.map(({ item }) => item),
         base.secrets,
@@ -54,7 +58,8 @@ export function define(command: Command, open: OpenSession): void {
       const order = await orderOf(session, options)
       const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
       const layouts = planLayouts({
-        settings,
+        settings: settings.filter(({ path }) => !returning.has(path)),
+        allSettings: settings,
         entries,
         differences: asSealed(values, base.secrets),
         order,
@@ -88,9 +93,15 @@ export function define(command: Command, open: OpenSession): void {
         differences: plainJson(shown),
         sealed: entries.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
         notCompared: divergences.flatMap(({ item, isUncertain }) => (isUncertain ? item.path : [])),
+        ...(comparison.temporary.size > 0 && { temporary: [...comparison.temporary.keys()] }),
         leftOut: leftOut.map(({ file, why }) => ({ file, why })),
       }
       if (otherSecrets.length > 0) output.note(`sealed and in no file: ${namesOf(otherSecrets)}`)
+      output.note(
+        temporaryLines(comparison, comparison.temporary.keys(), (paths, change) =>
+          escapeLine(`set by ${change}: ${paths}`),
+        ),
+      )
       const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
       const agreeing = same + comparison.sameSecrets.length
       if (result.notCompared.length > 0) {
@@ -130,5 +141,6 @@ function originLines(divergences: FileComparison['divergences']): readonly strin
 const remarks = `
 In the diff, "-" is the active value and "+" is the value in the file. A path on only one side is a difference too.
 Another order of names is a difference too.
+A temporary value is no difference if the file has the value that will return.
 Secrets are compared, and not shown. A sealed value that is in no file does not count.
 Exit codes: 0 no drift, 1 drift. Any other code means that the comparison failed.`

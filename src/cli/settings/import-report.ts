@@ -126,9 +126,10 @@ export function approvalLines({ changes }: ImportProgress): readonly string[] {
 }
 
 export function planLines(
-  { overtaken, rivals, staying, kept, remarks, stringRemarks }: ImportPlan,
+  { overtaken, rivals, staying: all, comparison, kept, remarks, stringRemarks }: ImportPlan,
   detail: Detail,
 ): readonly string[] {
+  const staying = all.filter(({ item }) => !comparison.temporary.has(item.path))
   return flatLines([
     limitRemarks(remarks, detail, 5),
     limitRemarks(stringRemarks, detail, 1),

@@ -13,6 +13,7 @@ import {
   type PulledTrees,
   type PullPlan,
   type Setting,
+  temporaryLines,
 } from '../../client/import/index.js'
 import { editSettings, readValues, type RawValue } from '../../formats/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -85,6 +86,12 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const { edited, closed, unplaced } = plan
   const pulled = plan.pulled.map(({ item }) => item.path)
   const result = { below, files: written, pulled, edited, notCompared: closed, unplaced }
+  const differing = comparison.divergences.map(({ item }) => item.path)
+  session.output.note(
+    temporaryLines(comparison, differing, (paths, change) =>
+      escapeLine(`not pulled from ${change}: ${paths}`),
+    ),
+  )
   if (after.otherSecrets.length > 0)
     session.output.note(`sealed and in no file: ${namesOf(after.otherSecrets)}`)
   if (closed.length === 0) {

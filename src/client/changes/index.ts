@@ -51,3 +51,8 @@ export {
 } from '../proposals/standing.js'
 export { requestOfExtension } from '../proposals/extension.js'
 export { composeRoutine, isChoice } from './compose-routine.js'
+export {
+  readTemporaryValues,
+  temporaryChangeText,
+  type TemporaryValue,
+} from './temporary-values.js'

@@ -2,13 +2,14 @@
 import { promotionsFrom, type Path, type Promotion } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { EntryView } from '../../queries/index.js'
+import type { EntryView, HistoryView } from '../../queries/index.js'
 import { readCurrent, readLevel, type CountersignClient, type OpenedRevision } from '../index.js'
 import { readPolicies } from '../proposals/policies.js'
-import { isSameWritten, openChange } from '../review/index.js'
+import { isSameWritten, openChange, shownState } from '../review/index.js'
 import { compareEnvironments, environmentsOf, withUsualPromotion } from './environments.js'
 import { findChangeId } from './read-change.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
+import { readTemporaryValues } from './temporary-values.js'
 
 type Content = EntryView['content'] | undefined
 
@@ -22,8 +23,10 @@ export interface Candidate extends Promotion {
    * `replaced`: the source no longer has what the change wrote. `unaltered`: the two sides differ, but not by an edit
    * of the source. `only-target`: the source has no value, and no change was named that deleted it.
    * `diverged`: the value has several parts, and the target's differed before the change.
+   * `temporary`: the source's value will end. `chosen`: one side was set by a use, or the target by a temporary change.
    */
-  readonly doubt: 'replaced' | 'unaltered' | 'only-target' | 'diverged' | undefined
+  readonly doubt:
+    'replaced' | 'unaltered' | 'only-target' | 'diverged' | 'temporary' | 'chosen' | undefined
 }
 
 export interface Promotable {
@@ -41,6 +44,35 @@ export async function findPromotable(
   clusterId: string,
   given: string,
 ): Promise<Promotable> {
+  const found = await findCandidates(client, clusterId, given)
+  const paths = new Set(found.candidates.flatMap(({ path, source }) => [path, source]))
+  const temporary = await readTemporaryValues(client, (path) => paths.has(path))
+  const isChosen = async (path: Path): Promise<boolean> => {
+    const [last] = await pastWrites(client, path, { limit: writesComparedMax })
+    if (last?.standing === undefined || last.author === '') return false
+    // The use of a form has an approver, and is a deployment like any other.
+    return last.approvers.length === 0
+  }
+  const candidates = await mapInGroups(found.candidates, async (one): Promise<Candidate> => {
+    const { path, source, doubt, before, after } = one
+    if (found.change ? found.change.body.lasts !== undefined : temporary.has(source))
+      return { ...one, doubt: 'temporary' }
+    if (doubt !== undefined || [path, source].includes(given) || isSameWritten(before, after))
+      return one
+    const isKept =
+      temporary.has(path) ||
+      (before !== undefined && (await isChosen(path))) ||
+      (!found.change && (await isChosen(source)))
+    return isKept ? { ...one, doubt: 'chosen' } : one
+  })
+  return { ...found, candidates }
+}
+
+async function findCandidates(
+  client: CountersignClient,
+  clusterId: string,
+  given: string,
+): Promise<Promotable> {
   const governed = {
     ...withUsualPromotion(await readPolicies(client)),
     featureLevel: await readLevel(client),
@@ -51,7 +83,7 @@ export async function findPromotable(
   const { opened: change } = openChange(view, { changeId, clusterId })
   if (view.state !== 'ACTIVE' || view.activation === undefined) {
     throw badInput(
-      `Change ${shortId(changeId)} is ${view.state}. Only an active change can be promoted.`,
+      `Change ${shortId(changeId)} is ${shownState(view)}. Only an active change can be promoted.`,
       `See \`countersign show ${shortId(changeId)}\`.`,
     )
   }
@@ -114,12 +146,13 @@ async function fromPlace(
     const [source, { before, modRevision = 0 } = {}] = [sources.get(path), targets.get(path)]
     if (source === undefined) return 'only-target'
     if (before === undefined || path === to) return undefined
-    const past = await pastContents(client, source.path, { limit: writesComparedMax })
+    const writes = await pastWrites(client, source.path, { limit: writesComparedMax })
+    const past = writes.map(contentOf)
+    const writtenAt = writes[0]?.modRevision ?? 0
     // The target has an earlier value of the source, so it only lags behind.
     if (past.some((one) => isSameWritten(one, before))) return undefined
-    const isEdit =
-      past.length > 1 ? !isSameWritten(past[0], past[1]) : source.modRevision === latest
-    return isEdit && source.modRevision > modRevision ? undefined : 'unaltered'
+    const isEdit = past.length > 1 ? !isSameWritten(past[0], past[1]) : writtenAt === latest
+    return isEdit && writtenAt > modRevision ? undefined : 'unaltered'
   }
   const candidates: Candidate[] = []
   for (const promotion of promotionsFrom(
@@ -147,6 +180,23 @@ async function pastContents(
   path: Path,
   page: { readonly limit: number; readonly before?: number },
 ): Promise<readonly Content[]> {
-  const { value } = await client.history(path, page)
-  return value.map(({ content }) => (content.kind === 'deleted' ? undefined : content))
+  return (await pastWrites(client, path, page)).map(contentOf)
+}
+
+const contentOf = ({ content }: HistoryView): Content =>
+  content.kind === 'deleted' ? undefined : content
+
+/** Begins with the write whose value an end has brought back, because a temporary change and its end are no edit. */
+async function pastWrites(
+  client: CountersignClient,
+  path: Path,
+  page: Parameters<typeof pastContents>[2],
+): Promise<readonly HistoryView[]> {
+  const { value: writes } = await client.history(path, page)
+  const [last] = writes
+  if (last?.isEnd !== true) return writes
+  const origin = writes.findIndex(
+    (one) => !one.isEnd && isSameWritten(contentOf(one), contentOf(last)),
+  )
+  return origin < 0 ? [] : writes.slice(origin)
 }

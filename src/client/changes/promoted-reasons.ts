@@ -48,6 +48,8 @@ export async function quoteSources(
       .catch(ignoring('TOO_LARGE'))
     if (read === undefined) return { text: link }
     const { change, opened } = openChange(read.value, { changeId, clusterId })
+    if (change.end?.state === 'ended')
+      return { text: `Promotes what the end of change ${changeId} has left` }
     // A rollback writes under the id of the change that it undoes, whose reason argues for the opposite.
     if (change.state === 'ROLLED_BACK')
       return { text: `Promotes the rollback of change ${changeId}` }

@@ -1,8 +1,8 @@
 /** Compares files with the cluster, three ways. `import`, `drift` and `pull` all start here. */
-import { isSealedJson } from '../../approval/index.js'
+import { isSealedJson, isAtOrBelow } from '../../approval/index.js'
 import type { DiffView, EntryView, HistoryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
-import { contentLine } from '../review/index.js'
+import { contentLine, isSameWritten } from '../review/index.js'
 import { writtenBy } from './change-ids.js'
 import { FileBase, type ChangedIn } from './file-base.js'
 import type { KnownSecrets } from './known-secrets.js'
@@ -17,6 +17,7 @@ import { reshapedPaths } from './plan-layouts.js'
 import { readPrinted } from './printed.js'
 import { ignoring } from '../../base/failures.js'
 import { readReadership } from '../restrictions.js'
+import { readTemporaryValues, type TemporaryValue } from '../changes/index.js'
 
 export interface WorkingCopy {
   readonly clusterId: string
@@ -34,6 +35,8 @@ export interface Divergence {
   readonly changedIn: ChangedIn
   /** True for a secret that may or may not be the sealed one. */
   readonly isUncertain: boolean
+  /** Set if the cluster has a temporary value, and the file has the one that will return. */
+  readonly willAgree?: true
 }
 
 export interface FileComparison {
@@ -41,6 +44,9 @@ export interface FileComparison {
   readonly entries: readonly EntryView[]
   readonly revision: number
   readonly divergences: readonly Divergence[]
+  readonly temporary: ReadonlyMap<string, TemporaryValue>
+  /** The plain values that agree only until a temporary change ends. They are counted in `same`. */
+  readonly agreeingForNow: readonly Divergence[]
   /** The number of plain values that agree. */
   readonly same: number
   /** The secrets that agree. */
@@ -101,8 +107,22 @@ export async function compareFiles(
     else differing.push({ item, isUncertain: isSame === undefined })
   }
 
+  const temporary = await readTemporaryValues(
+    client,
+    (path) => inFiles.has(path) || isAtOrBelow(path, below),
+  )
+  const returning = new Set<string>()
+  for (const { item } of differing.filter((one) => temporary.has(one.item.path))) {
+    const { lasting } = temporary.get(item.path) ?? {}
+    if ((await hasValue(lasting, item, secrets)) !== true) continue
+    returning.add(item.path)
+    base.settle(item.path, inFiles.get(item.path), lasting)
+  }
+
   const printedAt = await readPrinted(kept, below, read[0]?.format ?? 'env', place)
   const divergences = differing.map(({ item, isUncertain }): Divergence => {
+    if (returning.has(item.path))
+      return { item, isUncertain: false, changedIn: 'cluster', willAgree: true }
     const changedIn = base.changedIn(item, inFiles.get(item.path))
     const wasPrinted = item.before !== undefined && item.modRevision <= printedAt
     return {
@@ -112,14 +132,30 @@ export async function compareFiles(
     }
   })
   const unsettled = new Set([...differing.map(({ item }) => item.path), ...otherSecrets])
+  const agreeingForNow = entries
+    .filter(({ path }) => temporary.has(path) && inFiles.has(path) && !unsettled.has(path))
+    .flatMap(({ path, modRevision, content }): Divergence[] => {
+      if (content.kind === 'sealed' || isSameWritten(content, temporary.get(path)?.lasting))
+        return []
+      const item: DiffView = {
+        path,
+        modRevision,
+        before: content,
+        after: { kind: 'value', value: content.value },
+      }
+      return [{ item, isUncertain: false, changedIn: 'file' }]
+    })
   for (const path of new Set([...inFiles.keys(), ...base.paths])) {
-    if (!unsettled.has(path)) base.settle(path, inFiles.get(path), active.get(path))
+    if (!unsettled.has(path) && !temporary.has(path))
+      base.settle(path, inFiles.get(path), active.get(path))
   }
   return {
     settings,
     entries,
     revision,
     divergences,
+    temporary,
+    agreeingForNow,
     same,
     sameSecrets,
     otherSecrets,

@@ -13,7 +13,7 @@ export interface Overwrite {
 /** `isOwn` recognises a write by an earlier import of these files. */
 export function findOverwrites(
   proposed: readonly Traced[],
-  { settings, entries, divergences }: FileComparison,
+  { settings, entries, divergences, agreeingForNow }: FileComparison,
   isOwn: (write: HistoryView) => boolean,
 ): readonly Overwrite[] {
   const agreeing = new Set(settings.map(({ path }) => path))
@@ -21,10 +21,14 @@ export function findOverwrites(
   const known = new Set(
     entries.flatMap(({ path, changeId }) => (agreeing.has(path) ? changeId : [])),
   )
+  const repeated = new Set(agreeingForNow.map(({ item }) => item.path))
   return proposed.flatMap(({ item: { path, after }, changedIn, writes, isEarlier }) => {
     const [write] = writes
-    if (write === undefined) return []
+    if (write === undefined || repeated.has(path)) return []
     const undoes = after === undefined || isEarlier
+    // A use is never an import of these files, even if the same pipeline has made it.
+    if (write.standing !== undefined && write.author !== '' && changedIn !== 'file')
+      return { path, write, undoes }
     const isFirstValue = writes.length === 1 && known.has(write.changeId)
     // An older version of the file, as from another branch, looks like an edit.
     if (changedIn === 'file')

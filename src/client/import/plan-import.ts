@@ -20,6 +20,7 @@ import { plainOf, type Setting } from './read-settings.js'
 import { carrySecrets, sealSecrets, type Sealing } from './seal-secrets.js'
 import { selectEdits, type Selecting, type Selection } from './select-edits.js'
 import { WaitingSecrets } from './waiting-secrets.js'
+import { temporaryLines } from './temporary-settings.js'
 
 export interface ImportRequest extends Sealing, Selecting {
   readonly settings: readonly Setting[]
@@ -89,7 +90,19 @@ export async function planImport(
     ...wanted.flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])),
   ]
   const mayHaveOldReaders = !hasFeature(request.foundedAt, 'sealedParts')
-  const caveats = mayHaveOldReaders && wanted.some(getsParts) ? [oldReadersText] : []
+  const caveats = [
+    ...(mayHaveOldReaders && wanted.some(getsParts) ? [oldReadersText] : []),
+    ...temporaryLines(
+      comparison,
+      written,
+      (paths, change) => `This import sets ${paths} permanently, over ${change}.`,
+    ),
+    ...selection.overwrites.flatMap(({ path, write: { author: by, standing } }) =>
+      standing === undefined || by === '' || comparison.temporary.has(path)
+        ? []
+        : `This import replaces what ${by} has set at ${path} under the standing approval ${standing}.`,
+    ),
+  ]
   return {
     caveats,
     ...selection,
@@ -97,7 +110,7 @@ export async function planImport(
     comparison,
     entries,
     readership,
-    same: comparison.same - sealing.again,
+    same: comparison.same - sealing.again - comparison.agreeingForNow.length,
     open: new Set(open.map(({ change }) => change.changeId)),
     sealed: unchanged.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
     remarks: [
@@ -106,6 +119,7 @@ export async function planImport(
           `${path} is in no file now, and its secret stays proposed. To drop it, withdraw its change.`,
       ),
       ...caveats.map((text) => `warning: ${text}`),
+      ...temporaryLines(comparison, staying, (paths, change) => `left to ${change}: ${paths}`),
       ...sealing.remarks,
       ...layouts.remarks,
       ...selection.remarks,

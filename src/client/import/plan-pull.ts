@@ -41,7 +41,12 @@ export async function planPull(
   const { settings, base } = comparison
   const elsewhere = await base.readPathsOfOthers(new Set(settings.map(({ path }) => path)))
   const fileOf = placer(settings, elsewhere, pulling)
-  const all = [...comparison.divergences, ...(await addedSecrets(comparison, copy))]
+  const wholeOf = (path: string): string => listOfPart(path) ?? path
+  // In a file, a temporary value would outlive its end, and the next import would bring it back.
+  const temporary = new Set([...comparison.temporary.keys()].map(wholeOf))
+  const all = [...comparison.divergences, ...(await addedSecrets(comparison, copy))].filter(
+    ({ item }) => !temporary.has(wholeOf(item.path)),
+  )
   const placed = all.filter(({ item }) => fileOf(item.path) !== undefined)
   const traced = await traceWrites(client, copy, placed)
   const choices = await chooseSides(comparison, traced, choosing, (one) => {

@@ -25,6 +25,8 @@ import { plainOf } from './read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
 import { opOf, splitImport } from './split-import.js'
 import { lostLines, splitLayout } from './split-layout.js'
+import { readTemporaryValues, temporaryChangeText } from '../changes/index.js'
+import { shortId } from '../../base/short-id.js'
 
 export interface Rewrite {
   readonly ops: readonly ProposedOp[]
@@ -50,6 +52,14 @@ export async function planRewrite(
 ): Promise<RewritePlan> {
   const globs = places.map(globOf)
   const entries = await readSelected(client, places)
+  const [temporary] = await readTemporaryValues(client, (path) => entries.has(path))
+  if (temporary !== undefined) {
+    const [path, { change }] = temporary
+    throw badInput(
+      `${path} is set by ${temporaryChangeText(change)}. Writing it again would make it permanent.`,
+      `Wait for its end, or end it now: countersign withdraw ${shortId(change.changeId)}`,
+    )
+  }
   const [readership, level] = await Promise.all([readReadership(client), readLevel(client)])
   const keyOf = (path: Path): string =>
     [readership.of(path).key, ...globs.map((glob) => globMatches(glob, path))].join()

@@ -20,7 +20,8 @@ export async function rolledBackAmong(
   differences: readonly DiffView[],
 ): Promise<readonly RolledBack[]> {
   if (differences.length === 0) return []
-  const { value: changes } = await client.listChanges({ states: ['ROLLED_BACK'], prefix: below })
+  const { value: closed } = await client.listChanges({ states: ['ROLLED_BACK'], prefix: below })
+  const changes = closed.filter(({ end }) => end?.state !== 'ended')
   const touched = new Set(changes.flatMap(({ paths }) => paths))
   const lastTriedBy = new Map<string, string>()
   await mapInGroups(differences, async (item) => {

@@ -52,7 +52,9 @@ export async function selectEdits(
   const traced = await traceWrites(
     client,
     copy,
-    comparison.divergences.filter(({ item }) => item.after !== undefined || isDeleted(item.path)),
+    [...comparison.divergences, ...comparison.agreeingForNow].filter(
+      ({ item }) => item.after !== undefined || isDeleted(item.path),
+    ),
   )
   for (const { item, writes } of traced) {
     if (item.before === undefined && writes[1]?.content.kind === 'sealed')
@@ -95,7 +97,10 @@ export async function selectEdits(
   })
   const proposed = choices.filter(({ side }) => side === 'file')
   // An import that would do nothing but repeat a rolled-back value must not end as if the value were active.
-  const meant = proposed.length > 0 ? proposed : choices.filter(({ isDecided }) => !isDecided)
+  const meant =
+    proposed.length > 0
+      ? proposed
+      : choices.filter(({ isDecided, willAgree }) => !isDecided && !willAgree)
   const paths = new Set(meant.map(({ item }) => item.path))
   return {
     edits: proposed.map(({ item }) => item),

@@ -7,15 +7,16 @@ import { shortId } from '../../base/short-id.js'
 import type { HistoryView } from '../../queries/index.js'
 import type { Finding } from '../../risk/index.js'
 
-type Writer = Pick<HistoryView, 'changeId' | 'author'>
+type Writer = Pick<HistoryView, 'changeId' | 'author' | 'isEnd'>
 
 /** More would push the difference off the screen. */
 const marksMax = 100
 
-export function writerName({ changeId, author }: Writer): string {
+export function writerName({ changeId, author, isEnd }: Writer): string {
   if (changeId === '') return 'genesis'
   if (changeId === restoreId) return 'a restore'
   const change = `change ${shortId(changeId)}`
+  if (isEnd) return `the end of ${change}`
   return author === '' ? `the rollback of ${change}` : `${change} by ${author}`
 }
 
@@ -39,7 +40,7 @@ export function overwriteMarks(
 }
 
 const markLine =
-  /^((?:Undoes|Overwrites) (?:genesis|a restore|the rollback of change \w{8}|change \w{8} by [a-z\d-]+)): (\/\S+)$/
+  /^((?:Undoes|Overwrites) (?:genesis|a restore|the (?:rollback|end) of change \w{8}|change \w{8} by [a-z\d-]+)): (\/\S+)$/
 
 /** Returns the marks as findings, to show them beside their lines. They have no part in the rating. */
 export function findingsOfMarks(reason = ''): readonly Finding[] {
