@@ -2,7 +2,7 @@
  * The tools that sign, always as an AI agent. There is no tool to approve or reject: the nodes would refuse it, and a
  * model does not try a tool that is not offered.
  */
-import { openStates, type Person, type ProposeBody } from '../../approval/index.js'
+import { openStates, type Person, type ProposeBody, parseDuration} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -16,7 +16,8 @@ import {
 } from '../../client/index.js'
 import { sha256OfText, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
 import {
-  composeChange,
+  composeRoutine,
+  isChoice,
   earlierTierOf,
   isDrillFolder,
   needPreview,
@@ -32,7 +33,7 @@ import {
   type ClusterAccess,
 } from '../../client/changes/index.js'
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
-import { needText, timingText, stageText } from '../../client/review/index.js'
+import { needText, shownState, timingText, stageText } from '../../client/review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
@@ -45,6 +46,7 @@ import {
   type SeenRevisions,
   type Wording,
 } from './views.js'
+import { standingText } from '../../describe/index.js'
 
 interface ChangeArguments {
   readonly title: string
@@ -54,6 +56,7 @@ interface ChangeArguments {
   readonly delete?: readonly string[]
   readonly relies_on?: readonly string[]
   readonly revises?: string
+  readonly lasts?: string
 }
 
 interface ProposalArguments extends ChangeArguments {
@@ -87,6 +90,10 @@ const changeParameters = {
     description:
       'Paths that you read to decide on this. If one of them changes first, this change does not take effect.',
   },
+  lasts: {
+    type: 'string',
+    description: 'Makes it temporary: after this time, such as "2h", the earlier values return.',
+  },
   revises: {
     type: 'string',
     description: 'Id of an open change of yours that this replaces as a whole.',
@@ -117,12 +124,13 @@ export function proposingTools(
       name: 'who_am_i',
       title: 'Who am I',
       description:
-        'Your id and sponsor, the paths you may propose on, your quota, your open changes, and those that wait for your answer.',
+        'Your id and sponsor, the paths you may propose on, your quota, the standing approvals that name you, your open changes, and those that wait for your answer.',
       takes: {},
       async run() {
         const { id, status, sponsor, scope, quota } = await readAgent(client, person)
         const waiting = await waitingChanges(client, person)
         const toAnswer = await unansweredChanges(client, person)
+        const standingApprovals = await approvalsNaming(client, person)
         return {
           person: id,
           kind: 'agent',
@@ -130,6 +138,7 @@ export function proposingTools(
           sponsor: sponsor ?? null,
           scope: scope ?? [],
           ...(quota && { mayHaveOpen: quota.open, mayProposeADay: quota.perDay }),
+          ...(standingApprovals.length > 0 && { standingApprovals }),
           waiting: waiting.map(summaryOf),
           ...(toAnswer.length > 0 && { toAnswer }),
         }
@@ -149,7 +158,7 @@ export function proposingTools(
       name: 'propose_change',
       title: 'Propose a change',
       description:
-        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code.',
+        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code. But a choice of a standing approval that names you (see who_am_i) takes effect at once.',
       takes: { ...changeParameters, ...provenance },
       needs: ['title', 'reason', ...Object.keys(provenance)],
       signs: true,
@@ -181,7 +190,8 @@ export function proposingTools(
     defineTool<{ readonly change: string; readonly comment?: string }>({
       name: 'withdraw_change',
       title: 'Withdraw a change',
-      description: 'Closes a change that you proposed and that is not active yet.',
+      description:
+        'Closes a change that you proposed and that is not active yet, or ends your temporary use of a standing approval early.',
       takes: { change: changeArgument, comment: { type: 'string', description: 'Why.' } },
       needs: ['change'],
       signs: true,
@@ -196,7 +206,10 @@ export function proposingTools(
         const action = composeAction({ ...signatory, ...remark, action: 'withdraw' })
         signal.throwIfAborted()
         const { state = 'WITHDRAWN' } = await client.withdraw(await signAsync(action, signer))
-        return { change: found.change.changeId, state }
+        return {
+          change: found.change.changeId,
+          state: found.change.state === 'ACTIVE' ? await stateOf(found.change.changeId) : state,
+        }
       },
     }),
   ]
@@ -212,19 +225,27 @@ export function proposingTools(
 
   async function compose(given: ProposalArguments, caller: Caller) {
     const { clusterId } = await access.cluster()
-    const author = { clusterId, person, keyId: signer.keyId, rate, isAccepted }
+    const author = { clusterId, person, keyId: signer.keyId, rate, isAccepted, previewUse }
     const request = requestOf(given, caller.name, model)
-    if (given.revises === undefined) return composeChange(client, request, author)
+    if (given.revises === undefined) return composeRoutine(client, request, author)
     const { change, opened } = await readChange(access, client, given.revises, {
       asker: person,
       showsDiff: false,
     })
     const revised = {
-      ...definedFields(opened.body, ['ticket']),
+      ...definedFields(opened.body, ['ticket', 'lasts']),
       ...request,
       ...earlierTierOf(change),
     }
-    return composeChange(client, revised, author, nextRevisionOf(change, { clusterId }))
+    return composeRoutine(client, revised, author, nextRevisionOf(change, { clusterId }))
+  }
+
+  async function stateOf(changeId: string): Promise<string> {
+    return shownState((await client.getChange(changeId)).value)
+  }
+
+  function previewUse(draft: Composed<ProposeBody>) {
+    return previewMessage(client, draft, signer)
   }
 
   async function rate(draft: Composed<ProposeBody>) {
@@ -236,16 +257,18 @@ export function proposingTools(
   }
 
   async function preview(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
-    const { message, reviewed } = await compose(given, caller)
+    const { message, reviewed, use, remarks } = await compose(given, caller)
     const { value } = await needPreview(client, message, signer)
     const { result, rules, explanation, risk } = value
     if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
     refuseUntimely(value, false)
     shown.previewed(message.body)
     return {
-      verdict: 'would be accepted',
+      verdict: isChoice(use) ? 'would take effect at once, without a review' : 'would be accepted',
+      ...definedFields({ standingApproval: use?.name, lasts: message.body.lasts }),
+      ...(remarks.length > 0 && { remarks }),
       diff: describedDiff(await verifiedSheet(access, reviewed)),
-      needs: rules.map(
+      needs: (use ? [] : rules).map(
         ({ policy, rule }) =>
           `${policy}/${rule.id}: ${needText(rule, tierIn(risk), message.body.kind)}`,
       ),
@@ -259,16 +282,19 @@ export function proposingTools(
   }
 
   async function propose(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
-    const { message, reviewed } = await compose(given, caller)
+    const { message, reviewed, isRewrite, remarks } = await compose(given, caller)
     shown.refuseMoved(message.body, reviewed.diff)
-    refuseUnchanged(reviewed.diff)
+    if (isRewrite !== true) refuseUnchanged(reviewed.diff)
     // Sign nothing after the user has pressed "stop".
     caller.signal.throwIfAborted()
     const { changeId = message.body.changeId } = await client.propose(
       await signAsync(message, signer),
     )
     shown.forget(message.body)
-    return changeOf(await readChange(access, client, changeId), wording)
+    return {
+      ...changeOf(await readChange(access, client, changeId), wording),
+      ...(remarks.length > 0 && { remarks }),
+    }
   }
 }
 
@@ -286,11 +312,13 @@ function requestOf(
   if (puts.length + deletes.length === 0) {
     throw badInput('Nothing would change.', 'Name what to change in set or delete.')
   }
+  if (given.lasts !== undefined && parseDuration(given.lasts) === null)
+    throw badInput('lasts is not a duration.', 'Write it like "30m", "2h" or "7d".')
   return {
     ops: [...puts, ...deletes],
     title: given.title,
     reason: given.reason,
-    ...definedFields({ ticket: given.ticket }),
+    ...definedFields({ ticket: given.ticket, lasts: given.lasts }),
     asserts: (given.relies_on ?? []).map((path) => ({ path })),
     dependsOn: [],
     provenance: {
@@ -365,6 +393,19 @@ async function waitingChanges(client: CountersignClient, author: string) {
     withDifference: true,
   })
   return value
+}
+
+async function approvalsNaming(client: CountersignClient, person: string): Promise<JsonObject[]> {
+  const { approvals } = (await client.listStanding()).value
+  return approvals
+    .filter(({ people }) => people.includes(person))
+    .map(({ name, document, state, why, usesLeft }) => ({
+      name,
+      allows: standingText(document, timeText),
+      state,
+      ...(why !== '' && { why }),
+      usesLeftToday: usesLeft,
+    }))
 }
 
 async function unansweredChanges(client: CountersignClient, person: string): Promise<JsonObject[]> {

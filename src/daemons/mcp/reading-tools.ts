@@ -11,6 +11,8 @@ import {
   readChange,
   readUnits,
   type ClusterAccess,
+  readTemporaryValues,
+  temporaryChangeText,
 } from '../../client/changes/index.js'
 import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import { timeText } from '../../base/time-text.js'
@@ -63,12 +65,19 @@ export function readingTools(
         const found = path === '/' ? value.filter((entry) => !isSystemPath(entry.path)) : value
         const entries = found.slice(0, limit)
         shown.read(entries)
+        const paths = new Set(entries.map((entry) => entry.path))
+        const temporary = await readTemporaryValues(client, (at) => paths.has(at))
+        const endOf = (at: string): { readonly temporary?: string } => {
+          const change = temporary.get(at)?.change
+          return change ? { temporary: `Set by ${temporaryChangeText(change)}.` } : {}
+        }
         return {
           revision,
           entries: entries.map((entry) => ({
             path: entry.path,
             value: plainContent(entry.content),
             modRevision: entry.modRevision,
+            ...endOf(entry.path),
           })),
           omitted: found.length - entries.length,
         }
@@ -131,7 +140,7 @@ export function readingTools(
       async run({ path, limit }) {
         const { value, revision } = await client.history(path, { limit })
         const writes = value.map(
-          ({ content, at, modRevision, changeId, title, author, approvers }) => ({
+          ({ content, at, modRevision, changeId, title, author, approvers, standing, isEnd }) => ({
             value: plainContent(content),
             deleted: content.kind === 'deleted',
             at: timeText(at),
@@ -140,6 +149,7 @@ export function readingTools(
             title,
             author,
             approvers,
+            ...definedFields({ standingApproval: standing, isEnd }),
           }),
         )
         return { path, revision, writes }
@@ -240,7 +250,13 @@ export function evidenceTools(access: ClusterAccess, client: CountersignClient):
           atRevision: index,
           since: timeText(at),
           wrote: written.map(({ path, content }) => ({ path, value: plainContent(content) })),
-          ...(rolledBack !== undefined && { takenBack: timeText(rolledBack.at) }),
+          ...(rolledBack !== undefined && {
+            [proven.takenBack?.isEnd ? 'ended' : 'takenBack']: timeText(rolledBack.at),
+          }),
+          ...(proven.standing && {
+            standingApproval: { name: proven.standing.name, approvers: proven.standing.approvers },
+          }),
+          ...definedFields({ lasts: proven.temporary?.lasts }),
         }
       },
     }),

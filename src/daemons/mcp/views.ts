@@ -35,6 +35,7 @@ import {
   stoodSentences,
   timingText,
   whyRulesApply,
+  endText,
 } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { readReport } from '../../risk/index.js'
@@ -82,6 +83,10 @@ export function summaryOf(change: ChangeListed): JsonObject {
     approvals,
     paths,
     opened,
+    ...definedFields({
+      standingApproval: change.standing,
+      temporary: change.end && endText(change.end, timeText),
+    }),
     ...(checks !== undefined && { checks: checkSummaryText(checks) }),
   }
 }
@@ -323,6 +328,11 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
   if (isOpen(change) && checks.some(({ state }) => state === 'failed')) {
     return 'A check has failed. Read its text in checks, then correct the change in a new revision.'
   }
+  if (change.end?.state === 'ended') {
+    return change.end.kept === undefined
+      ? 'It was temporary and has ended. That is no incident, and there is nothing left to do.'
+      : 'It has ended, but some of its values could not be undone: see temporary. Tell people.'
+  }
   // The nodes advise a waiver only if evidence is missing, and not if units show harm.
   const waiving = adoption?.nextSteps?.find((step) => step.endsWith(rolloutCommand('waiver', id)))
   const steering = steeringAdvice(change) ?? (waiving && rolloutAdvice('waiver', id))
@@ -334,6 +344,8 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
         requiredApprovals.filter(({ filledBy }) => filledBy === undefined).length,
         minimum.need - minimum.have,
       )
+      if (change.standing !== undefined && requiredApprovals.length === 0 && missing > 0)
+        return `Ask one approver of these paths to review and approve it: countersign approve ${id}`
       if (people.length === 0) return 'Nobody can approve it now; see blockedBy.'
       const who = `${missing} of ${people.join(', ')}`
       return `Ask ${who} to review and approve it: countersign approve ${id}`
