@@ -188,7 +188,7 @@ export class ConfigSource implements Source, Unit {
   }
 
   get rolledBackAt(): number {
-    return this.#receiver.rolledBackAt
+    return this.#receiver.urgentAt
   }
 
   takeTurns(note: (text: string) => void): TurnTaker | undefined {
@@ -369,7 +369,7 @@ export class ConfigSource implements Source, Unit {
   #mayBeUnset(): boolean {
     if (this.#parts.supervised === undefined || this.#reporter === undefined) return false
     const { running } = this.#uptake
-    return isUnset(running) || this.rolledBackAt > running.revision
+    return isUnset(running) || this.#receiver.rolledBackAt > running.revision
   }
 
   async #askService(values: ValuesView): Promise<void> {
@@ -397,7 +397,7 @@ export class ConfigSource implements Source, Unit {
     return new LastGood({
       cache,
       kept,
-      rolledBackAt: () => this.rolledBackAt,
+      rolledBackAt: () => this.#receiver.rolledBackAt,
       progress: () => ({
         received: Math.max(
           this.#received.revision,

@@ -17,6 +17,8 @@ interface ReceiverOptions {
 export class Receiver {
   /** The revision of the latest rollback. */
   rolledBackAt = 0
+  /** The same without the ends of temporary changes, which are in no hurry. */
+  urgentAt = 0
   readonly #options: ReceiverOptions
 
   constructor(options: ReceiverOptions) {
@@ -35,6 +37,11 @@ export class Receiver {
       case 'batch': {
         const { written, rolledBack } = event
         if (rolledBack.size > 0) this.rolledBackAt = event.revision
+        if (
+          rolledBack.size > 0 &&
+          event.activations.some(({ isRollback, isEnd }) => isRollback && !isEnd)
+        )
+          this.urgentAt = event.revision
         const { revision } = values.take(event.revision, written)
         uptake.receive(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
         break

@@ -70,7 +70,7 @@ export interface UnitOptions extends Omit<ConfigOptions, 'validate' | 'cluster'>
 /** A configuration that is held for another process, as by `exec`. The package does not export it. */
 export interface Unit {
   readonly config: HeldConfig
-  /** The revision of the latest rollback that has reached it, or 0. */
+  /** The revision of the latest rollback that has reached it, or 0. The end of a temporary change is none. */
   readonly rolledBackAt: number
   /** Returns what makes it wait for its turn, or undefined if it does not report. */
   takeTurns(note: (text: string) => void): TurnTaker | undefined

@@ -2,7 +2,7 @@
  * Finds the change that wrote a value, and the value before it. A node's history only says which receipt to ask for.
  * Each value comes from a verified receipt, and the signed base of a change names the write that it replaced.
  */
-import { deliveredAt, type Reader } from '../../approval/index.js'
+import { deliveredAt, type Reader, limits } from '../../approval/index.js'
 import { decodeReceiptFile, deliveryIn } from '../../audit/receipt/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -33,6 +33,8 @@ export interface PastWrite {
   readonly base: number | undefined
   /** For a rollback, the revision of the write that it undid. */
   readonly undoes?: number
+  /** Set if that was the end of a temporary change. */
+  readonly isEnd?: true
 }
 
 /** `unknown` means that no node can prove the write to this reader. */
@@ -117,9 +119,18 @@ export class PastWrites {
 
   async #throughRollbacks(write: PastWrite): Promise<Found> {
     if (write.undoes === undefined) return write
-    const earlier = await this.before(write)
-    if (earlier === 'unknown') return write
-    return isSame(earlier === 'unset' ? null : earlier.value, write.value) ? earlier : write
+    let earlier: Found = write
+    // An end also passes over the changes beneath it that were extended, or whose time is over.
+    for (
+      let left = write.isEnd ? limits.temporaryDepthMax : 1;
+      left > 0 && typeof earlier === 'object';
+      left--
+    ) {
+      earlier = await this.before(earlier)
+      if (earlier !== 'unknown' && isSame(earlier === 'unset' ? null : earlier.value, write.value))
+        return earlier
+    }
+    return write
   }
 
   async #deletionBefore({ path, revision }: PastWrite): Promise<Found> {
@@ -181,6 +192,7 @@ export class PastWrites {
         deliveredAt: delivered,
         base: isRestored ? undefined : previousModRevision,
         ...(isRollback && { undoes: undone ?? previousModRevision }),
+        ...(change.isEnd && { isEnd: true }),
       }
       group.push(write)
       this.#writes.set(keyOf(path, modRevision), write)

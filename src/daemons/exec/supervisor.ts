@@ -184,7 +184,10 @@ export class Supervisor {
 
   async #awaitValues(cache: Run['cache']): Promise<void> {
     const { prefix, note } = this.#options
-    if (this.#run !== undefined) note('Its first values were rolled back. Stopping the program.')
+    if (this.#run !== undefined) {
+      const how = this.#unit.rolledBackAt > this.#run.revision ? 'were rolled back' : 'have ended'
+      note(`Its first values ${how}. Stopping the program.`)
+    }
     await this.#stop()
     this.#former = undefined
     this.#health.clear()

@@ -118,16 +118,21 @@ interface Start {
 }
 
 /** During an outage, returns the remembered configuration. */
-async function readConfiguration(options: AgentOptions): Promise<Start> {
+async function readConfiguration(options: AgentOptions, local = false): Promise<Start> {
   const { plan, memory, client, reader, startWithinMs } = options
-  const how = { reader, ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }) }
+  const how = { reader, ...(local && { local }), ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }) }
   try {
     const prefix = await prefixWithLayout(plan, (path) => client.get(path, how))
     const { value, revision } = await client.list(prefix, how)
+    if (local && revision < (memory.configuration?.revision ?? 0))
+      throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
     return { prefix, configuration: listed(revision, value) }
   } catch (thrown) {
     const outage = CountersignError.from(thrown)
     const { code } = outage
+    // An edge serves only local reads. They will do for files, because a watch follows.
+    if (code === 'ASK_A_NODE' && !local && !options.isOnce && options.createInstaller === undefined)
+      return readConfiguration(options, true)
     const { configuration } = memory
     const isPassing =
       errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'

@@ -87,7 +87,7 @@ export async function putInPlace(
   memory.learnTaken(rendered)
   if (reload !== undefined) memory.learnReloadDue(failure !== null)
   if (failure === null) return { files }
-  const why = isRollback === true ? 'were rolled back' : 'are no better'
+  const why = isRollback === true ? 'were rolled back or have ended' : 'are no better'
   const now = `The new files stay, because the previous ones ${why}.`
   const next = `Start ${plan.service} if it is down. Otherwise read the output of the command above.`
   return {

@@ -107,8 +107,10 @@ export function suspectsOf(unit: KnownUnit, history: History): readonly Reach[] 
   if (unit.trouble === undefined) return []
   const { first, revisions, wellRevision } = unit.trouble
   const latest = firstCauseOf(first, unit.trouble, history)
-  const undoneAt = lastDeliveryTo(unit, { after: 0, latest }, history)?.change.rolledBackAt
-  if (undoneAt === undefined) return []
+  const { rolledBackAt: undoneAt, isEnd } =
+    lastDeliveryTo(unit, { after: 0, latest }, history)?.change ?? {}
+  // Trouble that began with an end points at the values that returned, and undoing other changes would not help.
+  if (undoneAt === undefined || (isEnd && undoneAt <= latest)) return []
   const atOf = (reach: Reach): Revision => reach.deliveredAt(unit) ?? 0
   const unproven = history.changes.filter(
     (reach) => reach.mayDeliverAfter(wellRevision) && reach.isReadBy(unit) && atOf(reach) > 0,

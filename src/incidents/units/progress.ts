@@ -50,7 +50,7 @@ export function* progressOf(
   service: readonly Standing[],
   applied: number,
 ): Steps<Progress> {
-  const { delivery, rolledBackAt } = reach.change
+  const { delivery, rolledBackAt, isEnd } = reach.change
   const reached = yield* filterInSteps(service, ({ at }) => at !== undefined)
   const dueOf = ({ at = 0 }: Standing): Revision => rolledBackAt ?? at
   const isAnyUnsettled = service.some(({ unit }) => unit.isSettling)
@@ -99,7 +99,7 @@ export function* progressOf(
       isUndecided(reach, one.unit, dueOf(one), nowMs),
     ),
     isStopped: !isEnough(healthy.length, healthy.length + harmed.length, applied),
-    isOnTrial: rolledBackAt !== undefined && isOnTrial(reached, healthy, rolledBackAt),
+    isOnTrial: rolledBackAt !== undefined && !isEnd && isOnTrial(reached, healthy, rolledBackAt),
     budget: Math.max(1, Math.floor(budget)),
   }
 }

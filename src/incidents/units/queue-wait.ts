@@ -9,7 +9,13 @@ import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 
-function stoppedTexts({ change: { delivery, rolledBackAt } }: Reach): readonly string[] {
+function stoppedTexts({ change: { delivery, rolledBackAt, isEnd } }: Reach): readonly string[] {
+  if (isEnd) {
+    return [
+      'The earlier values have harmed a unit that was healthy, so the others keep the temporary ones. A unit that starts now gets the earlier values.',
+      'If those have stopped working, propose the temporary values again. If that unit fails for another reason, restart the others.',
+    ]
+  }
   if (rolledBackAt === undefined) {
     return [
       'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix. If that unit fails for another reason, restart the others.',

@@ -57,7 +57,8 @@ export class AppliedFeed {
     // Lazy, because the request id costs a hash and most entries log nothing.
     const requestId = () =>
       command?.kind === 'submit' ? { requestId: requestIdOf(command.envelope) } : {}
-    for (const event of events) logEvent(log, { index, term, requestId }, event)
+    for (const event of withoutWritesOfEnds(events))
+      logEvent(log, { index, term, requestId }, event)
     if (command?.kind === 'submit' && log.isLevelEnabled('debug')) {
       log.debug({ index, ...requestId() }, 'a signed message was applied')
     }
@@ -80,6 +81,17 @@ export class AppliedFeed {
   }
 }
 
+/** An end writes as a rollback does. Its own event says what it is. */
+function withoutWritesOfEnds(events: readonly MachineEvent[]): readonly MachineEvent[] {
+  const ended = new Set(events.flatMap((event) => (event.kind === 'ended' ? event.changeId : [])))
+  return events.filter(
+    (event) =>
+      event.kind !== 'activated' ||
+      event.activation.mode !== 'rollback' ||
+      !ended.has(event.activation.changeId),
+  )
+}
+
 /** Logs an event that an operator may search for. Never logs a value, or a path, which can reveal as much. */
 export function logEvent(
   log: Logger,
@@ -100,6 +112,19 @@ export function logEvent(
       log.info(facts, mode === 'rollback' ? 'a change was rolled back' : 'a change is active')
       return
     }
+    case 'ended': {
+      const { changeId, kept } = event
+      if (kept === undefined) log.info({ index, changeId }, 'a temporary change has ended')
+      else
+        log.warn({ index, changeId }, 'a temporary change has ended, but some of its values stay')
+      return
+    }
+    case 'suspended':
+      log.warn(
+        { index, changeId: event.changeId, why: event.why },
+        'a standing approval is suspended',
+      )
+      return
     case 'staged': {
       const { changeId, stage, stages } = event
       const facts = { index, changeId, stage: stage + 1, stages: stages.length }

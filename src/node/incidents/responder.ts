@@ -65,6 +65,8 @@ export class Responder implements ResponsePort {
   #goodSignals: ReadonlySet<string> = new Set()
   #signedCount = 0
   #rolledBackAt = Number.NEGATIVE_INFINITY
+  /** The latest ends of temporary changes, with the signals that their rules watch. */
+  readonly #ends: { readonly at: number; readonly watch: readonly string[] }[] = []
   readonly #subscriptions: Subscription[] = []
   #liveAttempts: Steps<ReturnType<Machine['reads']['live']>> | null = null
   #cancelRetry: () => void = () => undefined
@@ -162,7 +164,12 @@ export class Responder implements ResponsePort {
     const { facts, alert } = bad
     const { name: signal } = facts
     const samples = samplesBefore(signals, bad, pastMs)
-    const isInnocent = (id: string): boolean => this.#canaries.isInnocent(id, signal, alert.since)
+    const isInnocent = (id: string): boolean =>
+      this.#canaries.isInnocent(id, signal, alert.since) ||
+      this.#isExplainedByEnd(
+        bad,
+        changes.find(({ changeId }) => changeId === id),
+      )
     const culprit = bad.byUnits?.culprit ?? contexts.culpritOf(bad, samples, isInnocent)
     const isNew = this.#findings.get(signal)?.blamed !== culprit.why
     // A change that is only suspected is named once two checks in a row agree on it.
@@ -237,7 +244,7 @@ export class Responder implements ResponsePort {
     switch (event.kind) {
       case 'activated': {
         const { changeId, mode } = event.activation
-        if (mode === 'rollback') this.#rolledBackAt = this.#options.clock.wallMs()
+        if (mode === 'rollback') this.#undone(changeId)
         else if (mode !== 'freeze') this.#took(changeId)
         break
       }
@@ -256,6 +263,26 @@ export class Responder implements ResponsePort {
         break
       default:
     }
+  }
+
+  /** An end gives signals no time to recover, or one person could put off every rollback with short changes. */
+  #undone(changeId: string): void {
+    const { machine, clock } = this.#options
+    const { rollback, watch = [] } = machine.reads.delivered(changeId) ?? {}
+    if (rollback?.isEnd !== true) this.#rolledBackAt = clock.wallMs()
+    else if (this.#ends.push({ at: clock.wallMs(), watch }) > tookEffectMax) this.#ends.shift()
+  }
+
+  /** As after any fresh change, a symptom that begins with an end is not blamed on a change that ran well before it. */
+  #isExplainedByEnd({ facts, alert }: BadSignal, change: LiveChange | undefined): boolean {
+    const freshSince = alert.since - aftermathMs
+    const latest = change?.rollout?.moves.at(-1)?.at ?? change?.at ?? Infinity
+    return (
+      latest < freshSince &&
+      this.#ends.some(
+        ({ at, watch }) => at >= freshSince && at <= alert.since && watch.includes(facts.name),
+      )
+    )
   }
 
   #took(changeId: string): void {

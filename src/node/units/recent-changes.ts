@@ -46,7 +46,14 @@ export class RecentChanges {
     const known = new Map<Hex16, Reach>(this.#changes.map((one) => [one.changeId, one.reach]))
     this.#changes = delivered.map((change) => {
       const { changeId, delivery, paths, overwritten, addsValues, rollback } = change
-      const now = { delivery, paths, overwritten, addsValues, rolledBackAt: rollback?.index }
+      const now = {
+        delivery,
+        paths,
+        overwritten,
+        addsValues,
+        rolledBackAt: rollback?.index,
+        isEnd: rollback?.isEnd,
+      }
       const before = known.get(changeId)
       return { ...change, reach: before?.isCurrent(now) === true ? before : new Reach(now) }
     })

@@ -24,6 +24,7 @@ import { isRollingOut, hasEnded } from '../../state-machine/state/change-index.j
 import type { ChangeRow, TallyRow } from '../../state-machine/state/records.js'
 import type { TallyView } from '../views.js'
 import { actingTriggers } from './acting-triggers.js'
+import { watchedActivations } from './latest-activations.js'
 
 /** A change that is active, or was until its rollback. */
 export interface DeliveredChange {
@@ -44,7 +45,7 @@ export interface DeliveredChange {
   readonly until?: Ms
   /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
   readonly mayFreeze: boolean
-  /** The signals that must be good for a stage to pass. Empty unless it is rolling out. */
+  /** The signals that must be good for a stage to pass. Empty unless it is rolling out, or has ended. */
   readonly watch: readonly Id[]
   /** The verdicts that would have an effect now. A pause, blame, a freeze or a closed window leaves none. */
   readonly wants: readonly TallyRow['verdict'][]
@@ -84,7 +85,8 @@ export function deliveredChange(
   const granted = grant?.triggers ?? []
   const triggers = actingTriggers(state, { paths, stages, index }, granted)
   const reports = triggers.length < granted.length ? undefined : activation.reports
-  const watched = isRollingOut(change) ? (grant?.triggers ?? reader.terms(change).watch) : []
+  const watched =
+    isRollingOut(change) || hasEnded(change) ? (grant?.triggers ?? reader.terms(change).watch) : []
   return {
     changeId,
     contentDigest,
@@ -142,12 +144,10 @@ function overwrittenOf(
   return later.length === 0 ? {} : { overwritten: Object.fromEntries(later) }
 }
 
-const latestMax = 100
-
 /** Returns every running rollout, and the changes with the latest activations and rollbacks, in order of activation. */
 export function deliveredChanges(context: ReadContext): readonly DeliveredChange[] {
-  const { writeIndex, activations, stageIndex } = context.state
-  const latest = writeIndex.latestActivations(latestMax).map((id) => activations.get(id)?.changeId)
+  const { activations, stageIndex } = context.state
+  const latest = watchedActivations(context.state).map((id) => activations.get(id)?.changeId)
   const ids = new Set([...stageIndex.rollingOut, ...latest, ...latestRolledBack(context)])
   const activatedAt = ({ delivery }: DeliveredChange): Revision => delivery.moves[0]?.index ?? 0
   return [...ids]

@@ -26,6 +26,7 @@ import {
 } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { BlameRecord } from '../../incidents/index.js'
+import { watchedActivations } from '../changes/latest-activations.js'
 
 export interface LiveChange {
   readonly changeId: Hex16
@@ -54,13 +55,10 @@ export interface LiveChange {
   }
 }
 
-/** The list is capped, because it is read whenever a signal goes bad and more suspects could not be told apart. */
-const latestMax = 100
-
 /** Returns the suspects in order of activation. */
 export function liveChanges(context: ReadContext): readonly LiveChange[] {
   const { state, reader } = context
-  return state.writeIndex.latestActivations(latestMax).flatMap((id) => {
+  return watchedActivations(state).flatMap((id) => {
     const activation = state.activations.get(id)
     const change = activation && state.changes.get(activation.changeId)
     // A rollback or a freeze has an activation row with the same change id.

@@ -74,7 +74,7 @@ export function reachOf(
   const change =
     rollback === undefined
       ? { delivery, paths, overwritten }
-      : { delivery, paths: rollback.paths, rolledBackAt: rollback.index }
+      : { delivery, paths: rollback.paths, rolledBackAt: rollback.index, isEnd: rollback.isEnd }
   const known = kept.get(changeId)
   if (known?.isCurrent(change) === true) return known
   const reach = new Reach(change)

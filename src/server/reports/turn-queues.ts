@@ -76,7 +76,7 @@ export class TurnQueues {
     const changes = (await this.#changesAt(revision)).filter(({ reach }) =>
       reach.isReadBy(question),
     )
-    const isGradual = ({ reach }: Change): boolean =>
+    const isGradual = ({ reach }: Pick<Change, 'reach'>): boolean =>
       reach.mayDeliverAfter(running) &&
       (reach.change.delivery.stages ?? reach.change.rolledBackAt) !== undefined
     if (question.isInPlace && !changes.some(isGradual)) return { state: 'free', askAgainMs: 0 }
@@ -99,6 +99,12 @@ export class TurnQueues {
     const queue = await making
     // A unit that has gone ahead no longer has a place, so the harmed ones are counted too.
     const { position = 0, lacks = [] } = queue.places.get(key) ?? {}
+    // A rollout that has not reached this unit, or that it runs already, does not slow down its other changes.
+    if (
+      question.isInPlace &&
+      lacks.every((one) => !isGradual(one) && one.reach.change.delivery.changeId !== '')
+    )
+      return { state: 'free', askAgainMs: 0 }
     const ahead = position + queue.busy.size + (lacks[0]?.harmed.length ?? 0)
     const patienceMs = strangers.eachMs * Math.min(strangers.countMax, Math.max(1, ahead))
     if (!queue.isOwn && waitedMs >= patienceMs) return { state: 'go', askAgainMs: 0 }

@@ -153,3 +153,18 @@ await t.test('an earlier value is believed only by its own receipt', async (t) =
   })
   t.strictSame(await cluster.valuesAfterAll(running), { HOST: 'a', POOL: 2 })
 })
+
+await t.test('an extended change ends although the value beneath it is held back', async (t) => {
+  const cluster = await shopCluster(t, 16)
+  cluster.write(first)
+  const running = await cluster.start()
+  cluster.write({ POOL: null })
+  for (const lasts of ['1h', '2h']) cluster.write({ POOL: 9 }, { lasts })
+  t.has(await cluster.valuesAfterAll(running), { POOL: 9 })
+  cluster.passTime(3 * 3_600_000)
+  t.strictSame(
+    [await cluster.valuesAfterAll(running), valuesOf(await cluster.start())],
+    [first, first],
+  )
+  t.equal(running.rolledBackAt, 0, 'and exec does not hurry as for a rollback')
+})

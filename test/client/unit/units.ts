@@ -23,12 +23,12 @@ export async function until(isDone: () => boolean): Promise<void> {
 export const valuesOf = ({ config }: Unit): Record<string, Json> =>
   Object.fromEntries([...config.list()].filter(([name]) => !name.startsWith(marker)))
 
-export async function shopCluster(t: Test) {
+export async function shopCluster(t: Test, level = 15) {
   const rollback = {
     plan: 'inverse',
     by: [{ count: 1, group: 'operators' }],
   } as const
-  const harness = new ReceiptHarness({ prod: { bake: { for: '1m' }, rollback } }, 15)
+  const harness = new ReceiptHarness({ prod: { bake: { for: '1m' }, rollback } }, level)
   harness.tick(minute)
   const on = await upstream(t, harness)
   const written = new Set<string>()
@@ -60,6 +60,11 @@ export async function shopCluster(t: Test) {
   return {
     ...on,
     write,
+    passTime(ms: number): void {
+      harness.tick(minute)
+      harness.tick(ms)
+      publish()
+    },
     rollBack(changeId: string): void {
       const { result } = harness.askRollback('bob', changeId)
       if (result?.kind !== 'accepted') throw new Error(JSON.stringify(result))

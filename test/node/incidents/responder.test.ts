@@ -191,3 +191,25 @@ await t.test('without a threshold a new cluster freezes only', (t) => {
   t.match(setup.harness.value(`/sys/freezes/detected-${changeId}`), { paths: ['/prod/**'] })
   t.end()
 })
+
+await t.test('an end neither delays a rollback, nor gets an older change blamed', (t) => {
+  function stateAfter(secondsBeforeEnd: number): string {
+    const setup = new IncidentHarness({ genesis: { featureLevel: 16 } })
+    const { harness } = setup
+    const { changeId: temporary } = harness.propose({
+      by: 'alice',
+      set: { '/prod/b': 1 },
+      lasts: '1h',
+    })
+    for (const by of quorum) harness.approve(by, temporary)
+    const changeId = setup.change(2)
+    setup.pass(secondsBeforeEnd, 0)
+    harness.withdraw('bob', temporary)
+    t.equal(harness.machine.reads.get('/prod/b'), undefined)
+    setup.pass(2, 0)
+    setup.pass(5, 9)
+    return harness.state(changeId)
+  }
+  t.same([stateAfter(2), stateAfter(60)], ['ROLLED_BACK', 'ACTIVE'])
+  t.end()
+})

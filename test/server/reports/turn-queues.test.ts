@@ -171,3 +171,30 @@ await t.test('a node that knows too little gives no turn', async (t) => {
   t.match(await ask([change], [], { waitedMs: 5000 }), { state: 'unknown' })
   await t.rejects(ask([change], [], { revision: 101, waitedMs: 5000 }), { code: 'NODE_STARTING' })
 })
+
+await t.test(
+  'a library takes a change at once beside a rollout that has not reached it',
+  async (t) => {
+    const stages = [
+      { labels: [{ name: 'ring', value: 'first' }], bake: '1h' },
+      { share: 100, bake: '1h' },
+    ]
+    const rollout = changeAt(8, {
+      delivery: { changeId: '8'.repeat(32), stages, moves: [{ index: 8 }] },
+    })
+    t.equal(await answers([rollout, change], 'waits waits', { isInPlace: true }), 'free free')
+    t.equal(await answers([rollout, change], 'waits waits'), 'go wait', 'restarts keep their turns')
+  },
+)
+
+await t.test('an end is not on trial as a rollback is, but harm stops it', async (t) => {
+  const ended = changeAt(10, { rollback: { index: 20, at: 0, paths: ['/prod/a'], isEnd: true } })
+  const after = async (one: DeliveredChange, first: string): Promise<string> => {
+    const units = ['waits', first].map((word, at) => unit(`shop-${at}`, kinds(10, 20)[word]))
+    return (await ask([one], units, {})).state
+  }
+  t.same(
+    [await after(undone, 'fresh'), await after(ended, 'fresh'), await after(ended, 'harmed')],
+    ['wait', 'go', 'stopped'],
+  )
+})
