@@ -8,7 +8,7 @@ import {
   type Path,
 } from '../approval/index.js'
 import { firstFew } from '../base/wording.js'
-import { canonicalText, type Json } from '../signing/index.js'
+import { canonicalText } from '../signing/index.js'
 import { fitted } from './fitted.js'
 import { withoutPlainSecrets } from './security/plain-secrets.js'
 import type { Finding, Subject, TriedChoice, TriedChoices } from './subject.js'

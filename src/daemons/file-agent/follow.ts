@@ -120,7 +120,11 @@ interface Start {
 /** During an outage, returns the remembered configuration. */
 async function readConfiguration(options: AgentOptions, local = false): Promise<Start> {
   const { plan, memory, client, reader, startWithinMs } = options
-  const how = { reader, ...(local && { local }), ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }) }
+  const how = {
+    reader,
+    ...(local && { local }),
+    ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
+  }
   try {
     const prefix = await prefixWithLayout(plan, (path) => client.get(path, how))
     const { value, revision } = await client.list(prefix, how)

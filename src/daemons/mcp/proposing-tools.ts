@@ -2,7 +2,7 @@
  * The tools that sign, always as an AI agent. There is no tool to approve or reject: the nodes would refuse it, and a
  * model does not try a tool that is not offered.
  */
-import { openStates, type Person, type ProposeBody, parseDuration} from '../../approval/index.js'
+import { openStates, type Person, type ProposeBody, parseDuration } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'

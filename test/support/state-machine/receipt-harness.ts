@@ -17,6 +17,7 @@ export { founders, quorum } from './audit-harness.js'
 
 export class ReceiptHarness extends AuditHarness {
   #store: AuditLogStore | null = null
+  #appended: Promise<unknown> = Promise.resolve()
   #stored = 0
   #witness: Cosigner | null = null
 
@@ -113,13 +114,19 @@ export class ReceiptHarness extends AuditHarness {
     return { kind: 'genesis', clusterId: this.clusterId, restores: this.restores }
   }
 
-  async #auditLog(): Promise<AuditLogStore> {
+  /** Receipts that are asked for together must not append the same leaves twice. */
+  #auditLog(): Promise<AuditLogStore> {
+    return (this.#appended = this.#appended.then(() => this.#appendLeaves()))
+  }
+
+  async #appendLeaves(): Promise<AuditLogStore> {
     if (this.#store === null) {
       this.#store = new MemoryAuditLogDisk().open()
       await this.#store.startAt({ size: 0, frontier: [] })
     }
-    await this.#store.append(this.leaves.slice(this.#stored))
-    this.#stored = this.leaves.length
+    const leaves = this.leaves.slice(this.#stored)
+    this.#stored += leaves.length
+    await this.#store.append(leaves)
     return this.#store
   }
 }

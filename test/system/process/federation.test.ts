@@ -120,6 +120,39 @@ await t.test('a partly replaced change comes whole, or fails until people settle
   t.match(await openHere(), ['eu: Correct', /partly replaced there by .*: Move/])
 })
 
+await t.test(
+  'routine changes stay there, and what they have covered comes afterwards',
+  async (t) => {
+    await follow('/prod/web/')
+    await eu.carry('Allow', {
+      '/sys/standing/debug': approvalOf(Date.now(), [listed('/prod/web/level', 'debug')]),
+    })
+    await eu.carry('Lasting', { '/prod/web/level': 'info', '/prod/web/pool': 5 })
+    const use = async (...words: string[]): Promise<string> => {
+      const used = await eu.countersign(
+        'propose',
+        '--set=/prod/web/level=debug',
+        '--as=bob',
+        ...words,
+      )
+      if (!used.ok) throw new Error(used.error.message)
+      return String(used.result['changeId'])
+    }
+    await use('--for=1h')
+    const extension = await use('--for=2h')
+    t.match(await once(), { code: 0, text: /until that ends[^]*a temporary change/ })
+    t.same(await openHere(), [])
+    await eu.countersign('withdraw', extension, '--as=bob')
+    t.match(await once(), { code: 0 })
+    t.same(await openHere(), ['eu: Lasting'])
+    await approve((await us.client.listChanges({ states: ['OPEN'] })).value[0]?.changeId ?? '')
+    await use()
+    await eu.carry('Later', { '/prod/web/pool': 6 })
+    t.match(await once(), { code: 0, text: /a use of a standing approval/ })
+    t.same([await openHere(), await valueHere('/prod/web/level')], [['eu: Later'], 'info'])
+  },
+)
+
 await t.test('the mark of a false alarm comes along', async (t) => {
   const at = '/prod/maps/api_key'
   await follow('/prod/maps/')
@@ -199,36 +232,3 @@ await t.test('a cluster that is gone stops nobody', async (t) => {
   await us.carry('By ourselves', { '/prod/all/limit': 30 })
   t.equal(await valueHere('/prod/all/limit'), 30)
 })
-
-await t.test(
-  'routine changes stay there, and what they have covered comes afterwards',
-  async (t) => {
-    await follow('/prod/web/')
-    await eu.carry('Allow', {
-      '/sys/standing/debug': approvalOf(Date.now(), [listed('/prod/web/level', 'debug')]),
-    })
-    await eu.carry('Lasting', { '/prod/web/level': 'info', '/prod/web/pool': 5 })
-    const use = async (...words: string[]): Promise<string> => {
-      const used = await eu.countersign(
-        'propose',
-        '--set=/prod/web/level=debug',
-        '--as=bob',
-        ...words,
-      )
-      if (!used.ok) throw new Error(used.error.message)
-      return String(used.result['changeId'])
-    }
-    await use('--for=1h')
-    const extension = await use('--for=2h')
-    t.match(await once(), { code: 0, text: /until that ends[^]*a temporary change/ })
-    t.same(await openHere(), [])
-    await eu.countersign('withdraw', extension, '--as=bob')
-    t.match(await once(), { code: 0 })
-    t.same(await openHere(), ['eu: Lasting'])
-    await approve((await us.client.listChanges({ states: ['OPEN'] })).value[0]?.changeId ?? '')
-    await use()
-    await eu.carry('Later', { '/prod/web/pool': 6 })
-    t.match(await once(), { code: 0, text: /a use of a standing approval/ })
-    t.same([await openHere(), await valueHere('/prod/web/level')], [['eu: Later'], 'info'])
-  },
-)

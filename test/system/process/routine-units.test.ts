@@ -25,7 +25,7 @@ function start(command: string, ...words: readonly string[]): void {
     [programPath, command, `--dir=${directory}`, '--timeout=2m', ...words],
     {
       cwd: directory,
-      stdio: ['pipe', 'ignore', 'inherit'],
+      stdio: ['pipe', 'ignore', 'ignore'],
     },
   )
   const ended = once(child, 'close')
@@ -69,7 +69,8 @@ async function allRun(value: string): Promise<void> {
   await cluster.until(
     'their reports',
     () => client.adoption({ changeIds: [changeId] }),
-    ({ value: [found] }) => found?.applied === units.length,
+    ({ value: [found] }) =>
+      found?.of === 'rollback' ? found.isComplete : found?.applied === units.length,
   )
 }
 
