@@ -77,7 +77,10 @@ export function assess(
   const own = rate(subject, analyses)
   const plans = planSubjects(subject)
   const planned = plans.map((each) => rate(each, analysesOfPlan))
-  const chosen = choiceSubjects(subject).map((each) => rate(each, analysesOfPlan))
+  // The model is trained for each rating, which is wasted until its prediction counts.
+  const isLearned = (own.forecast?.labels ?? 0) >= labelsMin
+  const ofChoices = isLearned ? analysesOfPlan : { find: analysesOfPlan.find }
+  const chosen = choiceSubjects(subject).map((each) => rate(each, ofChoices))
   const later = [...planned, ...chosen]
   const found = [
     ...own.found,

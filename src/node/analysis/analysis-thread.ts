@@ -21,6 +21,8 @@ import { headOf, SubjectSender } from './subject-data.js'
 const timeoutMs = 20_000
 /** Added for each path, so that a large change is rated on a busy machine too. */
 const timeoutPerPathMs = 15
+/** Each choice of a standing approval is a small analysis, of about 70 ms in a service with 1,500 settings. */
+const timeoutPerChoiceMs = 300
 /** By default V8 lets each thread's young generation grow to 48 MiB, and keeps that memory. */
 const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
@@ -89,7 +91,9 @@ export class AnalysisThread {
       if (this.#thread !== thread) throw new Error('The thread has ended.')
       thread.postMessage(request)
       const signal = AbortSignal.timeout(
-        timeoutMs + timeoutPerPathMs * (subject?.edits.length ?? 0),
+        timeoutMs +
+          timeoutPerPathMs * (subject?.edits.length ?? 0) +
+          timeoutPerChoiceMs * (subject?.choices?.tried.length ?? 0),
       )
       return ((await once(thread, 'message', { signal })) as [Reply<Result>])[0]
     } catch (cause) {
