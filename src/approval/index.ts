@@ -282,6 +282,7 @@ export {
   coversOps,
   mayUse,
   pathsOfStanding,
+  quorumOfForm,
   sharesPath,
   spelledValues,
 } from './rules/standing.js'

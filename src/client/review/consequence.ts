@@ -9,6 +9,7 @@ import {
   isSystemPath,
   isVetoed,
   lengthInWords,
+  quorumOfForm,
   ratifyingRules,
   ratifyWithinMs,
   features,
@@ -359,7 +360,17 @@ function quorumOf(
   approversMin: number,
 ): Quorum {
   const tier = asked.change.tier === 'none' ? 'low' : asked.change.tier
-  return evaluateQuorum({ rules, tier, governed: governedOf(asked), approvers, approversMin })
+  const quorum = evaluateQuorum({
+    rules,
+    tier,
+    governed: governedOf(asked),
+    approvers,
+    approversMin,
+  })
+  // A choice is active without approvals, so every other use of a standing approval is that of a form.
+  const isOfForm =
+    asked.opened.body.standing !== undefined && asked.change.activation?.counted.length !== 0
+  return isOfForm ? quorumOfForm(quorum, rules, tier) : quorum
 }
 
 function governedOf({ groups }: ChangeContext): { group(name: Id): Group } {

@@ -14,6 +14,11 @@ import {
 import type { ChangeView } from '../../../src/queries/views.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { activeEmergency, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
+import {
+  asPipeline,
+  routineHarness,
+  RoutineScene,
+} from '../../support/state-machine/routine-scene.js'
 import { startRollout, plan, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import {
   group,
@@ -247,4 +252,14 @@ await t.test('under any rules: what is offered is accepted, and does what was to
     { numRuns: casesOf(240) },
   )
   t.same([...seen].sort(), ['activates', 'approves', 'closes', 'recorded', 'reopens', 'rolls-back'])
+})
+
+await t.test('the one approval that the use of a form needs activates it', async (t) => {
+  const harness = routineHarness()
+  const scene = new RoutineScene(harness, 'images')
+  scene.allowImages()
+  t.equal(scene.use({ 'staging/image': 'shop/web:2' }, asPipeline), 'OPEN')
+  const { effect } = consequenceOf('approve', standingOf(harness, scene.last), 'bob', timeText)
+  harness.approve('bob', scene.last)
+  t.same([effect, harness.state(scene.last)], ['activates', 'ACTIVE'])
 })
