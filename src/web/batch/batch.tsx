@@ -34,7 +34,7 @@ export function Batch() {
 
 interface RoundProps {
   readonly signer: Signer
-  /** Reads anew what waits. */
+  /** Reads again what waits. */
   readonly again: () => void
 }
 

@@ -86,7 +86,7 @@ interface ExtendProps {
   readonly signer: Signer
 }
 
-/** Starts the time anew, as another use of the same standing approval. */
+/** Starts the time again, as another use of the same standing approval. */
 function Extend({ changeId, forMs, approval, signer }: ExtendProps) {
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const obstacle = useObstacles()('propose')
