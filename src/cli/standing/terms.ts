@@ -46,10 +46,12 @@ export async function readTerms(
   }
   const perDay = options.perDay ?? kept?.perDay ?? defaultPerDay
   if (perDay > limits.usesPerDayMax) throw usage(`--per-day is at most ${limits.usesPerDayMax}.`)
+  const until = await readUntil(session, options.until, earlier)
   return {
     people,
     groups,
-    until: await readUntil(session, options.until, earlier),
+    // A renewal that only lifts a suspension must still differ, or its review would be empty.
+    until: until === kept?.until ? until - 1 : until,
     perDay,
     stages: hasForms || (options.stages ?? kept?.stages === 'required') ? 'required' : 'none',
     ...definedFields({ lasts: options.for === undefined ? kept?.lasts : parseLasts(options.for) }),

@@ -103,7 +103,7 @@ await t.test('a use has the stages of the rules only if its approval asks for th
   const { carry, said, write } = await shopTeam(t)
   write(
     'staged.yaml',
-    'name: staged\nrules:\n  - {id: shop, paths: [/prod/shop/**], stages: ["10%:5m", "100%:5m"]}',
+    'rules:\n  - {id: shop, paths: [/prod/shop/**], stages: ["10%:5m", "100%:5m"]}',
   )
   await carry('propose --title Stages --set-file /sys/policies/staged=staged.yaml')
   await carry(scale)
