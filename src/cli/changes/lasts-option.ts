@@ -1,6 +1,7 @@
 /** `--for`, which makes a change temporary. */
 import { isId, limits } from '../../approval/index.js'
-import { usage } from '../../base/failures.js'
+import type { CountersignError } from '../../base/errors.js'
+import { usage, withAdvice } from '../../base/failures.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
 import type { ChangeRequest } from '../../client/changes/index.js'
 import { readCurrent } from '../../client/index.js'
@@ -61,4 +62,11 @@ export async function splitFor(
   }
   if (lengths.length > 1) throw usage('A change has only one end.', 'Give --for one duration.')
   return { services, ...endOf(lengths[0]) }
+}
+
+/** The nodes name the signed field, which the author knows as `--for`. */
+export function withLastsAdvice(error: CountersignError): CountersignError {
+  if (error.code !== 'BODY_INVALID' || !error.message.startsWith('lasts ')) return error
+  const next = 'For a change without an end, leave it out. See docs/temporary-changes.md.'
+  return withAdvice(error, next, error.message.replace('lasts', '--for'))
 }

@@ -220,7 +220,17 @@ export function explainClosed(
   error: CountersignError,
 ): CountersignError {
   const { activation: _record, ...details } = error.details
-  const { activatedIndex } = found.change
+  const { activatedIndex, changeId, end } = found.change
+  if (end?.state === 'ended' || end?.state === 'extended') {
+    const next =
+      end.state === 'ended' ? 'There is nothing left to do.' : 'Name that change instead.'
+    return failure(
+      'NOT_OPEN',
+      `Change ${shortId(changeId)} ${endText(end, timeText)}.`,
+      next,
+      details,
+    )
+  }
   return new CountersignError('NOT_OPEN', error.message, {
     cause: error,
     details: {

@@ -47,6 +47,7 @@ import { useLines } from '../present/use.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
+import { withLastsAdvice } from './lasts-option.js'
 import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-hint.js'
 import type { Awaited } from './wait.js'
@@ -128,7 +129,7 @@ async function confirmUnchanged(
       : shown.preview
     if (asks && preview?.result.kind === 'refused') {
       output.note(news)
-      throw CountersignError.fromRefusal(preview.result.refusal)
+      throw withLastsAdvice(CountersignError.fromRefusal(preview.result.refusal))
     }
     refuseUntimely(preview, !asks)
     const { revision, title } = shown.message.body
@@ -202,7 +203,7 @@ async function throwConflict(
   compose: () => Promise<ComposedChange>,
 ): Promise<never> {
   const error = CountersignError.from(thrown)
-  if (!conflictCodes.has(error.code)) throw error
+  if (!conflictCodes.has(error.code)) throw withLastsAdvice(error)
   const lines = await compose()
     .then((now) => movedLines(client, shown, now))
     .catch(() => [])

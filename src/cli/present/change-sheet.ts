@@ -1,4 +1,4 @@
-import { isOpen, restoreId, unitReportsTrigger } from '../../approval/index.js'
+import { isOpen, isStandingPath, restoreId, unitReportsTrigger } from '../../approval/index.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -106,7 +106,8 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
     isBrief && retreats.has(word) ? [] : warningLines(change, style),
     ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
-    word === 'reject' || (isBrief && isUsualRollback)
+    // A standing approval is suspended, and never rolled back.
+    word === 'reject' || change.paths.some(isStandingPath) || (isBrief && isUsualRollback)
       ? []
       : rollbackLines(change.wayBack, { ...options, isStaged }),
     revokedKeyLines(change, style),

@@ -184,6 +184,7 @@ export async function prepareChanges(
         'requestedBy',
         'stages',
         'schedule',
+        'lasts',
         'dependsOn',
         'rollback',
         ...(single ? [] : (['activate'] as const)),
@@ -214,7 +215,15 @@ function termsOf(earlier: EarlierChange | undefined): Partial<ChangeRequest> {
   if (earlier === undefined) return {}
   const request = requestOf(earlier.opened, true)
   return {
-    ...definedFields(request, ['notBefore', 'activate', 'open', 'use', 'dependsOn', 'asserts']),
+    ...definedFields(request, [
+      'notBefore',
+      'activate',
+      'open',
+      'use',
+      'lasts',
+      'dependsOn',
+      'asserts',
+    ]),
     // A plan with values of its own was made for the earlier paths.
     ...(request.rollback?.ops === undefined && definedFields(request, ['rollback'])),
     ...(earlier.change.revision > 1 && definedFields(request, ['stages', 'isPlanCopied'])),

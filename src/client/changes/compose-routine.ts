@@ -80,6 +80,8 @@ async function composeUnderApproval(
     if (result?.kind !== 'refused') return { ...use, remarks: [] }
     const why = escapeSentence(plainWords(result.refusal.message))
     remarks.push(why.startsWith(name) ? why : `${name} cannot be used now. ${why}`)
+    if (result.refusal.code === 'SUSPENDED')
+      remarks.push(`To propose its renewal: countersign allow ${approval.name} --renew`)
     code = result.refusal.code
   }
   if (remarks.length === 0) pushAll(remarks, found.misses)

@@ -5,6 +5,7 @@ import {
   replacedAt,
   type Hex16,
   type Ms,
+  type Op,
   type ProposeBody,
   type Tier,
 } from '../../approval/index.js'
@@ -111,13 +112,26 @@ export function titleOf(request: Pick<ProposalRequest, 'title' | 'reason'>): str
 
 const { titleBytesMax } = limits
 
+/** The default title of the use of a standing approval. */
+export function titleOfWrites(ops: readonly (Op | ProposedOp)[]): string {
+  const writes = ops.map((op) =>
+    'value' in op && typeof op.value !== 'object'
+      ? `${op.path} to ${canonicalText(op.value).replace(/^"([\w.:/@-]+)"$/, '$1')}`
+      : op.path,
+  )
+  return titleOf({ reason: `Set ${writes.join(', ')}` }) ?? ''
+}
+
 /** Turns an existing revision into a request, as the starting point for a next revision or a similar change. */
 export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): ProposalRequest {
   const { body, values, rationale } = opened
   const notSecret = falseAlarmsOf(opened)
+  // A default title names the values, so it would misstate other ones.
+  const isOutdated =
+    opsAreReplaced && body.standing !== undefined && body.title === titleOfWrites(body.ops)
   return {
     ops: opsAreReplaced ? [] : opsOfRevision(body, values),
-    title: body.title,
+    ...(!isOutdated && { title: body.title }),
     ...definedFields({ reason: withoutFalseAlarms(rationale) }),
     ...(notSecret.length > 0 && { notSecret }),
     // Drop the asserted revisions, so that they are read again. The restore epoch is asserted automatically.

@@ -17,11 +17,11 @@ import {
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { actionsText, choosersText } from '../../describe/index.js'
-import { canonicalText, compareCodeUnits } from '../../signing/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
 import type { ProposedOp } from '../messages.js'
 import { entriesAt } from '../raw.js'
 import type { CountersignClient } from '../types.js'
-import { titleOf, type ProposalRequest } from './request.js'
+import { titleOf, titleOfWrites, type ProposalRequest } from './request.js'
 
 export interface NamedStanding {
   readonly name: Id
@@ -90,15 +90,6 @@ export function requestOfUse<Request extends ProposalRequest>(
     ...definedFields({ lasts: request.lasts ?? document.lasts }),
     ...(document.stages === 'none' && { isUnstaged: true }),
   }
-}
-
-function titleOfWrites(ops: readonly ProposedOp[]): string {
-  const writes = ops.map((op) =>
-    'value' in op && typeof op.value !== 'object'
-      ? `${op.path} to ${canonicalText(op.value).replace(/^"([\w.:/@-]+)"$/, '$1')}`
-      : op.path,
-  )
-  return titleOf({ reason: `Set ${writes.join(', ')}` }) ?? ''
 }
 
 /** Returns the ops as the approval covers them. A typed `5` or `false` also stands for that text, as in a .env file. */

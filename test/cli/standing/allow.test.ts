@@ -103,7 +103,7 @@ await t.test('a use has the stages of the rules only if its approval asks for th
   const { carry, said, write } = await shopTeam(t)
   write(
     'staged.yaml',
-    'rules:\n  - {id: shop, paths: [/prod/shop/**], stages: ["10%:5m", "100%:5m"]}',
+    'format: 1\nrules:\n  - {id: shop, paths: [/prod/shop/**], stages: [{share: 10, bake: 5m}, {share: 100, bake: 5m}]}',
   )
   await carry('propose --title Stages --set-file /sys/policies/staged=staged.yaml')
   await carry(scale)
@@ -111,6 +111,16 @@ await t.test('a use has the stages of the rules only if its approval asks for th
   await carry('allow scale --renew --stages')
   t.match(await said(setReplicas(6)), /at once, first for 10[^]*ACTIVE/)
 })
+
+await t.test(
+  'a copy with another value does not keep a title that names the old one',
+  async (t) => {
+    const { carry, json, said } = await shopTeam(t)
+    await carry(scale)
+    const id = String((await json(setReplicas(5))).result['changeId'])
+    t.match(await said(`${setReplicas(6)} --like ${id}`), 'Set /prod/shop/replicas to 6')
+  },
+)
 
 await t.test('mistakes are refused with the next step', async (t) => {
   const { carry, said } = await shopTeam(t)

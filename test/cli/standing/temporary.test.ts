@@ -63,6 +63,7 @@ await t.test('one person extends a use, and ends it without suspending anything'
     /return at once[^]*ENDED/,
   )
   t.equal(await valueOf('log_level'), 'info')
+  t.match(await said(`withdraw ${String(result['changeId'])}`), 'was ended early by carol')
   t.match(await said('allow'), 'debug: in force')
 })
 
@@ -90,7 +91,9 @@ await t.test('a wrong duration is refused', async (t) => {
   for (const [length, text] of [
     ['0s', 'from 1 second to 90 days'],
     ['91d', 'from 1 second to 90 days'],
+    ['1m --stage 10%:5m --stage 100%:5m', '--for must be longer than the 5m'],
     ['2', 'not a duration'],
+    ['2h --seal /prod/shop/token', 'No service was invited to read /prod/shop/token'],
     ['shop', 'needs --seal'],
     ['1h --for 2h', 'only one end'],
   ] as const) {

@@ -9,14 +9,12 @@ import { openHomes, wordsOf, type Started } from './homes.js'
 
 const page = readRepositoryFile('docs/first-week.md')
 const homes = await openHomes(t)
-const [steps = [], optionalSteps = []] = page
-  .split('## Optional')
-  .map((part) =>
-    [...part.matchAll(/^([\w-]+)\$ countersign (.*)$/gm)].map(([, who = '', line = '']) => ({
-      who,
-      line,
-    })),
-  )
+const [steps = [], optionalSteps = []] = page.split('## Optional').map((part) =>
+  [...part.matchAll(/^([\w-]+)\$ countersign (.*)$/gm)].map(([, who = '', line = '']) => ({
+    who,
+    line,
+  })),
+)
 /** What the addresses and the words in capitals stand for in this run. */
 const actual = new Map(['5', '11', '12', '13'].map((n) => [`10.0.0.${n}`, loopbackHosts(1).join()]))
 /** The last command at each prompt. */
