@@ -121,7 +121,7 @@ function splitSetting(text: string, example: string): readonly [path: string, re
   const path = text.slice(0, at)
   if (isPath(path)) return [path, text.slice(at + 1)]
   throw badInput(
-    `"${path}" is not a path.`,
+    `"${text.slice(0, at)}" is not a path.`,
     'A standing approval names each path exactly, such as /prod/shop/replicas.',
   )
 }

@@ -105,8 +105,8 @@ function coveredOps(
   const spellings = (approval.choices ?? [[]]).map((choice) =>
     puts.map((op, at) => {
       const [allowed, { value }] = [choice[at], op]
-      const stays = typeof value === 'object' || (allowed && allowsValue(allowed, value))
-      return stays === true ? op : { ...op, value: String(value as number) }
+      if (typeof value === 'object' || (allowed && allowsValue(allowed, value))) return op
+      return { ...op, value: String(value) }
     }),
   )
   return [puts, ...spellings].find((ops) => coversOps(approval, ops))
