@@ -236,13 +236,16 @@ const rejected: readonly (readonly [kind: string, ...Story[]])[] = [
 ]
 
 async function objectionsTo(stories: readonly Story[]): Promise<readonly string[]> {
-  const floor = { config: 2, sys: 2, lowRisk: ['/low/**'], lowRiskPipelines: 'allow' }
+  const minimum = { config: 2, sys: 2, lowRisk: ['/low/**'], lowRiskPipelines: 'allow' }
   const nothing = (): Promise<never[]> => Promise.resolve([])
-  const model = new Model(new Ledger(genesis, { floor, coolOff: '0s', createdAt: 0 }, []), {
-    settings: nothing,
-    file: nothing,
-    spellings: () => [],
-  })
+  const model = new Model(
+    new Ledger(genesis, { floor: minimum, coolOff: '0s', createdAt: 0 }, []),
+    {
+      settings: nothing,
+      file: nothing,
+      spellings: () => [],
+    },
+  )
   for (const entry of stories.flat()) await model.follow(entry)
   return [...new Set(model.faults.map(({ kind }) => kind))]
 }

@@ -17,7 +17,7 @@ export function setClockBack(ledger: Ledger, now: number): void {
       if (signature.word === 'detect' && signature.at > now) Object.assign(signature, { at: 0 })
       clamp(signature, 'at')
     }
-    // The uses of that day are counted anew, because a quorum has given it back.
+    // The uses of that day are counted again, because a quorum has given it back.
     change.grants?.usedAt.splice(0)
     if (change.endsAt !== undefined)
       change.endsAt = Math.min(change.endsAt, now + ms(change.proposal.lasts))

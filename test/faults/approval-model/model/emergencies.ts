@@ -15,13 +15,27 @@ export function* checkReversible(it: Case): Objections {
 }
 
 /** A lapse ends an emergency, or a rollout that keeps the value of one for the readers outside its stages. */
-export function* checkLapse({ government, change }: Case): Objections {
+export function* checkLapse({ ledger, government, change }: Case): Objections {
   if (isUnratified(change)) return
+  if (isStalled(ledger, change) && government.excuses('a pause prolongs no ended value')) return
   const isInTheWay =
     isRollingOut(change) &&
     [...change.writes.values()].some(({ previous }) => isUnratified(previous?.restsOn))
   if (!isInTheWay || !government.excuses('a lapse first ends what lies over it'))
     yield ['rollback that nobody asked for', 'no review is open']
+}
+
+/** The rollout keeps an ended value for some readers, and a person or a later write has paused it. */
+function isStalled({ writes }: Ledger, change: Change): boolean {
+  const own = [...change.writes]
+  const wasPaused =
+    change.signatures.some(({ action }) => action === 'pause') ||
+    own.some(([path, write]) => writes.get(path) !== write)
+  return (
+    isRollingOut(change) &&
+    wasPaused &&
+    own.some(([path, { previous }]) => replacedBy(change, path) !== previous)
+  )
 }
 
 export function* checkRevival({ government, change: target, written }: Case): Objections {

@@ -35,7 +35,7 @@ export const standingExceptions = {
   ),
   'the way back stays open': since(
     16,
-    'After a rollback or an incident, a suspended approval still allows the way back.',
+    'After a rollback or an incident, a suspended approval still allows a return to the previous values.',
   ),
   'a rollback overwrites choices': since(
     16,
@@ -53,6 +53,7 @@ export const standingExceptions = {
     16,
     'Readers that a later rollout has not reached keep the value until that rollout ends.',
   ),
+  'a pause prolongs no ended value': since(16, 'If it is paused, it is rolled back.'),
 
   // Clock resets
   'a clock reset passes a freeze': always(

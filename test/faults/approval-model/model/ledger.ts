@@ -50,7 +50,7 @@ export interface Change {
   /** The standing approval that it has put, or that it has used. */
   grants?: Approval
   uses?: Approval
-  /** For a way back: the standing approvals that were suspended at that time. */
+  /** For a choice that goes back: the standing approvals that were suspended at that time. */
   wentBackUnder?: readonly Approval[]
   isBlamed?: boolean
   /** For a temporary change: when its time is over, whether it is, and whether the product has acted on that. */

@@ -31,7 +31,7 @@ export function* checkSender(government: Government, change: Change, sent: Signa
     yield [`${word} with the wrong key`, `${by} may not send it`]
   }
   if (change.authors.includes(by)) return
-  // Who may end a temporary change early is judged when it ends.
+  // Who may end a temporary change early is checked when it ends.
   if (word === 'withdraw' && change.activated && change.proposal.lasts !== undefined) return
   if (!government.isInScope(by, Object.keys(change.proposal.set)))
     yield [`${word} out of scope`, `${by} has no say on these paths`]

@@ -38,14 +38,14 @@ export function* suspendBy(ledger: Ledger, change: Change, sent: Signature): Obj
 export function* checkNotSuspended(it: Case, approval: Approval): Objections {
   const { suspended, terms } = approval
   if (suspended === undefined) return
-  const mayGoBack = suspended !== 'wholly' && terms.choices !== undefined && isWayBack(it, approval)
+  const mayGoBack = suspended !== 'wholly' && terms.choices !== undefined && goesBack(it, approval)
   if (mayGoBack && it.government.excuses('the way back stays open'))
     it.change.wentBackUnder = approvalsIn(it.ledger).filter((one) => one.suspended)
   else yield ['use while suspended', `it is suspended ${suspended}`]
 }
 
-/** Going back from a way back would go forward again, and so one use would make the next possible. */
-function isWayBack({ ledger, change, written }: Case, approval: Approval): boolean {
+/** Going back twice would go forward again, and so one use would make the next possible. */
+function goesBack({ ledger, change, written }: Case, approval: Approval): boolean {
   return (
     change.proposal.lasts === undefined &&
     Object.entries(written).every(([path, content]) => {
