@@ -116,7 +116,9 @@ export class ReceiptHarness extends AuditHarness {
 
   /** Receipts that are asked for together must not append the same leaves twice. */
   #auditLog(): Promise<AuditLogStore> {
-    return (this.#appended = this.#appended.then(() => this.#appendLeaves()))
+    const store = this.#appended.then(() => this.#appendLeaves())
+    this.#appended = store
+    return store
   }
 
   async #appendLeaves(): Promise<AuditLogStore> {
