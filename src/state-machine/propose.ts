@@ -46,7 +46,7 @@ import { activateNow } from './activation.js'
 import { checkStandingApproval } from './standing/reach.js'
 import { checkUse, isChoice, checkNotIdle } from './standing/use.js'
 import type { Parts } from './state/config-tree.js'
-import { checkTemporary } from './temporary/begin.js'
+import { checkTemporary, checkKeepsChoiceWhole } from './temporary/begin.js'
 import { findExtended } from './temporary/extension.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
@@ -91,7 +91,8 @@ export function propose(
     checkPlannedFiles(state, body, admitted.messageDigest, admitted.parts) ??
     (isChosen
       ? (checkNotIdle(state, body) ?? checkStaged(context, body, binding))
-      : checkDemands(context, body, binding, admitted.parts))
+      : (checkKeepsChoiceWhole(state, body) ??
+        checkDemands(context, body, binding, admitted.parts)))
   if (refused !== null) return refuse(refused)
   const origin = checkForeignProof(context, body, admitted.parts)
   if (origin?.kind === 'refused') return origin

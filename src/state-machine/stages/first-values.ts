@@ -50,7 +50,11 @@ function hasOtherReader({ governance }: State, own: Id, prefix: string): boolean
   )
 }
 
-function wasWritten({ writes, writeIndex }: State, prefix: string, index: Revision): boolean {
+export function wasWritten(
+  { writes, writeIndex }: State,
+  prefix: string,
+  index: Revision,
+): boolean {
   const hadValue = (path: Path): boolean => (writeIndex.revisionAfter(path, 0) ?? Infinity) < index
   // A mapping at the folder, or above it, can hold its settings. A layout above it makes it a section of a file.
   for (let end = prefix.length - 1; end > 0; end = prefix.lastIndexOf('/', end - 1)) {

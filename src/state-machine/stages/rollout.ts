@@ -10,7 +10,7 @@ import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/
 import type { State } from '../state/state.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { loadValues } from '../state/large-change.js'
-import { retryLapsesUnder } from '../rollback/rests-on.js'
+import { retryLapsesUnder, findUnfinishedBefore } from '../rollback/rests-on.js'
 
 export function requireStagedActivation(
   state: State,
@@ -75,15 +75,19 @@ export function beginRollout(
  */
 export function pauseOverwritten(
   context: ApplyContext,
-  { changeId: emergency, paths }: ChangeRow,
+  { changeId: emergency, paths, isChoice }: ChangeRow,
 ): void {
   const { changes, stageIndex } = context.state
   for (const changeId of [...stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = changes.get(changeId)
     if (!isRollingOut(change) || change.rollout.paused !== undefined) continue
-    if (change.paths.some((path) => atPath(paths, path))) {
-      pause(context, change, { by: [], emergency })
-    }
+    // A path pauses it only once, or regular scaling would keep it from finishing.
+    const isOverwritten = isChoice
+      ? paths.some(
+          (path) => findUnfinishedBefore(context.state, context, path)?.changeId === changeId,
+        )
+      : change.paths.some((path) => atPath(paths, path))
+    if (isOverwritten) pause(context, change, { by: [], emergency })
   }
 }
 

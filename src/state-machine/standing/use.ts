@@ -29,6 +29,9 @@ import {
 import { checkReach } from './reach.js'
 import { sortedIds } from '../../approval/governed.js'
 import { shortId } from '../../base/short-id.js'
+import { atPath } from '../../approval/forms/path-list.js'
+import { wasWritten } from '../stages/first-values.js'
+import { folderOfPath } from '../../approval/layouts/place.js'
 
 export function isChoice({ governance }: State, { standing }: ProposeBody): boolean {
   return standing !== undefined && governance.standing.get(standing)?.choices !== undefined
@@ -52,7 +55,9 @@ export function checkUse(
     checkInForce(context, standing, { goesBack: goesBack(state, standing, body) }) ??
     checkStillApproved(context, standing, binding) ??
     (document.forms === undefined
-      ? (checkTime(state, binding) ?? checkStagesOfChoice(context, standing, body, binding))
+      ? (checkTime(state, binding) ??
+        checkFirstValues(state, body) ??
+        checkStagesOfChoice(context, standing, body, binding))
       : checkFormsAllowed(name, constants.genesis.floor, binding.effect))
   )
 }
@@ -93,6 +98,19 @@ function checkTime(
   const next = nextOpening(rules, logTime)
   if (next === logTime) return frozenFor(governance.freezes.values(), 'config', effect, logTime)
   return refusal('OUTSIDE_WINDOW', machineText.outsideWindow, next === null ? undefined : { next })
+}
+
+/** Units that wait for their first values would start with nothing but the chosen ones. */
+function checkFirstValues(state: State, { ops }: ProposeBody): Refusal | null {
+  for (const { path } of ops) {
+    const staged = findUnfinishedBefore(state, { index: Infinity }, path)
+    const folder = `${folderOfPath(path)}/`
+    if (staged === undefined || wasWritten(state, folder, staged.modRevision)) continue
+    if (state.changes.get(staged.changeId)?.paths.every((each) => atPath(ops, each))) continue
+    const message = `The first values of ${folder} are rolling out. Wait for the last stage of change ${shortId(staged.changeId)}, or roll it back.`
+    return refusal('OVERLAPS_BAKE', message)
+  }
+  return null
 }
 
 function frozenFor(

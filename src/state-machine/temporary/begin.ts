@@ -14,6 +14,8 @@ import type { End, Temporary } from '../state/records.js'
 import { findExtended } from './extension.js'
 import { sortedIds } from '../../approval/governed.js'
 import { mayAlterReaders } from '../readers/same-readers.js'
+import { atPath } from '../../approval/forms/path-list.js'
+import { shortId } from '../../base/short-id.js'
 
 /** Runs at proposal and before activation. */
 export function checkTemporary(context: ReadContext, body: ProposeBody): Refusal | null {
@@ -54,6 +56,27 @@ function checkRunningChoices(state: State, body: ProposeBody): Refusal | null {
   if (own.length < most) return null
   const message = `${body.person} has ${most} temporary choices that have yet to end. Withdraw one first.`
   return refusal('QUOTA_EXCEEDED', message, { quota: 'temporary', most })
+}
+
+/**
+ * Refuses to write only some paths of a temporary choice, because the others would then return alone. Urgent changes
+ * are exempt. A choice makes open changes stale, so this is checked only at proposal.
+ */
+export function checkKeepsChoiceWhole(state: State, body: ProposeBody): Refusal | null {
+  if (body.kind !== 'config' || body.origin !== undefined) return null
+  for (const changeId of sortedIds(state.changeIndex.temporary)) {
+    const choice = state.changes.get(changeId)
+    if (!choice?.isChoice || choice.paths.length === 1) continue
+    const held = choice.paths.filter(
+      (path) => findTemporaryBefore(state, path, Infinity)?.changeId === changeId,
+    )
+    const left = held.filter((path) => !atPath(body.ops, path))
+    if (left.length === 0 || left.length === held.length) continue
+    const id = shortId(changeId)
+    const message = `The temporary change ${id} has set these paths together with ${left.join(', ')}, which would return alone at its end. Set all of them, or end it first: \`countersign withdraw ${id}\`.`
+    return refusal('TRANSITION_NOT_ALLOWED', message, { changeId })
+  }
+  return null
 }
 
 /** Returns the temporary changes whose values the readers outside a rollout will keep. Call it before the writes. */

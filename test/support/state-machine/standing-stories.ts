@@ -413,4 +413,30 @@ export const standingStories: readonly RoutineStory[] = [
       return [scene.use({ a: 1 }), scene.propose({ a: 50 }), scene.use({ a: 1 })]
     },
   ],
+  [
+    'a resumed rollout is not paused again for a value that it has already lost',
+    [
+      [4, 1],
+      [4, 50],
+    ],
+    (scene) => {
+      scene.allow()
+      const rollout = scene.set({ a: 50, b: 50 }, { stages: twoStages })
+      scene.use({ a: 3 })
+      scene.harness.steer('resume', 'alice', rollout)
+      scene.use({ a: 4 })
+      return [scene.after(1), scene.after(2 * hour)]
+    },
+  ],
+  [
+    'a choice does not run ahead of the first values of its service',
+    ['OVERLAPS_BAKE', 'ACTIVE'],
+    (scene) => {
+      scene.allowValue('new/a', 2)
+      scene.set({ 'new/a': 1, 'new/b': 1 }, { stages: twoStages })
+      const early = scene.use({ 'new/a': 2 })
+      scene.after(2 * hour)
+      return [early, scene.use({ 'new/a': 2 })]
+    },
+  ],
 ]

@@ -373,4 +373,17 @@ export const temporaryStories: readonly RoutineStory[] = [
       return scene.after(hour)
     },
   ],
+  [
+    'a later change cannot leave half a temporary failover to end alone',
+    ['TRANSITION_NOT_ALLOWED', 'ACTIVE', [2, 3]],
+    (scene) => {
+      scene.allow({ choices: [['a', 'b'].map((name) => ({ path: scene.at(name), values: [2] }))] })
+      scene.use({ a: 2, b: 2 }, { lasts: '1h' })
+      return [
+        scene.propose({ b: 3 }),
+        scene.harness.state(scene.set({ a: 2, b: 3 })),
+        scene.after(day),
+      ]
+    },
+  ],
 ]
