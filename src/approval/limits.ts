@@ -175,7 +175,7 @@ export const limits = {
   lastsMsMax: 90 * 86_400_000,
   /** Temporary changes and extensions on top of each other at one path. Exceeded: `QUOTA_EXCEEDED`. */
   temporaryDepthMax: 80,
-  /** The same for a choice, and the temporary choices of one person that have yet to end. Exceeded: `QUOTA_EXCEEDED`. */
+  /** Temporary choices on top of each other at one path, and those of one person that have yet to end. Exceeded: `QUOTA_EXCEEDED`. */
   temporaryChoicesMax: 64,
   /** Globs in `reads` or in `oneWay` of a service. */
   serviceGlobsMax: 64,

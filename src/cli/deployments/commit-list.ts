@@ -34,7 +34,7 @@ export async function commitLines(
   return linesBetween(current?.source, read.release.source, environment)
 }
 
-/** The same for a setting whose old and new value are image tags that name commits or git tags. */
+/** Lists the commits for a setting whose old and new value are image tags that name commits or git tags. */
 export async function commitLinesOfTags(
   before: unknown,
   after: unknown,

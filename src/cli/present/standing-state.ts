@@ -68,7 +68,7 @@ function keptLines(kept: EndView['kept'], { style }: Options): string[] {
   return kept === undefined ? [] : [`  ${style.yellow('warning')}: ${keptText(kept)}`]
 }
 
-/** For the change that wrote a standing approval, and for a use of one. */
+/** Describes the standing approval that a change has written or used. */
 export function standingLines(
   { standingApproval: view, activation }: ChangeView,
   options: Options,

@@ -17,7 +17,7 @@ interface ReceiverOptions {
 export class Receiver {
   /** The revision of the latest rollback. */
   rolledBackAt = 0
-  /** The same without the ends of temporary changes, which are in no hurry. */
+  /** The revision of the latest rollback that was not the end of a temporary change. An end is in no hurry. */
   urgentAt = 0
   readonly #options: ReceiverOptions
 

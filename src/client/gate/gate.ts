@@ -42,7 +42,7 @@ import { mayQuote, readRestrictions, Reasons } from '../changes/index.js'
 
 export interface GateRequest extends Trusted {
   readonly subject: Subject
-  /** The same for the target that follows. The gate proposes it too, and does not wait for it. */
+  /** The subject for the target that follows. The gate proposes it too, and does not wait for it. */
   readonly second?: Subject
   readonly waitMs: number
   /** Id prefixes of the rejected, withdrawn, revoked or superseded changes that `--again` overrides. */
