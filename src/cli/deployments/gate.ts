@@ -91,7 +91,10 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--name <text>', 'name of the artifact (default: that of the image or file)')
     .option('--repository <url>', 'where its source is (default: from the CI system)')
-    .option('--commit <hash>', 'what it was built from (default: from the CI system)')
+    .option(
+      '--commit <hash>',
+      'what it was built from; without it, reviewers see no commits (default: from the CI system)',
+    )
     .option('--page <url>', 'address of the web page, for the link (default: $COUNTERSIGN_PAGE)')
     .option('--model <name>', 'for an AI agent: the model that asks')
     .option(...requestedByOption)

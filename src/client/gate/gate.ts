@@ -108,6 +108,8 @@ export class Gate {
   readonly #again: string[]
   readonly #versions: Versions
   readonly #second: Gate | undefined
+  /** True if `--again` has let the job go back at its first target, which then holds for this one too. */
+  #goesBack = false
 
   constructor(
     context: GateContext,
@@ -336,17 +338,24 @@ export class Gate {
     const receipt = await client.receipt(changeId, { level, lineage: asksForLineage(trust) })
     const name = `The receipt of change ${shortId(changeId)}`
     const approval = verifyApproval({ name, bytes: receipt }, this.#request, subject)
+    await this.#refuseOvertaken(changeId)
     const nowMs = this.#context.nowMs()
     const tooOld = maxAgeMs === undefined ? null : whyTooOld(approval, { nowMs, maxAgeMs })
     if (tooOld !== null) return { tooOld }
-    const newer = await findOvertaker(this.#versions, changeId, this.#followed !== null).catch(
-      ignoring('UNKNOWN_CHANGE'),
-    )
-    if (newer && !this.#isOverridden(newer)) throw await this.#refused([newer])
     const remarks = await subject.remarks(client, approval.revision)
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval }, needs)
     if (remarks.length > 0) this.#context.progress.say(remarks.map(escapeLine))
     return { receipt, approval }
+  }
+
+  async #refuseOvertaken(changeId: Hex16): Promise<void> {
+    const mustBeNewest = this.#versions.isLinking || this.#followed !== null
+    const newer = await findOvertaker(this.#versions, changeId, mustBeNewest).catch(
+      ignoring('UNKNOWN_CHANGE'),
+    )
+    if (!newer || this.#goesBack) return
+    if (!this.#isOverridden(newer)) throw await this.#refused([newer])
+    if (this.#second) this.#second.#goesBack = true
   }
 
   async #confirm({ receipt, approval }: GateResult, needs: readonly Standing[]): Promise<void> {
@@ -389,12 +398,16 @@ export class Gate {
     const obstacles = await this.#explained(found)
     const { kind, changeId } = (obstacles.find((each) => !this.#isOverridden(each)) ??
       obstacles[0]) as Obstacle
-    const ids = obstacles.map((each) => shortId(each.changeId)).join(',')
+    const ended = obstacles.find(({ isOfFirst }) => isOfFirst)
+    // The first gate knows a revocation by the change that made it.
+    const named = ended?.write ? [...obstacles, ended.write] : obstacles
+    const ids = [...new Set(named.map((each) => shortId(each.changeId)))].join(',')
+    const where = ended ? 'run it from its first gate, the one with --then, and there ' : ''
     const how = kind === 'superseded' ? 'To go back to this release' : 'To ask the approvers again'
     const next =
       kind === 'lapsed'
         ? 'Run the job again from its first gate, the one with --then.'
-        : `Running the job again does not change this. ${how}, add --again ${ids} --reason "..."`
+        : `Running the job again does not change this. ${how}, ${where}add --again ${ids} --reason "..."`
     // A text can quote a title, which must not begin a line of its own.
     const message = obstacles.map(({ text }) => text.replace(/\s+/g, ' ')).join('\n')
     return this.#failure(obstacleCodes[kind], message, next, changeId)

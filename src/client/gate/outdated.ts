@@ -38,21 +38,21 @@ export async function findNewerWaiting(
 }
 
 /**
- * Several digests of a target are approved at once, so nothing closes one that a newer version has overtaken. A job that
- * has not waited may go back to a version that had its turn.
+ * Several digests of a target are approved at once, so nothing closes one that a newer version has overtaken. Unless it
+ * `mustBeNewest`, a job may go back to a version that had its turn.
  */
 export async function findOvertaker(
   versions: Versions,
   changeId: Hex16,
-  hasWaited: boolean,
+  mustBeNewest: boolean,
 ): Promise<Obstacle | null> {
   const own = await versions.read(changeId)
   const {
     change,
     opened: { body },
   } = own
-  if (deploymentIn(body) === null || (!hasWaited && firstOf(body) === undefined)) return null
-  const until = hasWaited ? Infinity : (change.activatedIndex ?? 0)
+  if (deploymentIn(body) === null || (!mustBeNewest && firstOf(body) === undefined)) return null
+  const until = mustBeNewest ? Infinity : (change.activatedIndex ?? 0)
   const [newer] = await versions.rivalsOf(
     own,
     ['ACTIVE'],
@@ -75,6 +75,7 @@ export async function findEndOfFirst(
   const { value: first } = await client.getChange(changeId)
   const ended = ({ text, ...rest }: Omit<Obstacle, 'changeId'>): Obstacle => ({
     ...rest,
+    isOfFirst: true,
     changeId,
     text: `This was to follow "${first.title}". ${text}`,
   })

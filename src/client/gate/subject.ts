@@ -35,6 +35,8 @@ export interface Obstacle extends Omit<Objection, 'kind'> {
   readonly kind: Objection['kind'] | 'superseded' | 'lapsed'
   /** The write that ended an approval. Its reason is read only when the obstacle is reported. */
   readonly write?: HistoryView
+  /** Set if it has ended the change that this one was to follow. */
+  readonly isOfFirst?: true
 }
 
 /** An approval that a majority must confirm: each write of the path from `revision` on must pass `holds`. */

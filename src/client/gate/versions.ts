@@ -39,11 +39,11 @@ const versionsReadMax = 30
 export class Versions {
   readonly #context: VersionContext
   /** The command has `--then`. */
-  readonly #isLinking: boolean
+  readonly isLinking: boolean
 
   constructor(context: VersionContext, isLinking: boolean) {
     this.#context = context
-    this.#isLinking = isLinking
+    this.isLinking = isLinking
   }
 
   async read(changeId: Hex16): Promise<Version> {
@@ -89,7 +89,7 @@ export class Versions {
     states: readonly ChangeState[],
     isWanted?: (row: ChangeSummary) => boolean,
   ): Promise<readonly Version[]> {
-    if (this.#isLinking || own.first !== undefined) return this.list(own, states, isWanted)
+    if (this.isLinking || own.first !== undefined) return this.list(own, states, isWanted)
     // Scripts have always been able to let several digests wait, so only what is plainly another version competes.
     const { commit, name = '' } = own.build
     if (commit === undefined && !/\d/.test(name)) return []

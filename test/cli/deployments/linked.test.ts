@@ -336,3 +336,43 @@ await inNewCluster('mistaken options propose nothing', async (t) => {
   }
   t.equal(states(), '')
 })
+
+/** The option that the error advises. */
+const advised = ({ json }: Ran): string =>
+  `${/--again [0-9a-f,]+/.exec(JSON.stringify(json))?.[0] ?? ''} --reason why`
+
+for (const [where, deploy] of [
+  ['both targets', both],
+  ['production', prod],
+] as const) {
+  await inNewCluster(`an old job fails once a newer version has reached ${where}`, async (t) => {
+    for (const job of [() => both('shop:1'), () => deploy('shop:2')]) {
+      await job()
+      await review()
+      await stand()
+    }
+    const before = states()
+    const old = await both('shop:1')
+    t.equal(old.exit, 19)
+    t.match(await both('shop:1', advised(old)), { exit: 0 })
+    t.match(await prod('shop:1'), { exit: 0, stderr: /A newer version was approved since/ })
+    t.match(await deploy('shop:2'), { exit: 0 })
+    t.equal(states(), before, 'going back needs no new approval')
+  })
+}
+
+for (const how of ['rollback', 'revocation']) {
+  await inNewCluster(`after a ${how} in staging, the advice leads through staging`, async (t) => {
+    await both('shop:1')
+    await review()
+    if (how === 'rollback') await as('bob', `rollback ${id(0)}`)
+    else {
+      await as('alice', `deployments revoke ${imageOf('shop:1')} --for staging/shop --reason bad`)
+      await review(id(-1))
+    }
+    const refused = await prod('shop:1')
+    t.match(JSON.stringify(refused.json), /its first gate, the one with --then/)
+    t.match(await both('shop:1', advised(refused)), { exit: 15 })
+    t.match(states(), /OPEN OPEN$/)
+  })
+}
