@@ -239,6 +239,13 @@ function behind(address: string, code: string): CountersignError {
   if (code === 'NOT_CERTIFIED' || code === 'UNWITNESSED') {
     return new CountersignError(code, `${address} holds a change back until it has its receipt.`)
   }
+  if (code === 'NOT_A_READER') {
+    return failure(
+      code,
+      `The edge at ${address} misses changes, because of a read restriction.`,
+      'Have the edge named under /sys/readers/, delete its data folder, and start it with --as.',
+    )
+  }
   return failure(
     isErrorCode(code) ? code : 'UNREACHABLE',
     `The edge at ${address} is stale itself.`,

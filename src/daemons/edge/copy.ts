@@ -85,6 +85,7 @@ export interface CopyStatus {
 export interface Copy {
   readonly clusterId: string
   readonly replica: Replica
+  readonly store: Pick<EdgeStore, 'get' | 'write'>
   /** The connection to the upstreams. */
   readonly client: Pick<CountersignClient, 'report' | 'turn'>
   /** The follower is not started yet. Stop it before calling {@link close}. */
@@ -155,6 +156,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     return {
       clusterId,
       replica,
+      store,
       client,
       follower,
       nowMs: () => Math.max(wallMs(), seenAt() ?? 0),

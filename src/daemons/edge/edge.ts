@@ -15,6 +15,7 @@ import { EdgePort } from './edge-port.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
 import { edgeApiLimits, httpConnectionsMax } from './limits.js'
 import { EdgeReports, type ReportsOptions } from './reports.js'
+import { UnreadablePaths } from './unreadable.js'
 
 export interface EdgeOptions extends CopyOptions, ReportsOptions {
   readonly http: { readonly listen: string; readonly callers: ConfigCallers }
@@ -46,6 +47,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const httpMax = Math.floor(httpConnectionsMax * share)
   const copy = await openCopy(options, {
     activated: (batches) => {
+      unreadable.activated(batches)
       port.activated(batches)
     },
   })
@@ -53,13 +55,22 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const isReady = (): boolean => copy.status().ready
   const port = new EdgePort({ replica, level, wallMs, clusterId, isReady })
   const reports = new EdgeReports(copy, port.present, options)
-  const undo: (() => unknown)[] = [() => copy.close()]
+  const unreadable = new UnreadablePaths(copy, options)
+  const undo: (() => unknown)[] = [() => copy.close(), () => unreadable.settled()]
   const stop = async (): Promise<void> => {
     for (const step of undo.splice(0).reverse()) await step()
   }
   try {
+    await unreadable.load()
+    const freshness = (): EdgeStatus['freshness'] => {
+      const { problem } = unreadable
+      if (problem === null) return follower.freshness
+      const why = { code: problem.code, message: problem.message }
+      return { why, ...follower.freshness, isFresh: false }
+    }
     const status = (): EdgeStatus => ({
       ...copy.status(),
+      freshness: freshness(),
       watchers: port.watchers,
       reports: reports.status(),
       certificate:
@@ -91,8 +102,10 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       (await startConfigApi({
         ...grpc,
         source: port,
-        whyStale: (request) =>
-          follower.freshness.why?.code ?? (port.isLacking(request) ? 'UNPROVEN' : undefined),
+        whyStale: (request, person) =>
+          follower.freshness.why?.code ??
+          (unreadable.affects(request.prefix, person) ? 'NOT_A_READER' : undefined) ??
+          (port.isLacking(request) ? 'UNPROVEN' : undefined),
         callers: access,
         reports: reports.intake,
         sightings,

@@ -25,6 +25,8 @@ export const keys = {
   stagedReceipt: (changeId: string) => `staged-receipt/${changeId}`,
   /** Changes that have no receipt for this edge. */
   skipped: 'skipped/',
+  /** The paths that the edge held when it lost the right to read them. */
+  unreadable: 'unreadable',
   restored: 'restored',
   receipts: 'receipt/',
   receipt: (changeId: string) => `receipt/${changeId}`,

@@ -46,6 +46,8 @@ import {
 } from './filtered-views.js'
 
 export interface ReaderPort extends ConfigPort {
+  /** Null for an anonymous reader. */
+  readonly person: Id | null
   /** Throws if this reader may not currently read all that the change's receipt shows. */
   admitReceipt(changeId: string, receipt: Uint8Array): void
   /** `ended` is called if the reader's key or person is deactivated during the watch. No more batches follow. */
@@ -62,6 +64,7 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
     permissions().admitChange(changeId, receipt)
   }
   return {
+    person: reader.person,
     present: port.present,
     get audit() {
       return port.audit

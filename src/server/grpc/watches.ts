@@ -18,7 +18,7 @@ import {
 } from './watch-outbox.js'
 
 /** Returns the error code for which an edge cannot confirm the values of this watch. */
-export type WhyStale = (request: WatchRequest) => string | undefined
+export type WhyStale = (request: WatchRequest, person: ReaderPort['person']) => string | undefined
 
 /** The fields are explained in config.proto. */
 export interface StreamRequest extends WatchRequest {
@@ -281,7 +281,7 @@ class WatchStream {
   #reportProgress(): void {
     const delivered = this.#subscription?.delivered() ?? this.#completeRevision
     this.#reportedRevision = Math.max(this.#reportedRevision, delivered)
-    const stale = definedFields({ stale: this.#whyStale?.(this.#request) })
+    const stale = definedFields({ stale: this.#whyStale?.(this.#request, this.#node.person) })
     this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision, ...stale })
   }
 

@@ -9,7 +9,7 @@ import { skippedPathsMax, Skips } from '../../../src/client/skips.js'
 import { EdgeStore } from '../../../src/storage/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { until } from '../../support/in-process-cluster.js'
-import { minute } from '../../support/state-machine/harness.js'
+import { minute, signerOf } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { edgeBelow, upstream, type EdgeHarness, type Upstream } from './upstream.js'
 
@@ -298,4 +298,42 @@ await t.test('a new replica that cannot verify such a change names the cure', as
   const { set, service } = await setup(t)
   set({ '/prod/shop/port': 2, [secret]: 2 })
   await t.rejects(service(), { code: 'UNPROVEN', details: { next: /propose --rewrite/ } })
+})
+
+await t.test('an edge does not confirm values that it may no longer read', async (t) => {
+  const { on, harness, folder, trust, restrict, edge } = await setup(t)
+  const readAs = { clusterId: harness.clusterId, person: 'bob', signer: signerOf('bob') }
+  async function whyStale(at: EdgeHarness, prefix: string, as = {}): Promise<string | undefined> {
+    const client = connect({ addresses: through(at), plaintext: true, local: true, trust, ...as })
+    t.teardown(() => client.close())
+    for await (const event of client.watch({ prefix, afterRevision: at.edge.status().revision }))
+      if (event.kind === 'progress') return event.stale
+    throw new Error('The watch has ended.')
+  }
+  on.write('/prod/shop/port', 1)
+  const logged: string[] = []
+  const place = { join: [on.address], directory: path.join(folder, 'a') }
+  const running = await edgeBelow(t, harness, {
+    ...place,
+    listener: { stale: ({ message }) => logged.push(message), fresh: () => undefined },
+  })
+  await until(() => running.edge.status().ready)
+  restrict('/prod/shop/**')
+  on.write('/prod/shop/port', 2)
+  await reach(on.write('/prod/web/port', 1), running)
+  const stale = { ready: true, freshness: { isFresh: false, why: { code: 'NOT_A_READER' } } }
+  t.match(await running.get('/readyz'), [200, stale])
+  t.match(logged.join(), /1 of its paths.*delete its data folder/)
+  for (const prefix of ['/prod/', '/prod/shop/'])
+    t.equal(await whyStale(running, prefix, { readAs }), 'NOT_A_READER')
+  t.equal(await whyStale(running, '/prod/web/', { readAs }), undefined)
+  t.equal(await whyStale(running, '/prod/'), undefined, 'a node would give this reader no more')
+  t.equal(await whyStale(await edge('new'), '/prod/shop/', { readAs }), 'NOT_A_READER')
+
+  await running.edge.stop()
+  const withKey = await edgeBelow(t, harness, { ...place, readAs })
+  t.match(withKey.edge.status(), stale, 'a key does not bring the missed write')
+  const cured = await edgeBelow(t, harness, { ...place, readAs, directory: path.join(folder, 'b') })
+  await until(() => cured.edge.status().ready && cured.edge.status().freshness.isFresh)
+  t.equal(await whyStale(cured, '/prod/shop/', { readAs }), undefined)
 })
