@@ -1,5 +1,6 @@
 import { isSystemPath } from '../approval/index.js'
 import { shortId } from '../base/short-id.js'
+import { lookBack } from './look-back.js'
 import { isSame, type Edit, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
@@ -96,6 +97,6 @@ export function recallEarlierChanges({
     severity: 'low',
     path,
     message: `${shortId(changeId)} changed this path${more.length === 0 ? '' : ` (and ${more.length} more)`} on ${utcText(activatedAt)} and ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
-    advice: `Check what went wrong then: \`countersign incident show ${shortId(changeId)}\`.`,
+    advice: lookBack({ changeId, outcome }, path),
   }))
 }

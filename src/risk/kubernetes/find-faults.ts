@@ -1,6 +1,7 @@
 /** Runs the rules about releases (docs/findings.md#releases). Their work is linear in the size of the values. */
 import { releaseTargetAt, type Release } from '../../kubernetes/index.js'
 import { shortId } from '../../base/short-id.js'
+import { lookBack } from '../look-back.js'
 import { memberOf } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import { isSame, severities, type Edit, type Finding, type Subject } from '../subject.js'
@@ -94,7 +95,7 @@ function checkApprovals(edits: readonly Edit[], history: Subject['history']): re
       ruleId: 'release.failed-images',
       severity: 'medium',
       message: `It approves every image of change ${id} again, which ${failed.outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}.`,
-      advice: `Check what went wrong then: \`countersign incident show ${id}\`. Say in your reason what is different now.`,
+      advice: `${lookBack(failed, failed.edits[0]?.path ?? '/')} Say in your reason what is different now.`,
     },
   ]
 }

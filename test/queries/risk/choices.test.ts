@@ -146,3 +146,27 @@ await t.test(
       t.ok(watched.some(({ changeId }) => changeId === baking))
   },
 )
+
+await t.test('a temporary choice of the earlier value is no rollback', async (t) => {
+  const { harness, carry, report, allowing, use } = cluster()
+  carry(allowing([listed(flag, false, true)]))
+  use(false)
+  const back = harness.propose({
+    by: 'alice',
+    standing: 'shop',
+    set: { [flag]: true },
+    lasts: '1h',
+  })
+  t.equal(outcome(back), 'ACTIVE')
+  t.notOk(rulesOf(report({ set: { [flag]: 'auto' } })).includes('history.ended-badly'))
+})
+
+await t.test('a change that was reverted by hand has no incident to look at', async (t) => {
+  const { carry, report } = cluster()
+  for (const value of [6, 4]) carry({ set: { [replicas]: value } })
+  const { findings } = report({ set: { [replicas]: 5 } })
+  t.match(
+    findings.find(({ ruleId }) => ruleId === 'history.ended-badly'),
+    { advice: `countersign history ${replicas}` },
+  )
+})
