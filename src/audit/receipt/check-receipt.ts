@@ -182,6 +182,19 @@ export function provenSigners(
   return cluster === null ? null : trustedNow({ members }, trust, cluster).policy
 }
 
+/** Returns what the rollback or end in a checked receipt has restored, whether or not witnesses have cosigned it. */
+export function provenRollback(receipt: Receipt, trust: Trust): ProvenRollback | null {
+  const { cluster } = checkCluster(receipt, trust)
+  if (cluster === null) return null
+  const checked = checkRollbackIfAny(
+    receipt,
+    checkContent(receipt, cluster).content,
+    cluster,
+    'valid',
+  )
+  return checked?.kind === 'proven' ? checked.rollback : null
+}
+
 /** Returns null if the change was not rolled back, or if an earlier step failed. */
 function checkRollbackIfAny(
   receipt: Receipt,

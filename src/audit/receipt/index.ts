@@ -9,6 +9,7 @@ export { checkCluster, type Trust } from './check-cluster.js'
 export {
   checkReceipt,
   checkReceiptFile,
+  provenRollback,
   provenSigners,
   type FileReport,
   type ProvenChange,
@@ -25,4 +26,4 @@ export {
   type RestoredStateProof,
 } from './restored-state.js'
 export { deliveryIn } from './delivery.js'
-export { recordedRollback } from './check-content.js'
+export { recordedRollback, type ProvenRollback } from './check-content.js'

@@ -1,6 +1,6 @@
 /** Joins a write from the log with what its receipt adds. Users' text is escaped here, once, for every format. */
 import type { EffectiveRule, ProposeBody } from '../../approval/index.js'
-import { recordedRollback, type Receipt } from '../../audit/receipt/index.js'
+import { recordedRollback, type ProvenRollback, type Receipt } from '../../audit/receipt/index.js'
 import { fromBase64, type Json } from '../../signing/index.js'
 import { differenceLine, escapeLine, writtenAt, type WrittenContent } from '../review/index.js'
 import type { Write } from './period-writes.js'
@@ -54,6 +54,12 @@ interface Activated {
   readonly counted: readonly { readonly person: string }[]
 }
 
+interface PathWrite {
+  readonly path: string
+  readonly content: WrittenContent
+  readonly previousModRevision: number | undefined
+}
+
 export class RowMaker {
   /** The latest listed value of each path. A receipt has no old values, so they are known only within the list. */
   readonly #values = new Map<string, { revision: number; content: WrittenContent }>()
@@ -70,7 +76,7 @@ export class RowMaker {
   }
 
   /** `receipt` must have been checked. */
-  rowOf(write: Write, receipt: Receipt | null): Row {
+  rowOf(write: Write, receipt: Receipt | null, end: ProvenRollback | null = null): Row {
     const bare = { ...bareRow(write), ...this.#standingOf(write) }
     if (receipt === null) return bare
     const body = JSON.parse(new TextDecoder().decode(receipt.revision.body)) as ProposeBody
@@ -95,6 +101,7 @@ export class RowMaker {
       proposedAt: record.openedAt ?? null,
       approvedAt: record.approvedAt ?? null,
     }
+    if (end !== null) return { ...row, difference: this.#noteWrites(end.written, end.index) }
     if (write.event !== 'change') return row
     return {
       ...row,
@@ -128,10 +135,20 @@ export class RowMaker {
 
   #difference({ ops, base }: ProposeBody, { parts }: Receipt, revision: number): string {
     const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
-    const writes = [...writtenAt(ops, openParts(parts))].map(([path, after]) => {
+    const written = [...writtenAt(ops, openParts(parts))].map(([path, content]) => ({
+      path,
+      content,
+      previousModRevision: bases.get(path),
+    }))
+    return this.#noteWrites(written, revision)
+  }
+
+  /** Returns their difference, and remembers them as the old values of later rows. */
+  #noteWrites(written: readonly PathWrite[], revision: number): string {
+    const writes = written.map(({ path, content: after, previousModRevision }) => {
       const known = this.#values.get(path)
-      const isKnown = known !== undefined && known.revision === bases.get(path)
-      const before = bases.get(path) === 0 ? undefined : isKnown ? known.content : unknown
+      const isKnown = known !== undefined && known.revision === previousModRevision
+      const before = previousModRevision === 0 ? undefined : isKnown ? known.content : unknown
       if (JSON.stringify(after).length <= rememberedLengthMax) {
         this.#values.set(path, { revision, content: after })
       }

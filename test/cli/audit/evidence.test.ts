@@ -418,8 +418,8 @@ await t.test('standing approvals from before the period, their uses, and ends', 
   const use = { event: 'change', standing_change: approval, standing_approvers: 'bob, carol' }
   t.match(await rowsIn('q'), [
     { ...use, rolled_back_at: /^$/, ended_at: /Z$/, ended_by: /^$/ },
-    { event: 'end' },
-    { ...use, ended_by: 'dev' },
+    { event: 'end', difference: /a\W+2\W+1$/ },
+    { ...use, ended_by: 'dev', difference: /a\W+1\W+3$/ },
     { event: 'end', requested_by: 'dev' },
   ])
   const listedIn = async (folder: string) =>
