@@ -55,7 +55,7 @@ function View({ route }: { readonly route: Route }) {
     case 'change':
       return <Change key={route.id} id={route.id} />
     case 'review':
-      return <Batch />
+      return <Batch only={route.query['change']} />
     case 'standing':
       return <Standing query={route.query} />
     case 'values':

@@ -65,6 +65,19 @@ await t.test('one click approves what is shown and ticked, and nothing else', as
   t.equal(harness.state(staging), 'ACTIVE')
 })
 
+await t.test('the page of one linked change leads to one approval of both', async (t) => {
+  const harness = shop()
+  const ids = [...linked(harness), setting(harness, 'cart')] as const
+  const { page } = await onPhone(t, harness, `/changes/${ids[0]}`)
+  const link = page.getByRole('link', { name: 'Review both environments' })
+  await link.waitFor()
+  await checkOnPhone(t, page, 'linked')
+  await link.click()
+  await button(page, 'Sign: approve 1 of 1').click()
+  await page.getByText('Approved 1 of 1.').waitFor()
+  t.same(approvedByCarol(harness, ids), [true, true, false])
+})
+
 await t.test('what moves while it is read is not signed, and the rest is', async (t) => {
   const harness = shop()
   const [staging, production] = linked(harness)

@@ -16,17 +16,24 @@ import { ChangeInBatch } from './batch-change.js'
 import { loadBatch, type Entry, type LeftOut, type LoadedBatch } from './load-batch.js'
 import { signBatch } from './sign-batch.js'
 
-export function Batch() {
+export function Batch({ only }: Pick<RoundProps, 'only'>) {
   const signer = useSigner()
   const obstacle = useObstacles()('approve')
   const [round, setRound] = useState(0)
   return (
     <div class="batch">
-      <PageHeader title="Review all that wait for you" />
+      <PageHeader
+        title={only === undefined ? 'Review all that wait for you' : 'Review both environments'}
+      />
       {signer === null ? (
         <CannotSign obstacle={obstacle} to="see what waits for you" />
       ) : (
-        <Round key={`${signer.keyId} ${round}`} signer={signer} again={() => setRound(round + 1)} />
+        <Round
+          key={`${signer.keyId} ${only ?? ''} ${round}`}
+          signer={signer}
+          only={only}
+          again={() => setRound(round + 1)}
+        />
       )}
     </div>
   )
@@ -34,18 +41,25 @@ export function Batch() {
 
 interface RoundProps {
   readonly signer: Signer
+  /** Limits the review to this change and the one that is linked to it. */
+  readonly only: string | undefined
   /** Reads again what waits. */
   readonly again: () => void
 }
 
 function Round(props: RoundProps) {
-  const answer = useSettled(() => loadBatch(props.signer), '')
+  const answer = useSettled(() => loadBatch(props.signer, props.only), '')
   if (answer.kind === 'waiting') return <Loading text="Verifying the changes …" />
   if (answer.kind === 'failed') return <FailureNote failure={answer.failure} />
   const { entries, leftOut } = answer.value
   return (
     <div class="stack">
-      {entries.length + leftOut.length === 0 && <Empty>No change needs your approval.</Empty>}
+      {entries.length + leftOut.length === 0 && (
+        <Empty>
+          {props.only === undefined ? 'No change needs' : 'These changes do not need'} your
+          approval.
+        </Empty>
+      )}
       {leftOut.length > 0 && <LeftOutList items={leftOut} />}
       {entries.length > 0 && <Review {...props} batch={answer.value} />}
     </div>

@@ -36,7 +36,7 @@ export interface LoadedBatch {
 
 const entriesMax = 50
 
-export async function loadBatch(signer: Signer): Promise<LoadedBatch> {
+export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBatch> {
   const { person } = signer
   const route = routeWith('/waiting', { person, limit: waitingShownMax })
   const { own, others } = valueIn(await fetchJson<WaitingAnswer>(route, { cache: 'no-store' }))
@@ -57,14 +57,17 @@ export async function loadBatch(signer: Signer): Promise<LoadedBatch> {
   }
   const plan = planBatch(found, person)
   const entries: Entry[] = []
-  for (const group of plan.groups.slice(0, entriesMax)) {
+  const isWanted = ({ changeId }: { readonly changeId: string }): boolean =>
+    (only ?? changeId) === changeId
+  const groups = plan.groups.filter((group) => group.some(({ change }) => isWanted(change)))
+  for (const group of groups.slice(0, entriesMax)) {
     entries.push(await Promise.all(group.map(completed)))
   }
   for (const { group, why } of plan.leftOut) {
     leftOut.push({ changes: group.map(({ opened }) => opened.body), why })
   }
-  const hasMore = plan.groups.length > entriesMax || own.count > own.changes.length
-  return { entries, leftOut, hasMore }
+  const hasMore = groups.length > entriesMax || own.count > own.changes.length
+  return { entries, leftOut: leftOut.filter(({ changes }) => changes.some(isWanted)), hasMore }
 }
 
 async function withObjections(

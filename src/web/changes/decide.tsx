@@ -8,6 +8,7 @@ import {
   type ChangeAction,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { ReviewLinked } from '../batch/review-linked.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
@@ -106,6 +107,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
         </a>
       )}
       <TalkButtons shown={shown} />
+      {lead === 'approve' && <ReviewLinked shown={shown} person={signer.person} />}
       {!allowed.includes('rollback') && <NextChange change={change} />}
       {pending !== null && (
         <Confirm

@@ -1,0 +1,30 @@
+/** Leads from one of two linked changes to the review of both, so that a person approves an artifact once. */
+import { groupLinked, planBatch } from '../../client/review/index.js'
+import type { WaitingAnswer } from '../../server/admin/index.js'
+import type { OpenedChange } from '../changes/open-answer.js'
+import { waitingShownMax } from '../find/waiting.js'
+import { useAnswer } from '../http.js'
+import { linkTo, routeWith } from '../routes.js'
+
+export function ReviewLinked({
+  shown,
+  person,
+}: {
+  readonly shown: OpenedChange
+  readonly person: string
+}) {
+  const { changeId } = shown.change
+  const isRoutine = planBatch([shown], person).groups.length > 0
+  const answer = useAnswer<WaitingAnswer>(
+    isRoutine ? routeWith('/waiting', { person, limit: waitingShownMax }) : null,
+  )
+  if (!isRoutine || answer.kind !== 'ready') return null
+  const asked = answer.value.own.changes.filter(({ needs }) => needs === 'approval')
+  const group = groupLinked(asked).find((rows) => rows.some((row) => row.changeId === changeId))
+  if (group === undefined || group.length === 1) return null
+  return (
+    <a class="button" href={linkTo(['review'], { change: changeId })}>
+      Review both environments
+    </a>
+  )
+}
