@@ -343,8 +343,9 @@ export interface StandingView {
   /** The change that wrote it. A rejection of that change suspends it. */
   readonly changeId: Hex16
   readonly document: StandingApproval
-  /** `restored`: it is from before a restore. `quorum-lost`: its approval no longer satisfies the rules. */
-  readonly state: 'in-force' | 'used-up' | 'suspended' | 'expired' | 'restored' | 'quorum-lost'
+  /** `frozen`: a freeze covers some of its paths. `restored`: it is from before a restore. `quorum-lost`: its approval no longer satisfies the rules. */
+  readonly state:
+    'in-force' | 'used-up' | 'frozen' | 'suspended' | 'expired' | 'restored' | 'quorum-lost'
   /** Empty while it is in force. */
   readonly why: string
   readonly suspended?: {
@@ -358,7 +359,7 @@ export interface StandingView {
   /** On this day in UTC. A reader who may not read all its paths is told of no use. */
   readonly usesLeft: number
   readonly approvers: readonly Id[]
-  /** Those whom it names now, also through groups. */
+  /** Those whom it names now, also through groups, and who may read its paths. */
   readonly people: readonly Id[]
   readonly maySuspend: readonly Id[]
 }

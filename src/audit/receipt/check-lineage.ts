@@ -59,6 +59,8 @@ export function asksForLineage(trust: Trust): boolean {
   )
 }
 
+export const refusedUseText = 'the trust policy refuses values from the standing approval'
+
 function refusesStanding(trust: Trust): boolean {
   return trust.kind === 'policy' && trust.policy.refusesStanding === true
 }
@@ -74,9 +76,7 @@ export function checkLineage(
     const { state, standing } = replayLineage(receipt, claims, cluster)
     const [used] = state.usedStanding
     if (used !== undefined && refusesStanding(trust)) {
-      throw new Unproven(
-        `the trust policy refuses values from the standing approval ${name ?? used}`,
-      )
+      throw new Unproven(`${refusedUseText} ${name ?? used}`)
     }
     const { before, after } = receipt.lineage ?? emptyLineage
     const count = before.length + after.length

@@ -1,5 +1,6 @@
 /** `countersign inbox`, which is `changes --waiting`. The node ranks the changes, as it does for the page. */
 import type { Command } from 'commander'
+import { isSystemPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
@@ -88,10 +89,11 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
     ],
   )
   const name = escapeLine(person)
+  const toApprove = entries.filter(({ needs }) => needs === 'approval')
   output.note(
     count + rollouts.length + requests.length === 0 && `Nothing waits for ${name}.`,
-    entries.filter(({ needs }) => needs === 'approval').length > 1 &&
-      `To review them in one step: countersign approve --all${dirOption}`,
+    toApprove.length > 1 &&
+      `To review them in one step: countersign approve ${selectionOf(toApprove)}${dirOption}`,
     count > changes.length && `${count - changes.length} more are less urgent.`,
     others !== 0 &&
       `${others === 1 ? '1 change waits' : `${others} changes wait`} for others: countersign changes --open${dirOption}`,
@@ -100,6 +102,15 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
         `The new key ${shortId(keyId)} of ${name} cannot sign yet. Run \`countersign key ack\` where it is. If it is not yours, have it revoked.`,
     ),
   )
+}
+
+/** `--all` takes only routine changes, so others have to be named. */
+function selectionOf(changes: readonly WaitingListed[]): string {
+  const hasRoutine = changes.some(
+    ({ kind, paths, rejectedBy }) =>
+      kind !== 'emergency' && rejectedBy.length === 0 && !paths.some(isSystemPath),
+  )
+  return hasRoutine ? '--all' : changes.map(({ changeId }) => shortId(changeId)).join(' ')
 }
 
 /** A decision on the first of linked changes covers the others, so they need no rows of their own. */

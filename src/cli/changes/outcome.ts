@@ -222,8 +222,11 @@ export function explainClosed(
   const { activation: _record, ...details } = error.details
   const { activatedIndex, changeId, end } = found.change
   if (end?.state === 'ended' || end?.state === 'extended') {
-    const next =
-      end.state === 'ended' ? 'There is nothing left to do.' : 'Name that change instead.'
+    const instead =
+      word === 'withdraw'
+        ? `To end that one: countersign withdraw ${shortId(end.extendedBy ?? '')}`
+        : 'Name that change instead.'
+    const next = end.state === 'ended' ? 'There is nothing left to do.' : instead
     return failure(
       'NOT_OPEN',
       `Change ${shortId(changeId)} ${endText(end, timeText)}.`,

@@ -61,6 +61,7 @@ export async function proposeChange(
   const { signer } = await session.signer()
   const client = await session.client()
   const agreed = await confirmUnchanged(session, client, signer, compose)
+  if (agreed.isSetAlready) return reportSetAlready(session, client, agreed)
   const { message, reviewed } = agreed
   const result = await client
     .propose(await signAsync(message, signer))
@@ -74,6 +75,26 @@ export async function proposeChange(
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
   session.output.note(await rotationLines(client, message.body))
   return [{ changeId: message.body.changeId, of: 'change' }]
+}
+
+/** A runbook may be run twice. Returns the writers of the values, which `--wait` then follows. */
+async function reportSetAlready(
+  { output }: Session,
+  client: CountersignClient,
+  { message: { body } }: ComposedChange,
+): Promise<readonly Awaited[]> {
+  const paths = body.ops.map(({ path }) => path)
+  const histories = await Promise.all(paths.map((path) => client.history(path, { limit: 1 })))
+  const end = body.lasts === undefined ? '' : ', without an end'
+  output.result({ state: 'ACTIVE', unchanged: true, standing: body.standing, paths }, () => [
+    `${namesOf(paths)} ${paths.length === 1 ? 'is' : 'are'} set already${end}. Nothing was changed.`,
+  ])
+  const writes = histories.flatMap(({ value }) => value).filter(({ changeId }) => changeId !== '')
+  const authors = new Map(writes.map(({ changeId, author }) => [changeId, author]))
+  return [...authors].map(([changeId, author]) => ({
+    changeId,
+    of: author === '' ? 'rollback' : 'change',
+  }))
 }
 
 interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback' | 'lasts'> {
@@ -109,6 +130,7 @@ async function confirmUnchanged(
   let shown = await compose()
   let news: readonly string[] = []
   for (;;) {
+    if (shown.isSetAlready) return { ...shown, isPreviewed: true }
     const isAtOnce = isChoice(shown.use)
     // The proof of an old value can take seconds. Nobody would read it before an unattended choice is in effect.
     const isHurried = isAtOnce && !asks

@@ -25,7 +25,7 @@ export async function ratingAuthor(session: Session): Promise<Author> {
   return {
     ...(await session.author()),
     rate: async (draft) => tierIn((await ask(draft, 'have the risk rated'))?.risk ?? null),
-    previewUse: (draft) => ask(draft, 'ask whether the standing approval is in force'),
+    previewUse: (draft) => ask(draft, 'ask whether you may make this change'),
     isAccepted: async (draft) =>
       (await ask(draft, 'ask whether it needs stages'))?.result.kind === 'accepted',
   }

@@ -26,6 +26,7 @@ export function standingListLines(
   return flatLines([
     approvals.flatMap((view) => [
       `standing approval ${escapeLine(view.name)} ${scopeText(view)}: ${stateText(view)}`,
+      ...freezeLines(view),
       ...renewalLines(view, options),
     ]),
     temporary.flatMap(({ changeId, title, end, holds }) =>
@@ -45,8 +46,12 @@ function scopeText({ document }: StandingView): string {
 }
 
 function stateText(view: StandingView): string {
-  const isValid = view.state === 'in-force' || view.state === 'used-up'
+  const isValid = ['in-force', 'used-up', 'frozen'].includes(view.state)
   return standingStateText(view) + (isValid ? `, expires ${timeText(view.document.until)}` : '')
+}
+
+export function freezeLines({ state, why }: StandingView): string[] {
+  return state === 'frozen' ? [`  ${escapeLine(why)}`] : []
 }
 
 function renewalLines(view: StandingView, { style, nowMs }: Options): string[] {
@@ -81,6 +86,7 @@ export function standingLines(
   const name = escapeLine(view.name)
   return flatLines([
     `The standing approval ${name} is ${stateText(view)}.`,
+    freezeLines(view),
     renewalLines(view, options),
     `  It now names ${names(view.people) || 'nobody'}.`,
     view.maySuspend.length > 0 &&

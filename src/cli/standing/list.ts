@@ -8,6 +8,7 @@ import { standingStateText } from '../../client/review/index.js'
 import { standingText } from '../../describe/index.js'
 import type { StandingView } from '../../queries/index.js'
 import { fact } from '../present/review.js'
+import { freezeLines } from '../present/standing-state.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -22,6 +23,7 @@ export async function listApprovals(session: Session, name: string | undefined):
       : approvals.flatMap((one) => [
           `${output.style.bold(escapeLine(one.name))}: ${standingStateText(one)}`,
           `  ${escapeLine(standingText(one.document, timeText))}`,
+          ...freezeLines(one),
           ...(name === undefined ? [] : detailLines(one)),
         ]),
   )

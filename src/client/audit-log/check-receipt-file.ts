@@ -9,6 +9,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,
+  refusedUseText,
   type FileReport,
   type PromisedPosition,
   type ProvenChange,
@@ -147,8 +148,12 @@ function failureOf(name: string, report: FileReport, result: object): Countersig
   const code: ErrorCode =
     verdict === 'invalid' ? 'PROOF_INVALID' : isUnwitnessed ? 'UNWITNESSED' : 'PROOF_UNDECIDED'
   const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
-  return new CountersignError(code, `${name} ${what}: ${reasonOf(verdict, findings)}.`, {
-    details: { ...result },
+  const reason = reasonOf(verdict, findings)
+  const isRefused = code === 'PROOF_UNDECIDED' && reason.includes(refusedUseText)
+  const next =
+    'Have a quorum approve these values in an ordinary change. If you accept standing approvals, remove the line `refuse standing` from the trust policy.'
+  return new CountersignError(code, `${name} ${what}: ${reason}.`, {
+    details: { ...result, ...(isRefused && { next }) },
   })
 }
 

@@ -27,6 +27,8 @@ export interface ComposedChange {
   readonly previous?: OpenedRevision
   /** Set if it is meant to leave every value as it is. */
   readonly isRewrite?: true
+  /** Set for a choice whose values are fully rolled out already. */
+  readonly isSetAlready?: true
   /** The standing approval that it uses, and what the nodes have said to that. */
   readonly use?: NamedStanding
   readonly preview?: Preview | undefined

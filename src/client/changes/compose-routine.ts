@@ -6,6 +6,7 @@ import { shortId } from '../../base/short-id.js'
 import { titleOf, type CountersignClient } from '../index.js'
 import { leavesAsItIs } from '../proposals/extension.js'
 import { findUses, type NamedStanding } from '../proposals/standing.js'
+import { entriesAt } from '../raw.js'
 import { escapeSentence, plainWords } from '../review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
@@ -55,7 +56,7 @@ async function findExtended(
   const written = new Set(diff.map(({ path }) => path))
   const { temporary } = (await client.listStanding()).value
   return temporary.find(
-    ({ end, paths }) => end?.state === 'running' && paths.some((path) => written.has(path)),
+    ({ end, holds = [] }) => end?.state === 'running' && holds.some((path) => written.has(path)),
   )?.changeId
 }
 
@@ -76,8 +77,12 @@ async function composeUnderApproval(
       continue
     }
     const use = await composeUse(client, approval, asUse, author, next)
+    const isRepeated = isChoice(approval) && use.reviewed.diff.every(leavesAsItIs)
+    if (isRepeated && (await isSettled(client, use)))
+      return { ...use, isSetAlready: true, remarks: [] }
     const result = use.preview?.result
-    if (result?.kind !== 'refused') return { ...use, remarks: [] }
+    if (result?.kind !== 'refused')
+      return { ...use, ...(isRepeated && { isRewrite: true }), remarks: [] }
     const why = escapeSentence(plainWords(result.refusal.message))
     remarks.push(why.startsWith(name) ? why : `${name} cannot be used now. ${why}`)
     if (result.refusal.code === 'SUSPENDED')
@@ -87,10 +92,37 @@ async function composeUnderApproval(
   if (remarks.length === 0) pushAll(remarks, found.misses)
   // An author who gives no title counts on a use, and a script must not take a waiting change for one.
   if (remarks.length > 0 && (titleOf(request) ?? request.promoted) === undefined) {
-    const advice = 'Nothing was changed. To propose it for the usual approvals, add --title "...".'
-    throw failure(code, remarks.join('\n'), advice)
+    const advice = (await mayPropose(client, request, author, next))
+      ? 'To propose it for the usual approvals, add --title "...".'
+      : 'You may not propose it for the usual approvals. Ask somebody who may: `countersign policy show` names their groups.'
+    throw failure(code, remarks.join('\n'), `Nothing was changed. ${advice}`)
   }
   return { ...(await composeChange(client, request, author, next)), remarks }
+}
+
+/** Choosing a value again matters while it has an end, or while some units have another one. */
+async function isSettled(client: CountersignClient, use: ComposedChange): Promise<boolean> {
+  const paths = use.reviewed.diff.map(({ path }) => path)
+  const [entries, temporary] = await Promise.all([
+    entriesAt(client, paths),
+    findExtended(client, use),
+  ])
+  return (
+    temporary === undefined && [...entries.values()].every(({ rollout }) => rollout === undefined)
+  )
+}
+
+/** Returns true unless the nodes say otherwise. */
+async function mayPropose(
+  client: CountersignClient,
+  request: ChangeRequest,
+  { rate: _rate, isAccepted: _isAccepted, ...author }: Author,
+  next: Next,
+): Promise<boolean> {
+  const preview = await composeChange(client, { ...request, title: 'Preview' }, author, next)
+    .then(({ message }) => author.previewUse?.(message))
+    .catch(ignoreFailure)
+  return preview?.result.kind !== 'refused' || preview.result.refusal.code !== 'AUTHOR_NOT_ALLOWED'
 }
 
 /** A choice takes effect when it is proposed. The use of a form waits for one human. */

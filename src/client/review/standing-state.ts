@@ -42,6 +42,8 @@ export function standingStateText({ state, suspended, usesLeft }: StandingView):
       return `in force, ${counted(usesLeft, 'use')} left today`
     case 'used-up':
       return 'used up until midnight UTC'
+    case 'frozen':
+      return 'stopped by a freeze'
     case 'expired':
       return 'expired'
     case 'restored':
@@ -60,7 +62,7 @@ export function standingStateText({ state, suspended, usesLeft }: StandingView):
 /** Returns a sentence if the standing approval needs a renewal, now or soon. */
 export function standingWarning(view: StandingView, nowMs: number): string | undefined {
   const { name, state, why, document } = view
-  if (state !== 'in-force' && state !== 'used-up') return escapeLine(why)
+  if (state !== 'in-force' && state !== 'used-up' && state !== 'frozen') return escapeLine(why)
   if (document.until - nowMs > expiryWarningMs) return undefined
   return `The standing approval ${escapeLine(name)} expires ${distanceText(document.until, nowMs)}.`
 }

@@ -51,6 +51,7 @@ import type { ChangeRow } from '../../state-machine/state/records.js'
 import { unfrozenFrom } from '../timing/forecast.js'
 import { withNeededLevel } from './needed-level.js'
 import type { Explanation, RequiredApprovalView } from '../views.js'
+import { whyFrozen } from '../standing/freezes.js'
 import { withBakeAdvice } from './bake-advice.js'
 
 export function explain(context: ReadContext, change: ChangeRow): Explanation {
@@ -280,10 +281,17 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   // Only check 12 gives `floor` in its details. The same code also refuses unsatisfiable policies.
   const isUnreachable =
     refusal.code === 'POLICY_UNSATISFIABLE' && refusal.details?.['floor'] !== undefined
-  if (!(isUncovered || isUnreachable) || command.kind !== 'submit') return refusal
+  const isFrozen = refusal.code === 'FROZEN'
+  if (!(isUncovered || isUnreachable || isFrozen) || command.kind !== 'submit') return refusal
   const decoded = decodeBody(command.envelope, context.state.governance.featureLevel)
   if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return refusal
   const { body } = decoded.signed
+  if (isFrozen) {
+    const until = refusal.details?.['next']
+    if (body.standing === undefined || typeof until !== 'number') return refusal
+    const { effect } = context.reader.bindRules(body, decodeParts(command.detached))
+    return { ...refusal, message: whyFrozen(context.state, effect, until - 1) ?? refusal.message }
+  }
   if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
   const binding = atTopTier(context.reader.bindRules(body, decodeParts(command.detached)))
   const { able, waiting } = approversOf(context, body, binding)

@@ -1,13 +1,17 @@
 /** The state of the standing approvals. Log time stands still on an idle cluster, so the node's clock decides. */
 import {
   isActiveHuman,
+  isRestrictedBy,
   mayUse,
   membersOf,
+  pathsOfStanding,
   type Id,
   type Ms,
   type Governed,
   type StandingApproval,
 } from '../../approval/index.js'
+import { restrictionsAgainst, type ReadRules } from '../../approval/read-rights.js'
+import { effectOfStanding } from '../../approval/rules/standing.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { Refusal } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
@@ -21,6 +25,7 @@ import {
 import { standingOfChange, suspendingGroups } from '../../state-machine/standing/suspension.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { StandingView } from '../views.js'
+import { whyFrozen } from './freezes.js'
 import { sortedIds } from '../../approval/governed.js'
 
 export function* standingViews(
@@ -54,6 +59,12 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
   const { changeId, suspended } = change
   const now = Math.max(logTime, nowMs)
   const refusal = checkInForce(context, standing, { now })
+  const state = stateOf(refusal)
+  const isValid = state === 'in-force' || state === 'used-up'
+  const frozen = isValid
+    ? whyFrozen(context.state, effectOfStanding(document, governance), now)
+    : undefined
+  const readable = readableChoices(document, governance)
   const isStopped = suspended?.why === 'person' || now >= document.until
   const suspenders = new Set(
     isStopped
@@ -64,8 +75,8 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
     name,
     changeId,
     document,
-    state: stateOf(refusal),
-    why: refusal?.message ?? '',
+    state: frozen === undefined ? state : 'frozen',
+    why: frozen ?? refusal?.message ?? '',
     ...(suspended && {
       suspended: {
         at: suspended.at,
@@ -75,7 +86,7 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
     }),
     usesLeft: Math.max(0, document.perDay - usesOn(standing, now)),
     approvers: activation.counted.map(({ person }) => person),
-    people: namedBy(document, governance),
+    people: namedBy(document, governance).filter((id) => readable(id).length > 0),
     maySuspend: sortedIds(suspenders).filter((id) => isActiveHuman(governance.person(id))),
   }
 }
@@ -86,6 +97,29 @@ export function namedBy(approval: StandingApproval, governed: Governed): readonl
   return sortedIds(new Set([...approval.people, ...members])).filter((id) =>
     mayUse(approval, id, governed),
   )
+}
+
+/** Returns a function that gives the positions of the choices or forms whose paths a person may read. */
+export function readableChoices(
+  approval: StandingApproval,
+  rules: ReadRules,
+): (person: Id) => readonly number[] {
+  const choices =
+    approval.choices?.map((choice) => choice.map(({ path }) => path)) ??
+    pathsOfStanding(approval).map((path) => [path])
+  // Most members of a group have the same rights, so the paths are matched once for them all.
+  const known = new Map<string, readonly number[]>()
+  return (person) => {
+    const against = restrictionsAgainst(rules, person)
+    const key = JSON.stringify(against.map(({ paths, except }) => [paths, except]))
+    const readable =
+      known.get(key) ??
+      choices.flatMap((paths, at) =>
+        paths.some((path) => isRestrictedBy(against, path)) ? [] : at,
+      )
+    known.set(key, readable)
+    return readable
+  }
 }
 
 function stateOf(refusal: Refusal | null): StandingView['state'] {

@@ -1,4 +1,4 @@
-/** Warns signers of what a change does to standing approvals. It names only ids and documents, which are public. */
+/** Warns signers of what a change does to standing approvals. It names only what everybody may read. */
 import { decodeDocuments } from '../../approval/documents/registry.js'
 import { overlay } from '../../approval/documents/transition.js'
 import {
@@ -6,7 +6,9 @@ import {
   isRestrictedBy,
   mayUse,
   pathsOfStanding,
+  registerAfter,
   standingPathOf,
+  standingPrefix,
   standingWrittenBy,
   type EffectiveRule,
   type Governed,
@@ -28,7 +30,9 @@ import {
 } from '../../state-machine/standing/in-force.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
-import { namedBy } from './standing-view.js'
+import { frozenPaths } from './freezes.js'
+import { warnOfSuspension } from './renewal-warnings.js'
+import { namedBy, readableChoices } from './standing-view.js'
 import { sortedIds } from '../../approval/governed.js'
 
 const namesMax = 5
@@ -38,7 +42,10 @@ export function* warnOfStanding(context: ReadContext, change: ChangeRow): Iterab
   const { state, reader } = context
   const body = reader.body(change)
   const written = standingWrittenBy(body.ops)
-  if (written !== undefined) yield* warnOfTerms(state, written, reader.binding(change).rules)
+  if (written !== undefined) {
+    yield* warnOfSuspension(context, change.paths[0]?.slice(standingPrefix.length) ?? '')
+    yield* warnOfTerms(state, written, reader.binding(change).rules)
+  }
   if (state.governance.standing.size === 0) return
   const undone = body.target ? state.changes.get(body.target.changeId) : findReplaced(state, body)
   const suspended = undone?.state === 'ACTIVE' ? suspendedByRollback(state, undone.paths) : []
@@ -46,7 +53,10 @@ export function* warnOfStanding(context: ReadContext, change: ChangeRow): Iterab
     yield `It rolls a change back, which suspends these standing approvals until a quorum renews them: ${names(suspended)}.`
   }
   if (change.paths.some(decidesQuorum)) yield* warnOfGovernance(context, change)
+  if (change.paths.some(mayHinderUses)) yield* warnOfHindrances(context, change)
 }
+
+const mayHinderUses = (path: Path): boolean => /^\/sys\/(?:freezes|readers|groups)\//.test(path)
 
 const decidesQuorum = (path: Path): boolean =>
   /^\/sys\/(?:people|keys|groups|policies)\//.test(path)
@@ -86,6 +96,41 @@ function* warnOfTerms(
   if (timed.length > 0) {
     const outside = approval.forms === undefined ? 'is refused' : 'waits'
     yield `A use ${outside} outside the time windows of ${names(timed)}. See them with: countersign policy show`
+  }
+}
+
+/** A freeze or the loss of a right to read stops uses, although the standing approval stays valid. */
+function* warnOfHindrances({ state, reader }: ReadContext, change: ChangeRow): Iterable<string> {
+  const { governance, logTime } = state
+  const decoded = decodeDocuments(reader.body(change).ops, governance.featureLevel)
+  if (decoded.kind === 'refused') return
+  const freezes = decoded.documents.flatMap(({ kind, value }) =>
+    kind === 'freeze' && value !== 'deleted' ? value : [],
+  )
+  const after = registerAfter(governance, decoded.documents)
+  const frozen: string[] = []
+  const hidden: string[] = []
+  for (const name of sortedIds(governance.standing.keys())) {
+    const document = findUsable(state, name)?.document
+    if (document === undefined) continue
+    const people = namedBy(document, governance)
+    const isFrozen = freezes.some((freeze) => {
+      const at = Math.max(freeze.from, logTime)
+      return (
+        at < document.until &&
+        frozenPaths(freeze, effectOfStanding(document, governance), at).length > 0
+      )
+    })
+    if (isFrozen && people.length > 0) frozen.push(`${name} (for ${names(people)})`)
+    const [had, has] = [readableChoices(document, governance), readableChoices(document, after)]
+    const losers = people.filter((id) => had(id).some((at) => !has(id).includes(at)))
+    if (losers.length > 0) hidden.push(`${name} (for ${names(losers)})`)
+  }
+  if (frozen.length > 0) {
+    yield `While it lasts, the freeze stops these standing approvals on its paths: ${names(frozen)}. To keep one usable, leave its paths out.`
+  }
+  if (hidden.length > 0) {
+    yield `It stops these standing approvals where their users may no longer read the paths: ${names(hidden)}. To avoid that, keep those people among the readers.`
   }
 }
 

@@ -1,15 +1,20 @@
-/** Warns those who write over the values of a temporary change. It names only paths that their own change writes. */
-import { durationText, type Op } from '../../approval/index.js'
+/** Warns those who write over the values of a temporary change. It names only paths that the readers of their own change may read. */
+import { durationText, isRestrictedBy, type Op } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { contentText, signedText } from '../../state-machine/readers/rewrites.js'
-import { findTemporaryBefore, writeBefore } from '../../state-machine/rollback/rests-on.js'
+import {
+  findTemporaryBefore,
+  stillRestsOn,
+  writeBefore,
+} from '../../state-machine/rollback/rests-on.js'
 import { isTemporary } from '../../state-machine/state/change-index.js'
-import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
+import { inOwnTurn, loadHistory, loadValues } from '../../state-machine/state/large-change.js'
 import type { ChangeRow, WriteRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
 
 const namesMax = 3
 
@@ -38,11 +43,33 @@ export function* warnOfTemporary(
         firstFew(some, namesMax, ({ path }) => path),
       )
     }
+    if (target === undefined) yield* warnOfRest(state, change, earlier)
     if (index !== Infinity) continue
     const { until, forMs } = earlier.end
     const when = until === undefined ? `in ${durationText(forMs)}` : `at ${timeText(until)}`
     yield `It goes stale unless it is active before ${name} ends, ${when}.`
   }
+}
+
+/** Values that were set together may work only together, as those of a failover do. */
+function* warnOfRest(state: State, change: ChangeRow, earlier: ChangeRow): Iterable<string> {
+  const own = new Set(change.paths)
+  const others = earlier.paths.filter((path) => !own.has(path))
+  const activation = others.length === 0 ? undefined : state.activationOf(earlier)
+  if (activation === undefined) return
+  loadHistory(state, earlier)
+  const rest = inOwnTurn(state, `rest of ${earlier.changeId} by ${change.changeId}`, others, () =>
+    others.filter((path) => stillRestsOn(state, activation, path)),
+  )
+  if (rest.length === 0) return
+  const further = [...state.governance.readers.values()].filter(
+    (readers) => !change.paths.every((path) => isRestrictedBy([readers], path)),
+  )
+  const shown = new Set(
+    rest.map((path) => (isRestrictedBy(further, path) ? 'restricted paths' : path)),
+  )
+  const id = shortId(earlier.changeId)
+  yield `It writes only a part of the temporary change ${id}. When that ends, the earlier values of ${firstFew([...shown], namesMax)} will return alone. If the paths belong together, set them all in this change, or end that one first: countersign withdraw ${id}`
 }
 
 const lastingTexts = {

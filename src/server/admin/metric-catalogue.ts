@@ -466,7 +466,7 @@ export const metricCatalogue = {
     ),
   ),
   countersign_standing_approval_expiry_timestamp_seconds: gauge(
-    'When each standing approval expires. `state` is one of in-force, used-up, suspended, expired, restored or quorum-lost.',
+    'When each standing approval expires. `state` is one of in-force, used-up, frozen, suspended, expired, restored or quorum-lost.',
     by(['name', 'state'], ({ standing }) =>
       (standing ?? []).map(({ name, state, document }) => [document.until / 1000, name, state]),
     ),

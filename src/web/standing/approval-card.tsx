@@ -57,6 +57,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
         <ApprovalState approval={approval} />
       </header>
       <p>{standingText(document, shortTimeText)}</p>
+      {state === 'frozen' && <Notice tone="warn">{escapeLine(approval.why)}</Notice>}
       {warning !== undefined && (
         <Notice tone="warn">
           {warning} To renew it: <code>countersign allow {name} --renew</code>

@@ -27,7 +27,11 @@ export function mayChoose(
   { document, people, state, suspended }: StandingView,
   person: string | undefined,
 ): boolean {
-  const isUsable = state === 'in-force' || (state === 'suspended' && suspended?.why !== 'person')
+  // A freeze may cover only some of the choices.
+  const isUsable =
+    state === 'in-force' ||
+    state === 'frozen' ||
+    (state === 'suspended' && suspended?.why !== 'person')
   return (
     isUsable && document.choices !== undefined && person !== undefined && people.includes(person)
   )

@@ -66,7 +66,9 @@ function Row({
             <ActionButton changeId={changeId} action="withdraw" label="End now …" />
           )}
           {holds.length > 0 &&
-            (approval?.state === 'in-force' && mayChoose(approval, signer.person) ? (
+            (approval !== undefined &&
+            approval.state !== 'suspended' &&
+            mayChoose(approval, signer.person) ? (
               <Extend changeId={changeId} forMs={end.forMs} approval={approval} signer={signer} />
             ) : (
               <a class="button" href={linkTo(['propose'], { extend: changeId })}>

@@ -34,7 +34,7 @@ export const standingApproval = message(() => v1.StandingApproval, {
   documentJson: as('document', document),
   state: named(
     'standing.state',
-    word('in-force', 'used-up', 'suspended', 'expired', 'restored', 'quorum-lost'),
+    word('in-force', 'used-up', 'frozen', 'suspended', 'expired', 'restored', 'quorum-lost'),
   ),
   why: text,
   suspended: optional(

@@ -75,14 +75,17 @@ await t.test(
 )
 
 await t.test('a trust policy refuses uses, also where a rollback restores one', async (t) => {
-  const refusing = (receipt: Receipt): string => {
+  const strictTrust = (receipt: Receipt): Trust => {
     const nodes = provenSigners(receipt, trustIn(receipt))
     const text = nodes === null ? '' : renderTrustPolicy({ ...nodes, refusesStanding: true })
-    return outcome(receipt, trustInPolicy('policy', Buffer.from(text)))
+    return trustInPolicy('policy', Buffer.from(text))
   }
+  const refusing = (receipt: Receipt): string => outcome(receipt, strictTrust(receipt))
   for (const [name, receipt] of Object.entries(uses))
     t.match(refusing(receipt), /^undecided: the trust policy refuses/, name)
   for (const [name, receipt] of Object.entries(ends)) t.match(refusing(receipt), /^valid/, name)
+  const file = { name: 'use', bytes: Buffer.from(renderReceipt(uses.ended)) }
+  t.match(checkNamedFile(file, strictTrust(uses.ended)).failure?.details['next'], 'refuse standing')
   t.match(parseTrustPolicy(Buffer.from('quorum none\nrefuse uses\n')), {
     why: 'line 2: a refuse line is: refuse standing',
   })

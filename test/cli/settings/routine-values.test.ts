@@ -73,6 +73,16 @@ await t.test('a value that has ended can be imported without --retry', async (t)
   t.match((await shop.cli(`show ${await copy.propose()}`)).stdout, 'Undoes the end of change')
 })
 
+await t.test('import and pull call an end an end', async (t) => {
+  const [copy] = await imported('/prod/f/', 'level: info\n')
+  await shop.change('--set /prod/f/level=warn')
+  await end(await shop.change('--set /prod/f/level=debug --for 1h'))
+  for (const command of ['import --dry-run', 'pull']) {
+    const { stdout, stderr } = await copy.run(command)
+    t.match(stdout + stderr, '/prod/f/level, from the end of change')
+  }
+})
+
 await t.test('an import keeps a use, or tells its approvers that it does not', async (t) => {
   const [known, fresh] = await imported('/prod/d/', 'flag: true\n')
   await switchOff('d', '/prod/d/flag')

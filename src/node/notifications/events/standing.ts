@@ -34,7 +34,7 @@ export function ofComingExpiry(scan: NoticeScan, standing: StandingView): readon
     approvers,
     document: { until },
   } = standing
-  if (state !== 'in-force' && state !== 'used-up') return []
+  if (state !== 'in-force' && state !== 'used-up' && state !== 'frozen') return []
   const { activatedAt = until } = scan.reads.milestones(changeId)
   const at = until - Math.min(renewalNoticeMsMax, Math.round((until - activatedAt) / 4))
   if (scan.nowMs < at) return []

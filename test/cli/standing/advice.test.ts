@@ -1,0 +1,78 @@
+/** What commands say when a use or an end does not go as usual. */
+import t from 'tap'
+import { shopTeam } from './shop-team.js'
+
+const allowOff = 'allow off --by oncall --set /prod/shop/new_checkout=false'
+const switchOff = 'propose --as carol --set /prod/shop/new_checkout=false'
+
+await t.test('a freeze is named with its end', async (t) => {
+  const { carry, json, said } = await shopTeam(t)
+  await carry(allowOff)
+  await carry('freeze add /prod/** --for 3h --name audit --reason Audit')
+  const message = /The freeze audit stops changes of \/prod\/shop\/new_checkout until \d{4}-/
+  t.match((await json(switchOff)).error, { code: 'FROZEN', message })
+  t.match(await said('allow off'), 'off: stopped by a freeze')
+  t.match(await said('allow off'), message)
+  await carry('freeze lift audit')
+  t.match(await said('allow off'), 'off: in force')
+})
+
+await t.test('only those who may propose are told to add a title', async (t) => {
+  const { carry, said, write } = await shopTeam(t)
+  const beyond = `${switchOff} --set /prod/shop/replicas=9`
+  await carry(allowOff)
+  t.match(await said(beyond), 'add --title')
+  await carry('person groups alice --create owners')
+  write(
+    'p.yaml',
+    'format: 1\nrules:\n  - {id: shop, paths: [/prod/shop/**], propose: {groups: [owners]}, need: [{count: 2, group: operators}]}',
+  )
+  await carry('propose --title Owners --set-file /sys/policies/owners=p.yaml')
+  const text = await said(beyond)
+  t.match(text, /NOT_COVERED[^]*Ask somebody who may/)
+  t.notMatch(text, '--title')
+})
+
+await t.test('a choice that is set already succeeds, and writes nothing', async (t) => {
+  const { carry, cs, json } = await shopTeam(t)
+  await carry(allowOff)
+  await cs(switchOff)
+  const result = { state: 'ACTIVE', unchanged: true, standing: 'off' }
+  t.match(await cs(switchOff), { exit: 0, stdout: 'is set already' })
+  await cs('propose --title On --set /prod/shop/new_checkout=true')
+  t.match(await json(switchOff), { result }, 'beside an open change')
+  t.match((await json('allow off')).result, { approvals: [{ usesLeft: 49 }] })
+  await cs('allow off --suspend --as bob --reason Unsafe')
+  t.match(await json(switchOff), { result }, 'while it is suspended')
+  const ordinary = await json('propose --title Off --set /prod/shop/new_checkout=false')
+  t.equal(ordinary.error.code, 'INPUT_INVALID')
+})
+
+await t.test('a value that only some units have is not set already', async (t) => {
+  const { carry, json } = await shopTeam(t)
+  await carry(allowOff)
+  for (const value of [false, true]) {
+    await carry(
+      `propose --title Slow --set /prod/shop/new_checkout=${value} --stage 10%:1h --stage 100%:1h`,
+    )
+    t.match((await json(switchOff)).result, { state: 'ACTIVE', changeId: /^\w{32}$/ })
+  }
+})
+
+await t.test('withdrawing an extended change names its extension', async (t) => {
+  const { carry, said, valueOf } = await shopTeam(t)
+  const first = await carry('propose --title Debug --set /prod/shop/log_level=debug --for 1h')
+  await carry(`propose --extend ${first} --for 2h`)
+  const refusal = await said(`withdraw ${first}`)
+  t.match(refusal, 'was extended')
+  t.match(await said(/next: .*countersign (withdraw \w+)/.exec(refusal)?.[1] ?? ''), 'ENDED')
+  t.equal(await valueOf('log_level'), 'info')
+})
+
+await t.test('the inbox advises --all only for changes that it takes', async (t) => {
+  const { cs, said } = await shopTeam(t)
+  for (const name of ['one', 'two']) await cs(allowOff.replace('off', name))
+  t.match(await said('inbox --as bob'), /one step: countersign approve \w{8} \w{8}\n/)
+  for (const name of ['one', 'two']) await cs(`propose --title New --set /prod/shop/${name}=1`)
+  t.match(await said('inbox --as bob'), 'approve --all')
+})
