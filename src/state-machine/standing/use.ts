@@ -3,7 +3,7 @@
  * is refused. A use of a *form* waits for its one human like any other change.
  */
 import type { Freeze } from '../../approval/documents/freeze.js'
-import { Effect } from '../../approval/rules/effect.js'
+import type { Effect } from '../../approval/rules/effect.js'
 import { stopsKind } from '../../approval/rules/effective.js'
 import { isAsCareful, requiredPlan, stagingRules } from '../../approval/rules/required-plan.js'
 import { checkCovered, checkFormsAllowed, notCovered } from '../../approval/rules/standing.js'
