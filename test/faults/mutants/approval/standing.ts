@@ -82,7 +82,7 @@ export const standingMutants: readonly Mutant[] = [
     name: 'standing approval used in a freeze',
     breaks: 'one person passes a freeze or a window',
     file: 'src/state-machine/standing/use.ts',
-    find: 'checkTime(state, binding) ?? ',
+    find: 'checkTime(state, binding) ??',
     replace: '',
   },
   {
