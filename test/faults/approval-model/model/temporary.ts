@@ -53,7 +53,9 @@ export function* end(it: Case): Objections {
     for (const objection of checkFreezes(it, 'rollback', ' by an end'))
       if (!government.excuses('an end passes a freeze')) yield objection
   }
-  yield* checkRecipients(government, written, 'restored')
+  // Only a replaced identity keeps a temporary value. A service that is gone does not.
+  if (government.one('services', 'vault') !== undefined)
+    yield* checkRecipients(government, written, 'restored')
   for (const [path, content] of Object.entries(written)) {
     const earlier = beneath(change, path)
     if (ledger.writes.get(path)?.restsOn !== change) yield ['end undoes a later write', path]

@@ -35,7 +35,10 @@ export function* checkRestored({ ledger, change, written }: Case, plan?: Content
 
 /** Returns the write under the later choices that lie wholly on the paths of the change. */
 function underChoices(change: Change, path: string, write: Write | undefined): Write | undefined {
-  const later = write?.restsOn
+  if (write === change.writes.get(path)) return write
+  // The end of a choice is passed over together with that choice.
+  const undone = write?.isRollback === true ? write.previous?.restsOn : undefined
+  const later = undone?.isOver === true && undone.uses !== undefined ? undone : write?.restsOn
   if (later === change || later?.uses?.terms.choices === undefined) return write
   const isWithin = [...later.writes.keys()].every((one) => change.writes.has(one))
   return isWithin ? underChoices(change, path, later.writes.get(path)?.previous) : write
