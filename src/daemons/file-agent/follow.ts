@@ -12,7 +12,7 @@ import { valueOf, type CountersignClient } from '../../client/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
-import { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
+import { prefixWithLayout, readingOf, rememberedPrefix } from './layouts-above.js'
 import { Memory, type Configuration } from './memory.js'
 import { recover } from './put-in-place.js'
 import { readModeOf, type Plan } from './read-plan.js'
@@ -126,7 +126,7 @@ async function readConfiguration(options: AgentOptions, local = false): Promise<
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }
   try {
-    const prefix = await prefixWithLayout(plan, (path) => client.get(path, how))
+    const prefix = await prefixWithLayout(readingOf(plan), (path) => client.get(path, how))
     const { value, revision } = await client.list(prefix, how)
     if (local && revision < (memory.configuration?.revision ?? 0))
       throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
@@ -145,7 +145,11 @@ async function readConfiguration(options: AgentOptions, local = false): Promise<
       throw thrown
     }
     await memory.checkWritable()
-    return { prefix: rememberedPrefix(plan, configuration.values), configuration, outage }
+    return {
+      prefix: rememberedPrefix(readingOf(plan), configuration.values),
+      configuration,
+      outage,
+    }
   }
 }
 

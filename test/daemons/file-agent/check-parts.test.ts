@@ -82,7 +82,7 @@ await t.test('authors take turns, and one cannot take every place', (t) => {
 
 await t.test('a result names what the templates read, as exactly as its limit allows', (t) => {
   const template = parseTemplate('{{ /a/b/c }}{{ /a/b/d }}{{ json /a/e/ }}{{ /f }}', '')
-  const paths = (countMax: number) => coveringPaths({ files: [{ to: '', template }] }, countMax)
+  const paths = (countMax: number) => coveringPaths(template.reads, countMax)
   t.strictSame(paths(4), ['/a/b/c', '/a/b/d', '/a/e', '/f'])
   t.strictSame(paths(3), ['/a/b', '/a/e', '/f'])
   t.strictSame(paths(1), ['/'])

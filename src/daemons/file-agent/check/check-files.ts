@@ -1,9 +1,9 @@
 /** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
 import path from 'node:path'
-import { isAtOrBelow, type ProposeBody } from '../../../approval/index.js'
+import { isAtOrBelow } from '../../../approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { badInput } from '../../../base/failures.js'
-import { diffOps, valueOf, type OpenedRevision } from '../../../client/index.js'
+import type { OpenedRevision } from '../../../client/index.js'
 import type { ReportedFinding } from '../../../client/review/index.js'
 import type { Json } from '../../../signing/index.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
@@ -17,6 +17,7 @@ import {
 import { chooseResults, publishResult } from './findings.js'
 import { inFolder, variablesFor } from './folder.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
+import { written } from './open-change.js'
 import { cleanLines, plainText } from './output-text.js'
 import { readSarif } from './read-sarif.js'
 import { runCommand } from './run-command.js'
@@ -129,18 +130,6 @@ function aboutOtherValues(lead: string, outcome: CheckOutcome): CheckOutcome {
 
 function isRead({ files }: Plan, at: string): boolean {
   return files.some(({ template }) => template.reads.some((from) => isAtOrBelow(at, from)))
-}
-
-function written(values: Values, opened: OpenedRevision, ops: ProposeBody['ops']): Values {
-  const result = new Map(values)
-  for (const { path: at, after, missing } of diffOps({ ...opened, ops }, { entries: new Map() })) {
-    if (missing !== undefined) {
-      throw new CountersignError('CONTENT_MISMATCH', `The node did not send the value of ${at}.`)
-    }
-    if (after === undefined) result.delete(at)
-    else result.set(at, valueOf(after) ?? null)
-  }
-  return result
 }
 
 async function checkValues(

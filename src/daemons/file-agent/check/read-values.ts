@@ -8,17 +8,16 @@ import {
 import { failure } from '../../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
-import { prefixWithLayout } from '../layouts-above.js'
-import type { Plan } from '../read-plan.js'
+import { prefixWithLayout, type Reading } from '../layouts-above.js'
 
 /** Reads the latest writes, also those of a rollout in progress, because every unit will get them. */
 export async function readLatestValues(
   client: CountersignClient,
-  plan: Plan,
+  reading: Reading,
   person: string,
 ): Promise<ReadonlyMap<string, Json>> {
-  await refuseHidden(client, plan, person)
-  const prefix = await prefixWithLayout(plan, (path) => client.get(path, { reader: 'tree' }))
+  await refuseHidden(client, reading.reads, person)
+  const prefix = await prefixWithLayout(reading, (path) => client.get(path, { reader: 'tree' }))
   const { value: entries } = await client.list(prefix, { reader: 'tree' })
   return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
 }
@@ -26,10 +25,9 @@ export async function readLatestValues(
 /** A list leaves out what the runner may not read. Those values would seem not set, and defaults would be checked. */
 async function refuseHidden(
   client: CountersignClient,
-  { files }: Plan,
+  reads: readonly string[],
   person: string,
 ): Promise<void> {
-  const reads = files.flatMap(({ template }) => template.reads)
   const globs = reads.map((from) => (from.endsWith('/') ? `${from}**` : from))
   const groups = (await client.list('/sys/groups/')).value.map(
     ({ content }) => valueOf(content) as unknown as Group,
@@ -48,11 +46,10 @@ async function refuseHidden(
 }
 
 /**
- * Returns at most `countMax` paths that cover what the templates read, for a result's `reads`. A write there outdates
+ * Returns at most `countMax` paths that cover what a program reads, for a result's `reads`. A write there outdates
  * the result, so the paths are only as short as the limit demands.
  */
-export function coveringPaths({ files }: Pick<Plan, 'files'>, countMax: number): readonly string[] {
-  const reads = files.flatMap(({ template }) => template.reads)
+export function coveringPaths(reads: readonly string[], countMax: number): readonly string[] {
   const split = reads.map((from) => from.split('/').filter((name) => name !== ''))
   const depthMax = split.reduce((most, { length }) => Math.max(most, length), 0)
   for (let depth = depthMax; ; depth -= 1) {

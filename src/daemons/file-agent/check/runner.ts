@@ -6,21 +6,17 @@ import { isOpen, limits, openStates, standingWrittenBy } from '../../../approval
 import { pause } from '../../../base/backoff.js'
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
-import { pushAll } from '../../../base/lists.js'
-import {
-  composeCheck,
-  signAsync,
-  type CountersignClient,
-  type OpenedRevision,
-} from '../../../client/index.js'
+import { composeCheck, signAsync, type CountersignClient } from '../../../client/index.js'
 import type { Author } from '../../../client/changes/index.js'
-import { openChange, refuseUnrequired } from '../../../client/review/index.js'
+import { refuseUnrequired } from '../../../client/review/index.js'
 import type { AsyncSigner, Json } from '../../../signing/index.js'
 import type { ChangeView } from '../../../queries/index.js'
 import type { CheckResultView } from '../../../state-machine/index.js'
+import { readingOf } from '../layouts-above.js'
 import { linkFor, type CheckPlan } from '../read-plan.js'
 import { checkFiles, type CheckOutcome } from './check-files.js'
 import { appendFindings } from './findings.js'
+import { openWithAwaited } from './open-change.js'
 import { shortened } from './output-text.js'
 import { coveringPaths, readLatestValues } from './read-values.js'
 import { nextInTurn } from './turns.js'
@@ -227,16 +223,17 @@ export class Runner {
   ): Promise<void> {
     const { client, plan, author, signer, keyText = '', variables, report } = this.#options
     const { replaces, signal } = how
-    const { change: before, opened } = await this.#open(changeId)
+    const asked = { changeId, clusterId: author.clusterId }
+    const { change: before, opened, earlier } = await openWithAwaited(client, asked)
     if (!replaces && !this.#isWaiting(before)) return
     const { basedOn, values } = this.#snapshotAfter(how.seenAt)
-    const subject = { values: await values, change: opened, earlier: await this.#awaited(opened) }
+    const subject = { values: await values, change: opened, earlier }
     const checked = await checkFiles({ plan, variables, keyText, signal }, subject)
     const { findings = [], findingsTotal = 0 } = checked
     const text = appendFindings(shortened(checked.text, textBytesMax), findings, findingsTotal)
     const outcome = { ...checked, text }
     const { contentDigest } = opened
-    const reads = coveringPaths(plan, limits.checkReadsMax)
+    const reads = coveringPaths(readingOf(plan).reads, limits.checkReadsMax)
     for (let tries = 1; ; tries += 1) {
       const { value: change } = await client.getChange(changeId, { signal })
       if (!isOpen(change) || change.contentDigest !== contentDigest) {
@@ -272,28 +269,6 @@ export class Runner {
     }
   }
 
-  /** Takes the content from the signed bytes, whose digest the result names. A node cannot swap it for another. */
-  async #open(changeId: string): Promise<ReturnType<typeof openChange>> {
-    const { client, author } = this.#options
-    const { value: change } = await client.getChange(changeId)
-    return openChange(change, { changeId, clusterId: author.clusterId })
-  }
-
-  /** Returns the open changes that must take effect before this one, each after those that it waits for itself. */
-  async #awaited(
-    { body }: OpenedRevision,
-    seen: Set<string> = new Set([body.changeId]),
-  ): Promise<readonly OpenedRevision[]> {
-    const found: OpenedRevision[] = []
-    for (const changeId of body.dependsOn ?? []) {
-      if (seen.has(changeId)) continue
-      seen.add(changeId)
-      const { change, opened } = await this.#open(changeId)
-      if (isOpen(change)) pushAll(found, [...(await this.#awaited(opened, seen)), opened])
-    }
-    return found
-  }
-
   /** `basedOn` is an index from before the reading, so a write that the values lack outdates the result. */
   #snapshotAfter(index: number): Snapshot {
     const { client, plan, author } = this.#options
@@ -302,7 +277,7 @@ export class Runner {
     if (held !== undefined && held.basedOn >= index && nowMs - held.readAtMs < snapshotMs) {
       return held
     }
-    const values = readLatestValues(client, plan, author.person)
+    const values = readLatestValues(client, readingOf(plan), author.person)
     return (this.#snapshot = { basedOn: this.#index, readAtMs: nowMs, values })
   }
 
