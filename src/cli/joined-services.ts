@@ -29,6 +29,10 @@ type Cluster = Pick<ClusterDirectory, 'clusterId' | 'restores'>
 export const identityFileOf = (folder: string, id: string): string =>
   path.join(folder, 'sealed', `${id}.identity`)
 
+/** The key has a folder of its own, which git ignores, because commands take each key in `people` for a person's. */
+export const trialKeyFileOf = (folder: string, id: string): string =>
+  path.join(folder, 'trial-keys', `${id}.key.pem`)
+
 export const scopeFileOf = (folder: string, id: string): string =>
   path.join(folder, 'services', `${id}.json`)
 
