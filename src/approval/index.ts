@@ -106,6 +106,7 @@ export { offsetAt, zoneText } from './forms/zone.js'
 export type { Zone } from './documents/types.js'
 export { ticketRefusal } from './rules/tickets.js'
 export { canSignChecks, requiredChecks } from './rules/checks.js'
+export { isTrialOf, pathsToTry, reachOf, trialName } from './rules/trials.js'
 export {
   asksForStages,
   isPlanAllowed,

@@ -90,6 +90,8 @@ export const limits = {
    * after a result that is outdated or whose key is revoked.
    */
   checkAttemptsMax: 100,
+  /** Programs for which one key signs a trial of one revision. Exceeded: `QUOTA_EXCEEDED`. */
+  trialProgramsMax: 8,
   /** Activations between the `basedOn` of a result with `reads` and its arrival. Exceeded: the result is outdated. */
   // Every node searches them for writes.
   checkActivationsBehindMax: 1000,

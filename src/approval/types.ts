@@ -207,7 +207,8 @@ export interface RiskBody extends Head {
   readonly reportDigest: Hex32
 }
 
-export type CheckOutcome = 'pass' | 'fail'
+/** A trial that cannot tell is `inconclusive`. */
+export type CheckOutcome = 'pass' | 'fail' | 'inconclusive'
 
 /** Type `check`: a service's result of one check of one revision, signed by a key with the use `check`. */
 export interface CheckBody extends Head {
@@ -216,6 +217,8 @@ export interface CheckBody extends Head {
   readonly contentDigest: Hex32
   readonly name: Id
   readonly outcome: CheckOutcome
+  /** Set for a trial. It tells the programs of one service apart, which each have a result of their own. */
+  readonly program?: Id
   /** Counts this service's results for this check and revision, from 1. */
   readonly attempt: number
   /** The log index of the state that the check saw. */

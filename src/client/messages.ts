@@ -173,6 +173,8 @@ export interface CommentInput extends Omit<AboutChange, 'comment' | 'seq'> {
 
 export interface CheckInput extends Omit<AboutChange, 'comment' | 'seq'> {
   readonly name: Id
+  /** Set for a trial. */
+  readonly program?: Id
   readonly outcome: CheckOutcome
   /** The log index of the state that the check saw: the `revision` of its oldest read. */
   readonly basedOn: Revision
@@ -330,7 +332,7 @@ export function composeStage(input: StageInput): Composed<StageBody> {
  * CONTENT_MISMATCH if a value that would be passed is missing.
  */
 export function composeCheck(input: CheckInput): Composed<CheckBody> {
-  const { change, name, outcome, basedOn, person, text = '', link = '' } = input
+  const { change, name, program, outcome, basedOn, person, text = '', link = '' } = input
   const opened = openRead(input)
   if (outcome === 'pass') requireValues(opened)
   const report = { ...(text !== '' && { text }), ...(link !== '' && { link }) }
@@ -340,14 +342,17 @@ export function composeCheck(input: CheckInput): Composed<CheckBody> {
   if (reads.length > limits.checkReadsMax) {
     throw badInput(`A result names at most ${limits.checkReadsMax} paths. Name a common prefix.`)
   }
-  const earlier = (change.checks ?? [])
-    .flatMap((check) => (check.name === name ? check.results : []))
-    .find((result) => result.person === person)
+  const kept =
+    program === undefined ? change.checks?.filter((check) => check.name === name) : change.trials
+  const earlier = kept
+    ?.flatMap(({ results }) => results)
+    .find((result) => result.person === person && result.program === program)
   const part = text === '' && link === '' ? undefined : encodeDetached(report, salt())
   const body: CheckBody = {
     ...headOf(input),
     ...identifyRevision(opened),
     name,
+    ...definedFields({ program }),
     outcome,
     attempt: (earlier?.attempt ?? 0) + 1,
     basedOn,

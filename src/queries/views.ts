@@ -29,6 +29,7 @@ import type { Envelope } from '../signing/index.js'
 import type { Activation, EntryContent, MachineEvent } from '../state-machine/events.js'
 import type { CheckSummary, CheckView } from '../state-machine/checks/standing.js'
 import type { ReadFilter } from './access/read-filter.js'
+import type { TrialSummary, TrialView } from './changes/trials-view.js'
 
 export interface EntryView {
   readonly path: Path
@@ -306,6 +307,8 @@ export interface ChangeSummary {
   readonly rollout?: RolloutSummary
   /** The checks that an open change needs, or that an activated one passed. Absent if there are none. */
   readonly checks?: readonly CheckSummary[]
+  /** The trials that have a result. Absent if there are none. */
+  readonly trials?: readonly TrialSummary[]
   /** The name of the standing approval that it uses. */
   readonly standing?: Id
   /** Set for a temporary change, unless it was rolled back, or closed before activation. */
@@ -525,6 +528,7 @@ export interface ChangeView extends ChangeSummary, TemporaryFacts {
   /** Set for a staged change, unless it was closed before activation. */
   readonly rollout?: RolloutView
   readonly checks?: readonly CheckView[]
+  readonly trials?: readonly TrialView[]
   /** Set for an open change that takes promoted values. */
   readonly sources?: readonly SourceView[]
   /** The people whose key signed one of `revisions` and is now revoked. Only for a change that is open or under review. */

@@ -14,6 +14,7 @@ import {
   required,
   setOfStrings,
   text,
+  within,
   type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -22,21 +23,30 @@ import { head } from './propose.js'
 
 const pathOrRoot: Check = (value, at) => (value === '/' ? null : path(value, at))
 
-export const checkResultBody = object<CheckBody>({
-  ...head,
-  person: required(id),
-  changeId: required(hex16),
-  revision: required(integer({ min: 1 })),
-  contentDigest: required(hex32),
-  name: required(id),
-  outcome: required(oneOf('pass', 'fail')),
-  attempt: required(integer({ min: 1 })),
-  basedOn: required(integer()),
-  reads: optional(setOfStrings(pathOrRoot, { min: 1, max: limits.checkReadsMax })),
-  rollbackPlan: optional(oneOf('checked')),
-  choices: optional(oneOf('checked')),
-  reportDigest: optional(hex32),
-})
+export const checkResultBody = object<CheckBody>(
+  {
+    ...head,
+    person: required(id),
+    changeId: required(hex16),
+    revision: required(integer({ min: 1 })),
+    contentDigest: required(hex32),
+    name: required(id),
+    outcome: required(oneOf('pass', 'fail', 'inconclusive')),
+    program: optional(id),
+    attempt: required(integer({ min: 1 })),
+    basedOn: required(integer()),
+    reads: optional(setOfStrings(pathOrRoot, { min: 1, max: limits.checkReadsMax })),
+    rollbackPlan: optional(oneOf('checked')),
+    choices: optional(oneOf('checked')),
+    reportDigest: optional(hex32),
+  },
+  checkOutcome,
+)
+
+/** Only a trial can be inconclusive. */
+function checkOutcome({ outcome, program }: CheckBody, at: string): Refusal | null {
+  return program === undefined ? oneOf('pass', 'fail')(outcome, within(at, 'outcome')) : null
+}
 
 /**
  * A host without a user name, which could pose as another host, and then the characters of RFC 3986. It does not use

@@ -139,6 +139,8 @@ export const features = {
   standingApprovals: 16,
   /** A change can be signed with its end, at which the earlier values return. */
   temporaryChanges: 16,
+  /** A service with a scope has a key for checks, and signs its trial of a change without a rule. */
+  trials: 16,
 } as const
 
 export type Feature = keyof typeof features
@@ -233,6 +235,9 @@ export function laterField(word: PayloadWord, body: JsonObject, level: number): 
   }
   if (word === 'check' && Object.hasOwn(body, 'choices')) {
     return above('the field choices', features.standingApprovals, level)
+  }
+  if (word === 'check' && Object.hasOwn(body, 'program')) {
+    return above('the field program', features.trials, level)
   }
   return word === 'detect' && Object.hasOwn(body, 'node')
     ? above('detections about nodes', features.healing, level)

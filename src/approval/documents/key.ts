@@ -100,9 +100,10 @@ export function checkUses(
   if (one.authenticator !== undefined && owner.kind !== 'human') {
     return invalid(within(at, 'algorithm'), `must be ed25519: ${owner.id} is of kind ${owner.kind}`)
   }
-  // Every replica holds the key of such a service, so it must be good for no message of the log.
+  // Every replica holds the keys of such a service, so they must be good for no message of the log but a check.
   if (serviceScopeOf(owner) !== undefined) {
     if (one.uses.join() === 'report') return null
+    if (one.uses.join() === 'check' && hasFeature(level, 'trials')) return null
     return invalid(
       within(at, 'uses'),
       `may hold only report: ${owner.id} is a service with a scope`,

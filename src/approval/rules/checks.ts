@@ -7,6 +7,7 @@ import { sortedIds, type Governed } from '../governed.js'
 import type { ChangeKind, Id, Op } from '../types.js'
 import { refuse, type Inspection } from './inspection.js'
 import { standingWrittenBy } from '../documents/standing.js'
+import { splitTrials, type PeopleAtLevel } from './trials.js'
 
 interface CheckedChange {
   readonly kind: ChangeKind
@@ -21,6 +22,7 @@ interface CheckedChange {
  * must not block its own replacement, a change of the rules, a rollback, an emergency or the revocation of a deployment.
  */
 export function requiredChecks(
+  governed: PeopleAtLevel,
   rules: readonly EffectiveRule[],
   { kind, ops }: CheckedChange,
 ): readonly RuleCheck[] {
@@ -28,7 +30,8 @@ export function requiredChecks(
   if (kind !== 'config' && standingWrittenBy(ops)?.choices === undefined) return []
   if (ops.every(({ action, path }) => action === 'delete' && isDeploymentPath(path))) return []
   const distinct = new Map<string, RuleCheck>()
-  for (const { name, by } of rules.flatMap(({ rule }) => rule.checks ?? [])) {
+  const named = rules.flatMap(({ rule }) => rule.checks ?? [])
+  for (const { name, by } of named.flatMap((check) => splitTrials(governed, check, ops))) {
     const services = sortedIds(by)
     distinct.set([name, ...services].join(' '), { name, by: services })
   }

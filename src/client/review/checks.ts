@@ -23,7 +23,7 @@ export interface ShownCheck {
 
 export interface ShownResult {
   readonly person: Id
-  readonly outcome: 'pass' | 'fail'
+  readonly outcome: CheckResultView['outcome']
   readonly at: Ms
   readonly attempt: number
   /** The service's own words, from the bytes that it signed. The caller must escape them. */

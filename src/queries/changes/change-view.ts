@@ -48,12 +48,14 @@ import { warnOfSideEffects } from './side-effects.js'
 import { sourceViews } from './sources.js'
 import { endView, temporaryFacts } from '../standing/end-view.js'
 import { standingWrittenIn } from '../standing/standing-view.js'
+import { trialSummaries, trialViews } from './trials-view.js'
 
 export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummary {
   const activation = context.state.activationOf(change)
   const review = reviewSummary(change)
   const rollout = rolloutSummary(context, change)
   const checks = checkViews(context, change).map(({ name, state }) => ({ name, state }))
+  const trials = trialSummaries(context, change)
   return {
     changeId: change.changeId,
     kind: change.kind,
@@ -74,6 +76,7 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
     ...(activation !== undefined && { activatedIndex: activation.index }),
     ...definedFields({ review, rollout, standing: change.standing, end: endView(context, change) }),
     ...(checks.length > 0 && { checks }),
+    ...(trials.length > 0 && { trials }),
   }
 }
 
@@ -172,10 +175,12 @@ export function changeView(
   const sources = sourceViews(context, change)
   const comments = commentViews(context, change)
   const checks = [...checkViews(context, change), ...skippedChecks(context, change)]
+  const trials = trialViews(context, change)
   const {
     review: _review,
     rollout: _rollout,
     checks: _checks,
+    trials: _trials,
     ...summary
   } = summaryOf(context, change)
   return withinBudget({
@@ -200,6 +205,7 @@ export function changeView(
     explanation: explain(context, change),
     ...definedFields({ wayBack: rollback, review, rollout, waiver: waiverView(context, change) }),
     ...(checks.length > 0 && { checks }),
+    ...(trials.length > 0 && { trials }),
     ...(sources.length > 0 && { sources }),
     ...(revokedSigners.length > 0 && { revokedSigners }),
     ...temporaryFacts(context, change),
@@ -237,6 +243,9 @@ function withinBudget(view: ChangeView): ChangeView {
     ...(view.comments && { comments: fit(view.comments) }),
     ...(view.checks && {
       checks: view.checks.map((check) => ({ ...check, results: fit(check.results) })),
+    }),
+    ...(view.trials && {
+      trials: view.trials.map((trial) => ({ ...trial, results: fit(trial.results) })),
     }),
     revisions: fit(view.revisions, ({ superseded }) => !superseded),
     reports: fit(view.reports, ({ counts }) => counts),

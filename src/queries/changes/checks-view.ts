@@ -13,8 +13,18 @@ import type { BlockedByChecks, Milestones } from '../views.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
 import { activationRowId, type ChangeRow } from '../../state-machine/state/records.js'
 
-/** Returns the checks that an open change needs, or that an activated one passed. */
+/**
+ * Returns the checks that an open change needs, or that an activated one passed. The results of trials are only in
+ * their own view, because released clients cannot decode them.
+ */
 export function checkViews(context: ReadContext, change: ChangeRow): readonly CheckView[] {
+  return neededOrPassed(context, change).map((check) => ({
+    ...check,
+    results: check.results.filter(({ program }) => program === undefined),
+  }))
+}
+
+function neededOrPassed(context: ReadContext, change: ChangeRow): readonly CheckView[] {
   if (isOpen(change)) return standing(context, change)
   const passed = context.state.activationOf(change)?.checks ?? []
   return passed.map(({ name, by, counted }) => ({
@@ -35,7 +45,10 @@ export function skippedChecks(
   if (change.kind !== 'emergency' || !(isOpen(change) || isUnderReview(change))) return []
   const { effect } = reader.binding(change)
   const rules = effectiveRules(state.governance, { kind: 'config', paths: change.paths, effect })
-  const checks = requiredChecks(rules, { kind: 'config', ops: reader.body(change).ops })
+  const checks = requiredChecks(state.governance, rules, {
+    kind: 'config',
+    ops: reader.body(change).ops,
+  })
   return checks.map((check) => ({ ...check, state: 'skipped', results: [] }))
 }
 

@@ -109,7 +109,7 @@ export function safeguardsOf(
     : []
   return {
     signals: triggers.filter((name) => state.governance.signals.has(name)),
-    checks: requiredChecks(rules, body).map(({ name }) => name),
+    checks: requiredChecks(state.governance, rules, body).map(({ name }) => name),
     ...(schemas.length > 0 && { fileSchemas: schemas.map(({ name, globs }) => ({ name, globs })) }),
     ...(stages > 1 && { stages }),
     // An author may name this trigger too, but only a rule makes the detectors act on it.

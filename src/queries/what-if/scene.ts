@@ -1,5 +1,6 @@
 /** Builds a small state around one change from what a reader can see, so that the state machine's checks run on it. */
 import {
+  trialName,
   featureLevelPath,
   type Genesis,
   type Governed,
@@ -220,9 +221,10 @@ function putVerdicts(state: State, view: ChangeView, row: ChangeRow, rulesDigest
       keyId: one.envelope.keyId,
     })
   }
-  for (const { name, results } of view.checks ?? []) {
+  const trials = (view.trials ?? []).map(({ results }) => ({ name: trialName, results }))
+  for (const { name, results } of [...(view.checks ?? []), ...trials]) {
     for (const one of results) {
-      const id = checkRowId({ changeId, revision, name, person: one.person })
+      const id = checkRowId({ ...one, changeId, revision, name })
       state.checks.put(id, { ...one, result, keyId: one.envelope.keyId })
     }
   }

@@ -16,6 +16,7 @@ import {
   type RiskReportView,
   type HistoryView,
   type StandingView,
+  type TrialView,
 } from '../../queries/index.js'
 import { decodeDetached } from '../../signing/index.js'
 
@@ -77,17 +78,18 @@ export function filteredChange(
   reads: ConfigReads,
   { filter, person }: { readonly filter: ReadFilter; readonly person: Id | null },
 ): ChangeView {
-  const { sources, standingApproval } = change
+  const { checks, trials, sources, standingApproval } = change
   // A result names the paths that its check read, and its text may quote any value there.
-  const checks = change.checks?.map((check) => ({
+  const filtered = <Check extends Pick<TrialView, 'results'>>(check: Check): Check => ({
     ...check,
     results: check.results
       .filter((result) => result.person === person || result.reads.every(filter.mayWatch))
       .map((result) => withPartsIf(result.reads.every(filter.seesAllBelow), result)),
-  }))
+  })
   return {
     ...filteredOutline(change, reads, filter),
-    ...(checks && { checks }),
+    ...(checks && { checks: checks.map(filtered) }),
+    ...(trials && { trials: trials.map(filtered) }),
     ...(standingApproval && { standingApproval: filteredStanding(standingApproval, filter) }),
     ...(sources && { sources: sources.filter(({ changeId }) => filter.seesChange(changeId)) }),
   }

@@ -12,6 +12,8 @@ import { checkRowId, type Accepted, type ChangeRow, type CheckRow } from '../sta
 import { noteResults, outdatedOnArrival } from './outdating.js'
 import { checksRequiredFor, whySignerFails } from './standing.js'
 import { standingWrittenBy } from '../../approval/documents/standing.js'
+import { isTrialOf } from '../../approval/rules/trials.js'
+import { checkTrial } from './trials.js'
 
 export function reportCheck(
   context: ApplyContext,
@@ -43,7 +45,10 @@ export function reportCheck(
     messageDigest,
     envelope,
     detached,
-    ...definedFields({ outdatedIndex: outdatedOnArrival(state, body, dependsOn) }),
+    ...definedFields({
+      program: body.program,
+      outdatedIndex: outdatedOnArrival(state, body, dependsOn),
+    }),
     result: { kind: 'accepted', changeId, revision, index },
   }
   state.checks.put(id, row)
@@ -61,7 +66,10 @@ export function reportCheck(
 }
 
 function checkSigner(context: ApplyContext, change: ChangeRow, body: CheckBody): Refusal | null {
-  const { name, person } = body
+  const { name, person, program } = body
+  if (program !== undefined || isTrialOf(context.state.governance, name, person)) {
+    return checkTrial(context, change, body)
+  }
   const named = checksRequiredFor(context, change).filter((check) => check.name === name)
   const services = [...new Set(named.flatMap(({ by }) => by))]
   if (!services.includes(person)) {
@@ -91,7 +99,7 @@ function checkScope(context: ApplyContext, change: ChangeRow, body: CheckBody): 
     return refusal('BODY_INVALID', message, { field: 'choices' })
   }
   const hasOwnPlan = context.reader.body(change).rollback?.ops !== undefined
-  if (!hasOwnPlan || body.outcome === 'fail' || body.rollbackPlan === 'checked') return null
+  if (!hasOwnPlan || body.outcome !== 'pass' || body.rollbackPlan === 'checked') return null
   const message =
     'The rollback plan of this change has values of its own. Check them too, and say so in the result.'
   return refusal('BODY_INVALID', message, { field: 'rollbackPlan' })
@@ -124,7 +132,7 @@ function checkAttempt(
  */
 function isOwed({ openedIndex }: ChangeRow, before: CheckRow, body: CheckBody): boolean {
   if (body.basedOn < before.basedOn) return false
-  if (body.outcome === 'fail' && before.outcome === 'pass') return true
+  if (body.outcome === 'fail' && before.outcome !== 'fail') return true
   const { outdatedIndex = 0 } = before
   return outdatedIndex > openedIndex && body.basedOn >= outdatedIndex
 }

@@ -8,12 +8,15 @@ import type { PassedCheck } from '../events.js'
 import { checkRowId, type ChangeRow, type CheckRow } from '../state/records.js'
 import type { Id, CheckOutcome, Revision, Path, Ms, Hex32 } from '../../approval/types.js'
 import type { Envelope } from '../../signing/envelope.js'
+import { isTrialOf } from '../../approval/rules/trials.js'
+import { trialRows } from './trials.js'
 
 export function checksRequiredFor(
-  { reader }: ReadContext,
+  { state, reader }: ReadContext,
   change: ChangeRow,
 ): readonly RuleCheck[] {
-  return change.isChoice ? [] : requiredChecks(reader.binding(change).rules, reader.body(change))
+  if (change.isChoice) return []
+  return requiredChecks(state.governance, reader.binding(change).rules, reader.body(change))
 }
 
 /** Returns the record of the checks for a change that is being activated. */
@@ -52,31 +55,42 @@ function detailsOf(checks: readonly CheckView[]): Refusal['details'] {
 
 export function standing(context: ReadContext, change: ChangeRow): readonly CheckView[] {
   return checksRequiredFor(context, change).map((check) => {
-    const results = latestResults(context, change, check).map((row) => {
-      const whyNot = whySignerFails(context, row)
-      // A fail keeps blocking when other values move. Only its service can replace it.
-      const isCurrent = row.outcome === 'fail' || row.outdatedIndex === undefined
-      return { ...resultView(row, whyNot === null && isCurrent), ...(whyNot && { whyNot }) }
-    })
+    const results = latestResults(context, change, check).map((row) => countedResult(context, row))
     return { ...check, state: combineResults(results), results }
   })
+}
+
+export function countedResult(context: ReadContext, row: CheckRow): CheckResultView {
+  const whyNot = whySignerFails(context, row)
+  // A fail keeps blocking when other values move. Only its service can replace it.
+  const isCurrent = row.outcome === 'fail' || row.outdatedIndex === undefined
+  return { ...resultView(row, whyNot === null && isCurrent), ...(whyNot && { whyNot }) }
 }
 
 /** One service's pass never outweighs another's fail, so a stolen key cannot silence an honest one. */
 function combineResults(results: readonly CheckResultView[]): CheckState {
   const counting = results.filter(({ counts }) => counts)
   if (counting.some(({ outcome }) => outcome === 'fail')) return 'failed'
+  // The programs of a trial do not stand in for each other, as the services of another check do.
+  const tried = results.filter(
+    ({ program, whyNot }) => program !== undefined && whyNot === undefined,
+  )
+  if (tried.some(({ counts }) => !counts)) return 'outdated'
+  if (tried.some(({ outcome }) => outcome === 'inconclusive')) return 'missing'
   if (counting.length > 0) return 'passed'
   return results.some(({ whyNot }) => whyNot === undefined) ? 'outdated' : 'missing'
 }
 
 export function latestResults(
   { state }: ReadContext,
-  { changeId, revision }: ChangeRow,
+  change: ChangeRow,
   { name, by }: RuleCheck,
 ): readonly CheckRow[] {
-  return by.flatMap(
-    (person) => state.checks.get(checkRowId({ changeId, revision, name, person })) ?? [],
+  const { changeId, revision } = change
+  return by.flatMap((person) =>
+    isTrialOf(state.governance, name, person)
+      ? trialRows(state, change, person)
+      : (state.checks.get(checkRowId({ changeId, revision, name, person })) ?? []),
   )
 }
 
@@ -108,7 +122,7 @@ export function resultView(row: CheckRow, counts: boolean): CheckResultView {
     detached,
     counts,
     reads: row.reads,
-    ...definedFields({ outdatedIndex: row.outdatedIndex }),
+    ...definedFields({ program: row.program, outdatedIndex: row.outdatedIndex }),
   }
 }
 
@@ -133,6 +147,8 @@ export interface CheckView extends CheckSummary {
 
 export interface CheckResultView {
   readonly person: Id
+  /** Set for a trial. */
+  readonly program?: Id
   readonly outcome: CheckOutcome
   readonly attempt: number
   /** The log index of the state that the check saw. */

@@ -97,7 +97,7 @@ export function checkStillApproved(
     activation.checks?.some(
       (one) => one.name === check.name && one.by.every((id) => check.by.includes(id)),
     ) === true
-  const check = requiredChecks(rules, body).find((one) => !hasPassed(one))
+  const check = requiredChecks(state.governance, rules, body).find((one) => !hasPassed(one))
   return check === undefined ? null : lacks(`the check ${check.name}, which the rules now require`)
 }
 

@@ -322,6 +322,8 @@ export interface RiskRow {
 export interface CheckRow {
   readonly person: Id
   readonly keyId: Hex32
+  /** Set for a trial. */
+  readonly program?: Id
   readonly outcome: CheckOutcome
   readonly attempt: number
   readonly basedOn: Revision
@@ -596,8 +598,10 @@ type OfRevision = Pick<ChangeRow, 'changeId' | 'revision'>
 export const checkRowPrefix = ({ changeId, revision }: OfRevision): string =>
   `${revisionRowId(changeId, revision)}@`
 
-export const checkRowId = (of: OfRevision & { readonly name: Id; readonly person: Id }): string =>
-  `${checkRowPrefix(of)}${of.name}@${of.person}`
+export const checkRowId = (
+  of: OfRevision & { readonly name: Id } & Pick<CheckRow, 'person' | 'program'>,
+): string =>
+  `${checkRowPrefix(of)}${of.name}@${of.person}${of.program === undefined ? '' : `@${of.program}`}`
 
 export const tallyRowId = (of: Pick<TallyRow, 'changeId' | 'node' | 'verdict'>): string =>
   `${of.changeId}@${of.node}@${of.verdict}`

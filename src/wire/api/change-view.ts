@@ -13,6 +13,8 @@ import type {
   RollbackView,
   RequiredApprovalView,
   TimingView,
+  TrialSummary,
+  TrialView,
   WaitingReview,
 } from '../../queries/index.js'
 import type { CheckSummary, CheckView, Activation } from '../../state-machine/index.js'
@@ -154,26 +156,43 @@ const checkState = {
 
 const checkSummary = message(() => v1.Check, checkState) satisfies Converts<CheckSummary>
 
+const checkResults = list(
+  message(() => v1.CheckResult, {
+    person: text,
+    outcome: word('pass', 'fail', 'inconclusive'),
+    program: optional(text),
+    attempt: number,
+    basedOn: uint64,
+    reads: texts,
+    index: uint64,
+    at: uint64,
+    messageDigest: text,
+    message: spread(signedMessage),
+    counts: flag,
+    outdatedIndex: optional(uint64),
+    whyNot: optional(refused),
+  }),
+)
+
 const check = message(() => v1.Check, {
   ...checkState,
   by: texts,
-  results: list(
-    message(() => v1.CheckResult, {
-      person: text,
-      outcome: word('pass', 'fail'),
-      attempt: number,
-      basedOn: uint64,
-      reads: texts,
-      index: uint64,
-      at: uint64,
-      messageDigest: text,
-      message: spread(signedMessage),
-      counts: flag,
-      outdatedIndex: optional(uint64),
-      whyNot: optional(refused),
-    }),
-  ),
+  results: checkResults,
 }) satisfies Converts<CheckView>
+
+const trialState = {
+  service: text,
+  state: named('trial.state', word('passed', 'failed', 'inconclusive', 'outdated', 'missing')),
+}
+
+const trialSummary = message(() => v1.Trial, trialState) satisfies Converts<TrialSummary>
+
+const trial = message(() => v1.Trial, {
+  ...trialState,
+  required: flag,
+  results: checkResults,
+  runner: optional(word('ready', 'no-isolation', 'no-key')),
+}) satisfies Converts<TrialView>
 
 // ---- outcome ----------------------------------------------------------------------------------
 
@@ -282,24 +301,26 @@ export const changeSummary = message(() => v1.ChangeSummary, {
   review: optional(reviewSummary),
   rollout: optional(rolloutSummary),
   checks: optional(list(checkSummary)),
+  trials: optional(list(trialSummary)),
   difference: optional(text),
   standing: optional(text),
   end: optional(end),
 }) satisfies Converts<ChangeListed>
 
-/** The summary without review, rollout and checks, which the full change carries in more detail. */
-const ownSummary = custom<Omit<ChangeSummary, 'review' | 'rollout' | 'checks'>, V1Summary>(
-  changeSummary.toWire,
-  (wire, name) => {
-    const {
-      review: _review,
-      rollout: _rollout,
-      checks: _checks,
-      ...own
-    } = changeSummary.fromWire(wire, name)
-    return own
-  },
-)
+/** The summary without review, rollout, checks and trials, which the full change carries in more detail. */
+const ownSummary = custom<
+  Omit<ChangeSummary, 'review' | 'rollout' | 'checks' | 'trials'>,
+  V1Summary
+>(changeSummary.toWire, (wire, name) => {
+  const {
+    review: _review,
+    rollout: _rollout,
+    checks: _checks,
+    trials: _trials,
+    ...own
+  } = changeSummary.fromWire(wire, name)
+  return own
+})
 
 export const timing = message(() => v1.Timing, {
   notes: list(text),
@@ -329,6 +350,7 @@ export const change = message(() => v1.Change, {
   review: optional(review),
   rollout: optional(rollout),
   checks: optional(list(check)),
+  trials: optional(list(trial)),
   sources: optional(list(promotionSource)),
   revokedSigners: optional(list(text)),
   waiver: optional(waiver),
