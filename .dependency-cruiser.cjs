@@ -113,6 +113,7 @@ const inner = [
   'daemons/file-agent',
   'daemons/kubernetes/admission',
   'daemons/kubernetes/apply',
+  'daemons/made-up',
   'daemons/mcp',
   'daemons/witness',
   'daemons/exec',

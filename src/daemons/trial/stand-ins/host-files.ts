@@ -1,0 +1,80 @@
+/** All that stand-ins learn from this machine's files. Content and listings are read only where the trial sees them too. */
+import { lstat, opendir, readFile, realpath, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { systemCodeOf } from '../../../base/errors.js'
+
+export type Presence = 'file' | 'folder' | 'missing' | 'unknown'
+
+const fileBytesMax = 1024 * 1024
+const entriesMax = 1000
+
+export class HostFiles {
+  readonly #isVisible: (file: string) => Promise<boolean>
+  readonly #given: readonly string[]
+  readonly #visible = new Map<string, Promise<boolean>>()
+  readonly #names = new Map<string, Promise<string[]>>()
+
+  constructor(isVisible: (file: string) => Promise<boolean>, given: readonly string[]) {
+    this.#isVisible = isVisible
+    this.#given = given
+  }
+
+  isVisible(file: string): Promise<boolean> {
+    const answer = this.#visible.get(file) ?? this.#isVisible(file)
+    this.#visible.set(file, answer)
+    return answer
+  }
+
+  /** True if the trial brings this file itself, or the file that it links to. */
+  async isGiven(file: string): Promise<boolean> {
+    const isListed = await this.isVisible(path.dirname(file))
+    const real = isListed ? await realpath(file).catch(() => file) : file
+    return this.#given.some((given) => isWithin(file, given) || isWithin(real, given))
+  }
+
+  holdsGiven(folder: string): boolean {
+    return this.#given.some((given) => isWithin(given, folder))
+  }
+
+  /** Answers only from the listings of visible folders and of `/`, so a proposal may choose the path. */
+  async publicPresenceOf(file: string): Promise<Presence> {
+    if (await this.isVisible(file)) return presenceOf(file)
+    const folder = path.dirname(file)
+    if (folder === '/' || (await this.isVisible(folder))) return presenceOf(file, lstat)
+    return (await this.publicPresenceOf(folder)) === 'missing' ? 'missing' : 'unknown'
+  }
+
+  async list(folder: string): Promise<string[]> {
+    if (!(await this.isVisible(folder))) return []
+    const names = this.#names.get(folder) ?? namesIn(folder)
+    this.#names.set(folder, names)
+    return (await names).map((name) => path.join(folder, name))
+  }
+
+  async read(file: string): Promise<string> {
+    if (!(await this.isVisible(file))) return ''
+    const found = await stat(file).catch(() => undefined)
+    if (found?.isFile() !== true || found.size > fileBytesMax) return ''
+    return readFile(file, 'utf8').catch(() => '')
+  }
+}
+
+export const isWithin = (file: string, folder: string): boolean =>
+  file === folder || file.startsWith(`${folder}/`)
+
+/** Looks anywhere, so the path must not be a proposer's free choice. */
+export async function presenceOf(file: string, look: typeof stat = stat): Promise<Presence> {
+  try {
+    const found = await look(file)
+    return found.isDirectory() ? 'folder' : found.isFile() ? 'file' : 'unknown'
+  } catch (thrown) {
+    return ['ENOENT', 'ENOTDIR'].includes(systemCodeOf(thrown) ?? '') ? 'missing' : 'unknown'
+  }
+}
+
+export async function namesIn(folder: string): Promise<string[]> {
+  const names: string[] = []
+  for await (const { name } of await opendir(folder).catch(() => []))
+    if (names.push(name) === entriesMax) break
+  return names.sort()
+}

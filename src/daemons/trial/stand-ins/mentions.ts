@@ -1,0 +1,32 @@
+/** Tells whether a line of a program's output complains about a stand-in, and so says nothing about the change. */
+import { hasMadeUpWord } from '../../made-up/index.js'
+import type { StandIns } from './find-stand-ins.js'
+
+const noNetwork = /network is unreachable|no route to host|E(NET|HOST)UNREACH/i
+const noAnswer =
+  /connection refused|ECONNREFUSED|(could not|cannot|can't|unable to|failed to) connect/i
+const otherKey =
+  /key values mismatch|private key does not match|inconsistencies between private key/i
+/** A program that does not know a setting would not know it with the real value either. */
+const unknownSetting =
+  /\b(unknown|unrecognized|bad) (configuration )?(directive|keyword|option|parameter|field)|not found in type/i
+
+/** A program may call `apiKey` API_KEY. */
+const lettersOf = (text: string): string => text.toLowerCase().replace(/[^a-z]/g, '')
+
+/** `newSecrets` are the paths that the change seals. The active values have shown that the other stand-ins serve. */
+export function mentionsStandIn(
+  line: string,
+  { unseen, hosts }: Pick<StandIns, 'unseen' | 'hosts'>,
+  newSecrets: readonly string[] = [],
+): boolean {
+  if (unknownSetting.test(line)) return false
+  if (hasMadeUpWord(line) || noNetwork.test(line) || otherKey.test(line)) return true
+  // A host's name alone is no excuse: `invalid port in "db:99999"` is a real mistake.
+  if (hosts.length > 0 && noAnswer.test(line)) return true
+  const words = new Set(line.split(/[\s"'`,;:=()<>[\]\\]+/).map((word) => word.replace(/\.$/, '')))
+  const letters = lettersOf(line)
+  const names = newSecrets.map((secret) => lettersOf(secret.slice(secret.lastIndexOf('/'))))
+  if (names.some((name) => name.length > 2 && letters.includes(name))) return true
+  return unseen.some((file) => /[/.]/.test(file) && words.has(file))
+}
