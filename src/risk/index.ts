@@ -16,6 +16,7 @@ export {
 } from './subject.js'
 export { editWeight, weightOf, weightOfEdit } from './weight.js'
 export { assess, readReport, type Analyses, type RiskReport } from './report.js'
+export { coverageText, riskLabel } from './label.js'
 export {
   ratingOf,
   type Basis,

@@ -35,7 +35,7 @@ export interface Analyses {
 }
 
 export interface RiskReport {
-  /** Policies count by it. People are shown `rating`. */
+  /** Policies count by it. People are shown `riskLabel`. */
   readonly tier: Severity
   readonly rating: Rating
   /** Null in the report of an older build. */

@@ -5,6 +5,7 @@ import { previewedRisk } from '../../src/daemons/mcp/views.js'
 import {
   assess,
   readReport,
+  riskLabel,
   type Edit,
   type Finding,
   type Outcome,
@@ -139,7 +140,7 @@ await t.test(
     const edits = [edit('pool', 2, 3), edit('image', 'shop:a', 'shop:b')]
     const report = reportOn(edits)
     t.match(report, { tier: 'low', rating: 'unknown', basis: { paths: 2, evaluated: 1 } })
-    t.equal(verdictText(report), 'the automatic analysis could not evaluate 1 of its 2 paths')
+    t.equal(verdictText(report), 'no rule could evaluate 1 of its 2 paths')
     const findings = [{ ruleId: 'a', severity: 'medium', message: 'm', advice: 'a' }] as const
     t.match(reportOn(edits, { findings }), { rating: 'medium', basis: { evaluated: 1 } })
     t.same(readReport(report as unknown as Json), report)
@@ -227,12 +228,31 @@ await t.test('the basis of many paths is a short summary, without values', (t) =
   t.end()
 })
 
+await t.test('people are told what was found, and never that a risk is low or unknown', (t) => {
+  const labelOf = (one: Edit, ...findings: Finding[]): string => {
+    const report = reportOn([one], { findings })
+    return riskLabel(report.tier, report)
+  }
+  const note: Finding = { ruleId: 'a', severity: 'low', message: 'm', advice: 'a' }
+  const medium: Finding = { ...note, severity: 'medium' }
+  const sealed: Finding = { ...note, ruleId: 'values.sealed', severity: 'high' }
+  for (const one of [edit('pool', 2, 3), edit('host', 'a', 'b')]) {
+    t.equal(labelOf(one), 'no findings')
+    t.equal(labelOf(one, note), 'notes only')
+    t.equal(labelOf(one, medium), 'medium')
+    t.equal(labelOf(one, sealed), 'counts as high')
+    t.equal(labelOf(one, sealed, medium), 'medium, counts as high')
+  }
+  t.equal(riskLabel('low', { basis: null, findings: [medium] }), '1 finding', 'despite its tier')
+  t.end()
+})
+
 await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
   const told = (one: Edit): Json => previewedRisk(reportOn([one]) as unknown as Json)
   t.match(told(edit('host', 'a', 'b')), {
     rating: 'unknown',
     tier: 'low',
-    note: /the risk is unknown/,
+    note: /Do not call the change safe/,
     notEvaluated: [/^\/prod\/shop\/host: /],
     basis: [/1 earlier value/, /no signal/],
   })

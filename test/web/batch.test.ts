@@ -48,7 +48,7 @@ await t.test('one click approves what is shown and ticked, and nothing else', as
   await button(page, 'Sign: approve 3 of 3').waitFor()
   const [artifact, grown] = await page.getByRole('article').allInnerTexts()
   t.match(artifact, /staging\/shop[^]*Round the totals[^]*prod\/shop[^]*compare\/a{40}\.\.\.b{40}/)
-  t.match(grown, /50 → 60[^]*Low risk/)
+  t.match(grown, /50 → 60[^]*Risk: (no findings|notes only)\. General rules checked 1 path/)
   t.match(
     await page.getByRole('list', { name: 'Not in this review' }).innerText(),
     /Allow checkout/,

@@ -66,19 +66,19 @@ await t.test('all that there is to know about a change', async (t) => {
   t.strictSame(complaints, [])
 })
 
-await t.test('what the analysis could not evaluate is nowhere called low', async (t) => {
+await t.test('what the analysis could not evaluate is named, and gets no label', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.unevaluated(), 'Use the new image')
-  t.match(await page.locator('.byline').innerText(), 'unknown risk')
+  t.notMatch(await page.locator('.byline').innerText(), 'risk')
   await page.getByText('What the report went by').click()
   t.match(
     await page.locator('.risk').innerText(),
-    /could not evaluate 1 of its 2 paths[^]*Not evaluated\s+\/prod\/payments\/image: a version[^]*no schema/,
+    /Not evaluated: image \([^]*Not evaluated\s+\/prod\/payments\/image: a version[^]*no schema/,
   )
-  t.match(await page.locator('.said').innerText(), 'analyser could not rate the risk')
+  t.match(await page.locator('.said').innerText(), 'analyser added a risk report')
   await button(page, 'Approve').click()
-  await page.getByRole('dialog').getByText('The risk is unknown').waitFor()
-  t.notMatch(await page.locator('body').innerText(), /\blow\b|no findings/i)
+  await page.getByRole('dialog').waitFor()
+  t.notMatch(await page.locator('body').innerText(), /\b(low|unknown|safe)\b/i)
 })
 
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {

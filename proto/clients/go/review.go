@@ -23,7 +23,7 @@ type Review struct {
 	Proposal json.RawMessage
 	Rules    json.RawMessage
 	// Risk is the tier: low, medium or high, and empty while there is no report. Show people
-	// "rating" of RiskReport instead, and "unknown" for a low tier without one.
+	// the findings of RiskReport too: low only means that the rules found nothing serious.
 	Risk string
 	// RiskReport has the findings (docs/risk.md).
 	RiskReport json.RawMessage

@@ -121,9 +121,12 @@ function overviewLines(groups: readonly (readonly OpenChange[])[]): readonly str
 }
 
 function riskText(group: readonly OpenChange[]): string {
-  const ratings = group.map(({ change }) => gistOf(change).rating)
+  const gists = group.map(({ change }) => gistOf(change))
+  const ratings = gists.map(({ rating }) => rating)
   const worst = (['high', 'medium'] as const).find((rating) => ratings.includes(rating))
   if (worst !== undefined) return `  (${worst} risk)`
+  const tier = (['high', 'medium'] as const).find((one) => gists.some((each) => each.tier === one))
+  if (tier !== undefined) return `  (counts as ${tier} risk)`
   return ratings.includes(undefined) ? '  (no risk report yet)' : ''
 }
 

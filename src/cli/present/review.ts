@@ -260,13 +260,12 @@ function worstText(changes: readonly PromptedChange[]): string {
     .sort((a, b) => severityRank[b.worst.severity] - severityRank[a.worst.severity])
   const [first] = found
   if (first === undefined || first.worst.severity === 'low') {
-    const unknown = changes.filter(
-      ({ rating, isQuietImport }) => rating === 'unknown' && isQuietImport !== true,
-    ).length
-    if (unknown === changes.length) return ' The risk is unknown.'
-    if (unknown > 0) return ` The risk of ${unknown} of them is unknown.`
+    const tier = (['high', 'medium'] as const).find((one) =>
+      changes.some((each) => each.tier === one),
+    )
+    if (tier === undefined) return ''
+    return ` ${changes.length === 1 ? 'It' : 'At least one'} counts as ${tier} risk.`
   }
-  if (first === undefined) return ''
   const { path, severity, message } = first.worst
   const where = path === undefined ? '' : `${shortHashes(escapeLine(path))}: `
   const whose = changes.length === 1 ? '' : ` ("${escapeLine(first.title)}")`

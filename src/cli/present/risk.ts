@@ -11,12 +11,20 @@ import {
   sentencesOf,
   severityText,
   shownReport,
+  signedLabel,
   signedRating,
   unevaluatedTexts,
   verdictText,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { readReport, type Finding, type Rating, type RiskReport } from '../../risk/index.js'
+import {
+  readReport,
+  riskLabel,
+  type Finding,
+  type Rating,
+  type RiskReport,
+  type Severity,
+} from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -44,7 +52,7 @@ export function riskLines(
     ]
   }
   const late = view.counts ? '' : '; it came too late and does not change the required approvals'
-  const head = `Risk: ${coloured(signedRating(view), style)} (by ${escapeLine(view.person)}${late})`
+  const head = `Risk: ${coloured(signedRating(view), style, signedLabel(view))} (by ${escapeLine(view.person)}${late})`
   const report = readReport(openReport(view).report)
   if (report === null) return [head, '  the details of the report are not available']
   return reportLines[detail](head, report, style, placed, isStillOpen ? above : undefined)
@@ -69,7 +77,7 @@ export function previewLines(
   const report = readReport(json)
   if (report === null) return []
   return reportLines[detail](
-    `Risk: ${coloured(report.rating, style)}`,
+    `Risk: ${coloured(report.rating, style, riskLabel(report.tier, report))}`,
     report,
     style,
     placed,
@@ -79,25 +87,25 @@ export function previewLines(
 
 /** What the question before a signature repeats of a report. */
 export interface RiskGist {
+  readonly tier?: Severity
   readonly rating?: Rating
   /** The most severe finding. */
   readonly worst?: Finding
-  readonly isQuietImport?: boolean
 }
 
 export function gistOf(change: ChangeView): RiskGist {
   const view = shownReport(change)
   if (view === undefined) return {}
-  return { ...gistIn(openReport(view).report), rating: signedRating(view) }
+  return { ...gistIn(openReport(view).report), tier: view.tier, rating: signedRating(view) }
 }
 
 /** A report lists its most severe finding first. */
 export function gistIn(json: Json | undefined): RiskGist {
   const report = readReport(json)
   return definedFields({
+    tier: report?.tier,
     rating: report?.rating,
     worst: report?.findings[0],
-    isQuietImport: report === null ? undefined : isQuietImport(report),
   })
 }
 
@@ -133,13 +141,6 @@ function withoutRepeats(findings: readonly Finding[], above?: DiffAbove): readon
   )
 }
 
-/** First values never have old ones to compare with, so "unknown" would tell their reader nothing. */
-function isQuietImport({ tier, basis }: RiskReport): boolean {
-  if (tier !== 'low' || basis === null || basis.firstValues < 2 || basis.earlierValues > 0)
-    return false
-  return basis.unevaluated.every(({ why }) => why !== 'sealed')
-}
-
 function briefLines(
   head: string,
   report: RiskReport,
@@ -151,11 +152,10 @@ function briefLines(
   const kept = briefFindings(findings)
   const shown = joinCommon(withoutRepeats(kept, above))
   const left = findings.length - kept.length
-  const isFirst = isQuietImport(report)
   const summary = [
-    isFirst ? head.replace('unknown', 'no fault found in these first values') : head,
+    head,
     placedText(shown, placed),
-    isFirst ? [] : (briefVerdictText(report) ?? []),
+    briefVerdictText(report) ?? [],
     basisFacts(basis).flatMap(([name, text]) => (name === 'not read' ? `${name}: ${text}` : [])),
     left === 0 ? [] : `--verbose adds ${counted(left, 'note')}`,
   ]
@@ -224,7 +224,7 @@ export function shortHashes(text: string): string {
   return text.replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/g, '$1...')
 }
 
-function coloured(rating: Rating, style: Style, text: string = rating): string {
+function coloured(rating: Rating, style: Style, text: string): string {
   if (rating === 'high') return style.red(text)
   return rating === 'medium' ? style.yellow(text) : text
 }

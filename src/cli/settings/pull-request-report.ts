@@ -8,6 +8,7 @@ import { codeBlock, forgeLimits, type Report } from '../../client/forge/index.js
 import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
 import { openReport } from '../../client/index.js'
 import {
+  briefVerdictText,
   editNeighbours,
   findingsOfChecks,
   findingsOfMarks,
@@ -15,8 +16,7 @@ import {
   lacksApprovals,
   severityText,
   shownReport,
-  signedRating,
-  verdictText,
+  signedLabel,
 } from '../../client/review/index.js'
 import { readReport, startWarningGist } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
@@ -57,7 +57,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
         : item.path,
     ),
   )
-  const rating = view === undefined ? 'not rated' : signedRating(view)
+  const label = view === undefined ? 'no report' : signedLabel(view)
   const link = page === undefined ? undefined : linkOf(page, change)
   const { state, words } = standingOf(change)
   const quotable = withoutQuotes(change, masked)
@@ -90,7 +90,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
       diffBytesMax,
       'diff',
     ),
-    `**Risk: ${rating}**`,
+    `**Risk: ${label}**`,
     ...blockOf(risk),
     ...(isOpen(change) ? ['**Approvals**'] : []),
     ...blockOf([...standing.filter((line) => !line.startsWith('next: ')), ...timing]),
@@ -157,7 +157,7 @@ function findingLines(json: Json, masked: ReadonlySet<string>): string[] {
     return `${severityText(severity)}${place}${text} (${escapeLine(ruleId)})`
   })
   const more = report.omitted === 0 ? [] : [`and ${report.omitted} more`]
-  return [...lines, ...more, verdictText(report) ?? []].flat()
+  return [...lines, ...more, briefVerdictText(report) ?? []].flat()
 }
 
 /** The refusal of a schema and the text of a check can quote a value too. */

@@ -64,7 +64,9 @@ export {
 export {
   basisFacts,
   briefVerdictText,
+  raisedRiskText,
   severityText,
+  signedLabel,
   signedRating,
   unevaluatedTexts,
   verdictText,

@@ -7,7 +7,7 @@ import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 import { meaningOf, type ChangeAction } from './possible-actions.js'
 import { endText } from './standing-state.js'
-import { signedRating } from './risk-texts.js'
+import { signedLabel } from './risk-texts.js'
 import type { TimeText } from './signed-terms.js'
 
 /** A change as it was shown, decoded from its signed bytes. */
@@ -70,8 +70,8 @@ function policiesMove(shown: ChangeView, now: ChangeView): Move | null {
 function riskMove(shown: ChangeView, now: ChangeView): Move | null {
   if (now.riskDigest === shown.riskDigest) return null
   const report = now.reports.find(({ counts }) => counts)
-  const rating = report === undefined ? 'unknown' : signedRating(report)
-  return move('risk', `A risk report arrived while you were reading. The risk is ${rating}.`)
+  const label = report === undefined ? '' : ` Risk: ${signedLabel(report)}.`
+  return move('risk', `A risk report arrived while you were reading.${label}`)
 }
 
 function keyMove(shown: ChangeView, now: ChangeView): Move | null {

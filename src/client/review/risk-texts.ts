@@ -1,8 +1,11 @@
 /** Words what a risk report had to go by, alike in the terminal, the page and MCP. Every text is safe to print. */
 import { decodeBody, featureLevelMax } from '../../approval/index.js'
+import { truncate } from '../../base/wording.js'
 import {
+  coverageText,
   ratingOf,
   readReport,
+  riskLabel,
   type Basis,
   type Coverage,
   type InputLimit,
@@ -16,12 +19,34 @@ import type { RiskReportView } from '../../queries/index.js'
 import { openReport } from '../raw.js'
 import { escapeLine } from './escape.js'
 
-/** Returns the word to show for a signed report. Its tier is read from the signed bytes. */
-export function signedRating(view: Pick<RiskReportView, 'envelope' | 'detached'>): Rating {
+type SignedReport = Pick<RiskReportView, 'envelope' | 'detached'>
+
+/** The tier is read from the signed bytes. Other bytes count as a report that says nothing. */
+function readSigned(view: SignedReport): readonly [tier: Severity, report: RiskReport | null] {
   const decoded = decodeBody(view.envelope, featureLevelMax)
-  if (decoded.kind === 'refused' || decoded.signed.word !== 'risk') return 'unknown'
+  if (decoded.kind === 'refused' || decoded.signed.word !== 'risk') return ['low', null]
   const { body, report } = openReport(view)
-  return ratingOf(body.tier, readReport(report)?.basis)
+  return [body.tier, readReport(report)]
+}
+
+export function signedRating(view: SignedReport): Rating {
+  const [tier, report] = readSigned(view)
+  return ratingOf(tier, report?.basis)
+}
+
+export function signedLabel(view: SignedReport): string {
+  return riskLabel(...readSigned(view))
+}
+
+/** Returns the mark of a change in a list, or undefined if nothing has raised its tier. */
+export function raisedRiskText(risk: {
+  readonly tier: string
+  readonly rating: Rating
+}): string | undefined {
+  const { tier, rating } = risk
+  if (tier === 'low') return undefined
+  if (rating === 'unknown') return `counts as ${tier} risk`
+  return rating === tier ? `${tier} risk` : `${rating} risk, counts as ${tier}`
 }
 
 /** A minor finding is called a note, because "low" beside a value would read as a verdict on that value. */
@@ -29,25 +54,12 @@ export function severityText(severity: Severity): string {
   return severity === 'low' ? 'note' : severity
 }
 
-/** Says what an empty list of findings means, or why the risk is unknown. Undefined if the findings say it all. */
-export function verdictText({
-  basis,
-  findings,
-}: Pick<RiskReport, 'basis' | 'findings'>): string | undefined {
-  if (basis === null) {
-    const isGrave = findings.some(({ severity }) => severity !== 'low')
-    return isGrave ? undefined : 'this report does not say what it could evaluate'
-  }
-  if (basis.harm !== undefined)
-    return 'unseen content (sealed, long or hidden from its author) counts as a higher tier for approvals'
-  const { paths, evaluated } = basis
-  if (evaluated < paths) {
-    const share = evaluated === 0 ? 'this change' : `${paths - evaluated} of its ${paths} paths`
-    return `the automatic analysis could not ${findings.length === 0 ? '' : 'fully '}evaluate ${share}`
-  }
-  return findings.length === 0
-    ? 'the automatic analysis found nothing, which does not replace a review'
-    : undefined
+/** Says what the rules looked at. Undefined if the findings say it all. */
+export function verdictText(report: Pick<RiskReport, 'basis' | 'findings'>): string | undefined {
+  const { basis, findings } = report
+  const hasGap = basis !== null && (basis.harm !== undefined || basis.evaluated < basis.paths)
+  const isGrave = findings.some(({ severity }) => severity !== 'low')
+  return isGrave && !hasGap ? undefined : coverageText(report)
 }
 
 const obstacles: Readonly<Record<Obstacle, string>> = {
@@ -72,7 +84,7 @@ const briefObstacles: Readonly<Record<Obstacle, string>> = {
   removed: 'a removal',
   reordered: 'a new order',
   related: 'how two values relate',
-  switch: 'an unknown switch',
+  switch: 'the effect of a switch',
   leap: 'a large step of an amount',
 }
 
@@ -81,9 +93,21 @@ export function briefVerdictText(
   report: Pick<RiskReport, 'basis' | 'findings'>,
 ): string | undefined {
   const { basis } = report
-  const kinds = new Set(basis?.unevaluated.map(({ why }) => textFor(briefObstacles, why)))
-  if (kinds.size === 0 || basis?.harm !== undefined) return verdictText(report)
-  return `not evaluated: ${[...kinds].join(', ')}`
+  if (basis === null || basis.unevaluated.length === 0 || basis.harm !== undefined)
+    return verdictText(report)
+  const groups = basis.unevaluated.map(({ why, inPlan, paths, examples }) => {
+    const names = examples.slice(0, briefNamesMax).map(({ path }) => lastSegmentOf(path))
+    const where = `${namesText({ count: paths, names })}${inPlan ? ' in the rollback plan' : ''}`
+    return `${where} (${textFor(briefObstacles, why)})`
+  })
+  return `not evaluated: ${groups.join(', ')}`
+}
+
+const briefNamesMax = 2
+
+/** The difference beside the report has the full path, which can end in a long digest. */
+function lastSegmentOf(path: string): string {
+  return truncate(path.slice(path.lastIndexOf('/') + 1), 32)
 }
 
 /** Returns a line for each reason that paths could not be evaluated. */

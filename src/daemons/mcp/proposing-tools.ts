@@ -148,7 +148,7 @@ export function proposingTools(
       name: 'preview_change',
       title: 'Preview a change',
       description:
-        'What a change would alter, whether it would be accepted, who would have to approve it, the stages in which it would go out, and how risky it looks (`risk.rating`; unknown means that it could not be evaluated). Writes nothing. Do this before propose_change.',
+        'What a change would alter, whether it would be accepted, who would have to approve it, the stages in which it would go out, and what the risk rules found (`risk.findings`) and could not evaluate (`risk.notEvaluated`). No findings does not mean safe. Writes nothing. Do this before propose_change.',
       takes: changeParameters,
       needs: ['title', 'reason'],
       run: (given, caller) =>

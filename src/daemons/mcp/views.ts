@@ -301,7 +301,7 @@ export function previewedRisk(json: Json): Json {
     basis: basisFacts(basis).map(([name, text]) => `${name}: ${text}`),
     tier,
     ...(rating !== tier && {
-      note: 'The tier only sets the required approvals. Tell people that the risk is unknown.',
+      note: 'The tier only sets the required approvals. Tell people what was found and what was not evaluated. Do not call the change safe.',
     }),
     findings: findings.map(({ ruleId, severity, path, message, advice }) => ({
       ruleId,

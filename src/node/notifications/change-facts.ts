@@ -6,7 +6,7 @@ import {
   type ChangeView,
   type WaitingChange,
 } from '../../queries/index.js'
-import { ratingOf, readReport, type Rating } from '../../risk/index.js'
+import { coverageText, ratingOf, readReport, riskLabel, type Rating } from '../../risk/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
 import type { ConfigReads } from '../ports/index.js'
 import { pathsListedMax } from './limits.js'
@@ -29,11 +29,17 @@ export interface ChangeFacts {
   /** It holds values. Null if nobody may see them. */
   readonly difference: string | null
   /** Null without a report. */
-  readonly risk: Rating | null
+  readonly risk: RiskFacts | null
   /** Null if the change waits for nothing. */
   readonly needed: Needed | null
   /** The channels that its rules name. */
   readonly channels: readonly Id[]
+}
+
+interface RiskFacts {
+  readonly rating: Rating
+  /** People read this in place of the rating. */
+  readonly text: string
 }
 
 export interface Needed {
@@ -86,7 +92,7 @@ export function detachedIn({ detached }: { readonly detached: readonly Uint8Arra
 }
 
 function riskOf({ reports, revision }: ChangeView): {
-  readonly risk: Rating | null
+  readonly risk: RiskFacts | null
   readonly hasSecret: boolean
 } {
   const ofThis = reports.filter((each) => each.revision === revision)
@@ -94,7 +100,11 @@ function riskOf({ reports, revision }: ChangeView): {
   if (shown === undefined) return { risk: null, hasSecret: false }
   const report = readReport(detachedIn(shown))
   const hasSecret = report?.findings.some(({ ruleId }) => secretFindings.has(ruleId)) ?? false
-  return { risk: ratingOf(shown.tier, report?.basis), hasSecret }
+  const rating = ratingOf(shown.tier, report?.basis)
+  const label = riskLabel(shown.tier, report)
+  const isWarning = rating === 'medium' || rating === 'high'
+  const text = isWarning || report === null ? label : `${label}; ${coverageText(report)}`
+  return { risk: { rating, text }, hasSecret }
 }
 
 function neededFor(reads: ConfigReads, view: ChangeView): Needed | null {

@@ -1,4 +1,4 @@
-/** What a report had to go by, and the word that people are shown for its risk (docs/risk.md#what-a-report-went-by). */
+/** What a report had to go by, and the rating that follows from it (docs/risk.md#what-a-report-went-by). */
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import type { Severity } from '../subject.js'
 
@@ -71,7 +71,7 @@ export interface Basis {
 export type Rating = Severity | 'unknown'
 
 /**
- * Returns the word to show for a risk. The tier `low` only says that nothing was found, so it is shown only if every
+ * Returns the rating that programs get. The tier `low` only says that nothing was found, so it is given only if every
  * path could be evaluated. A report without a basis does not say that.
  */
 export function ratingOf(tier: Severity, basis: Basis | null | undefined): Rating {

@@ -85,7 +85,6 @@ export interface RolloutRow extends RolloutSummary {
 
 export interface RiskRow {
   readonly tier: string
-  /** The word to show. */
   readonly rating: Rating
   /** The most severe finding comes first. */
   readonly findings: readonly {

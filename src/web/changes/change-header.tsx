@@ -1,14 +1,14 @@
 /** What stands above the difference of a change: what it is, where it writes, who wants it and why. */
 import { useMemo, useState } from 'preact/hooks'
-import { standingWrittenBy } from '../../approval/index.js'
+import { isOpen, standingWrittenBy } from '../../approval/index.js'
 import { firstFew } from '../../base/wording.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine, shownReport, signedRating } from '../../client/review/index.js'
 import { standingText } from '../../describe/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
-import { toneOfRating } from '../parts/risk-findings.js'
+import { RiskTag } from '../parts/risk-tag.js'
 import { EndTag } from '../parts/routine-tags.js'
 import { Age } from '../parts/time.js'
 import { UserProse, UserText } from '../parts/user-text.js'
@@ -18,8 +18,10 @@ import type { OpenedChange } from './open-answer.js'
 import { foldersMax, writtenFolders } from './written-folders.js'
 
 export function ChangeHeader({ shown }: { readonly shown: OpenedChange }) {
-  const { change, opened, diff, report } = shown
+  const { change, opened, diff } = shown
   const { body } = opened
+  const signed = shownReport(change)
+  const risk = signed === undefined ? null : { tier: signed.tier, rating: signedRating(signed) }
   const approval = standingWrittenBy(body.ops)
   return (
     <PageHeader title={<UserText of={body.title} />}>
@@ -29,9 +31,7 @@ export function ChangeHeader({ shown }: { readonly shown: OpenedChange }) {
       {body.kind !== 'config' && (
         <span class={body.kind === 'emergency' ? 'tag warn' : 'tag'}>{body.kind}</span>
       )}
-      {report !== null && report.rating !== 'low' && (
-        <span class={`tag ${toneOfRating[report.rating]}`}>{report.rating} risk</span>
-      )}
+      <RiskTag risk={risk} isOpen={isOpen(change)} />
       <span>
         <strong>{escapeLine(body.person)}</strong> proposed this <Age ms={change.openedAt} />
       </span>

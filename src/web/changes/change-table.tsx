@@ -1,9 +1,11 @@
 /** A table of changes with their signers and times. Rows update in place, so nothing jumps under the pointer. */
 import type { ComponentChildren } from 'preact'
+import { isOpen } from '../../approval/index.js'
 import { checkSummaryText, escapeLine } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'
+import { RiskTag } from '../parts/risk-tag.js'
 import { EndTag } from '../parts/routine-tags.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
@@ -56,12 +58,6 @@ export function ChangeTable<Row extends ChangeRow>({
   )
 }
 
-const tagOfRating: Readonly<Record<string, string>> = {
-  unknown: 'tag',
-  medium: 'tag warn',
-  high: 'tag bad',
-}
-
 function Named({
   change,
   children,
@@ -71,7 +67,6 @@ function Named({
 }) {
   const { changeId, kind, title, difference, author, paths, pathCount, risk, checks } = change
   const blocking = checks.filter(({ state }) => state !== 'passed')
-  const tag = tagOfRating[risk?.rating ?? '']
   return (
     <>
       <span class="changes-title">
@@ -79,7 +74,7 @@ function Named({
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
         {change.standing !== null && <span class="tag">standing approval</span>}
         <EndTag end={change.end} />
-        {tag !== undefined && <span class={tag}>{risk?.rating} risk</span>}
+        <RiskTag risk={risk} isOpen={isOpen(change)} />
         {blocking.length > 0 && (
           <span class={blocking.some(({ state }) => state === 'failed') ? 'tag bad' : 'tag'}>
             check {checkSummaryText(blocking)}

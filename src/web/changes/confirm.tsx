@@ -14,12 +14,11 @@ import {
   questionOf,
   rulesText,
   shownReport,
-  signedRating,
   splitIntoFiles,
-  verdictText,
   type ChangeAction,
   type Move,
 } from '../../client/review/index.js'
+import { coverageText } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
@@ -284,11 +283,13 @@ function Restored({ shown, isEnd }: Pick<ConfirmProps, 'shown'> & { readonly isE
   )
 }
 
-function unknownRiskText({ change, report }: OpenedChange): string | undefined {
+/** Warns of what no finding shows: a report that cannot be read, or a tier that unseen content has raised. */
+function unseenRiskText({ change, report }: OpenedChange): string | undefined {
   const signed = shownReport(change)
-  if (signed === undefined || signedRating(signed) !== 'unknown') return undefined
-  const why = report === null ? undefined : verdictText(report)
-  return `The risk is unknown: ${why ?? 'the details of the report are not available'}.`
+  if (signed === undefined) return undefined
+  if (report === null) return 'The details of the risk report are not available.'
+  if (report.basis?.harm === undefined) return undefined
+  return `It counts as ${signed.tier} risk: ${coverageText(report)}.`
 }
 
 function Warnings({
@@ -309,7 +310,7 @@ function Warnings({
     worst === undefined || worst.severity === 'low'
       ? undefined
       : `Highest risk (${worst.severity}): ${where}${escapeLine(worst.message)}`,
-    isApproval ? unknownRiskText(shown) : undefined,
+    isApproval ? unseenRiskText(shown) : undefined,
     logTimeMs > Date.now() + clocksDifferMs
       ? `The cluster's log time is ${momentText(logTimeMs)}, which is ahead of your clock. One of the two is wrong.`
       : undefined,

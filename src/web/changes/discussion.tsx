@@ -101,7 +101,10 @@ function reportSteps({ reports }: ChangeView): readonly Step[] {
       index,
       at,
       person,
-      what: rating === 'unknown' ? 'could not rate the risk' : `rated the risk as ${rating}`,
+      what:
+        rating === 'medium' || rating === 'high'
+          ? `rated the risk as ${rating}`
+          : 'added a risk report',
     }))
 }
 

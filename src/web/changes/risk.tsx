@@ -2,15 +2,15 @@
 import type { ComponentChildren } from 'preact'
 import {
   basisFacts,
+  briefVerdictText,
   escapeLine,
   findingsOfChecks,
   findingsOfMarks,
+  raisedRiskText,
   shownReport,
-  signedRating,
   unevaluatedTexts,
-  verdictText,
 } from '../../client/review/index.js'
-import type { Finding, RiskReport } from '../../risk/index.js'
+import { riskLabel, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'
@@ -31,14 +31,15 @@ export function findingsOf({ change, opened, report }: OpenedChange): readonly F
 export function RiskLine({ shown: { change, report } }: { readonly shown: OpenedChange }) {
   const signed = shownReport(change)
   if (signed === undefined) return <p class="quiet">It has no risk report.</p>
-  if (report === null) return <WithoutDetails rating={signedRating(signed)} />
-  return (
-    <Verdict report={report} paths={change.paths} label={`${capitalised(report.rating)} risk.`} />
-  )
+  if (report === null) return <WithoutDetails tier={signed.tier} />
+  const label = raisedRiskText(report) ?? `Risk: ${riskLabel(report.tier, report)}`
+  return <Verdict report={report} paths={change.paths} label={`${capitalised(label)}.`} />
 }
 
-export function WithoutDetails({ rating }: { readonly rating: string }) {
-  return <p>The risk is {rating}. The details of the report are not available.</p>
+export function WithoutDetails({ tier }: { readonly tier: Severity }) {
+  return (
+    <p>{tier !== 'low' && `The risk is ${tier}. `}The details of the report are not available.</p>
+  )
 }
 
 export function RiskSummary({
@@ -51,12 +52,12 @@ export function RiskSummary({
   /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
-  const { rating, basis, reasons } = report
+  const { tier, basis, reasons } = report
   const unevaluated = unevaluatedTexts(basis)
   const facts = basisFacts(basis)
   return (
     <Panel title="Risk" class="risk" actions={children}>
-      <Verdict report={report} paths={paths} label={rating} />
+      <Verdict report={report} paths={paths} label={riskLabel(tier, report)} />
       {facts.length + reasons.length > 0 && (
         <details>
           <summary>What the report went by</summary>
@@ -90,7 +91,7 @@ function Verdict({
   readonly label: string
 }) {
   const { rating, findings, omitted, wayBack: rollback } = report
-  const verdict = verdictText(report)
+  const verdict = briefVerdictText(report)
   const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
   return (
     <>

@@ -7,7 +7,6 @@ import {
   isRolledBack,
   linkText,
   shownReport,
-  signedRating,
 } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -185,7 +184,7 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
   if (report === null) {
     return (
       <Panel title="Risk" actions={source}>
-        <WithoutDetails rating={signedRating(signed)} />
+        <WithoutDetails tier={signed.tier} />
       </Panel>
     )
   }

@@ -74,17 +74,17 @@ await t.test(
     const ran = await cs('propose --as alice --title y --set /prod/b=1 --verbose', analysing)
     t.match(
       ran.stderr,
-      /\nRisk: unknown\n[^]*could not fully evaluate this change\n {4}\/prod\/b: something is/,
+      /\nRisk: notes only\n[^]*no rule could fully evaluate this change\n {4}\/prod\/b: something is/,
     )
     t.match(ran.stderr, '\n  safeguards: no signal watches it; no check is required\n')
     const brief = await cs('propose --as alice --title y --set /prod/b=1', analysing)
-    t.match(brief.stderr, /\nRisk: unknown; not evaluated: a removal\n/)
-    t.notMatch(ran.stderr + brief.stderr, /\blow\b/)
-    t.same(ran.asked, ['Propose "y"? The risk is unknown. [y/N] '])
+    t.match(brief.stderr, /\nRisk: notes only; not evaluated: b \(a removal\)\n/)
+    t.notMatch(ran.stderr + brief.stderr, /\b(low|unknown|safe)\b/)
+    t.same(ran.asked, ['Propose "y"? [y/N] '])
   },
 )
 
-await t.test('first values without a fault are not called an unknown risk', async (t) => {
+await t.test('first values without a fault are named as not evaluated', async (t) => {
   const edits = ['/prod/c/x', '/prod/c/y'].map((path) => ({ path, before: undefined, after: 1 }))
   const subject = { changeId: '1', title: 'y', author: 'alice', now: 0, dependsOn: [], edits }
   const whole = { ...subject, configuration: viewOf({}), open: [], history: [] }
@@ -96,8 +96,21 @@ await t.test('first values without a fault are not called an unknown risk', asyn
       return { value: { ...value, risk }, revision }
     },
   })
-  t.match(ran.stderr, '\nRisk: no fault found in these first values\n')
+  t.match(ran.stderr, '\nRisk: no findings; not evaluated: x, y (a new value)\n')
   t.same(ran.asked, ['Propose "y"? [y/N] '])
+})
+
+await t.test('a tier that unseen content raises is named, also in the question', async (t) => {
+  const basis = { paths: 1, evaluated: 0, harm: 'low' }
+  const ran = await cs('propose --as alice --title y --set /prod/b=1', {
+    ...lone,
+    async preview(message) {
+      const { value, revision } = await lone.preview(message)
+      return { value: { ...value, risk: { tier: 'high', scorePpm: 700_000, basis } }, revision }
+    },
+  })
+  t.match(ran.stderr, '\nRisk: counts as high; unseen content')
+  t.same(ran.asked, ['Propose "y"? It counts as high risk. [y/N] '])
 })
 
 await t.test('what the nodes would refuse is refused before anybody is asked', async (t) => {

@@ -65,7 +65,7 @@ await t.test('a report that came too late is shown as such', (t) => {
   const [head, ...rest] = riskLines(harness.change(changeId), plainStyle, 'whole')
   t.match(
     head,
-    /^Risk: unknown \(by analyser; it came too late and does not change the required approvals\)$/,
+    /^Risk: no details \(by analyser; it came too late and does not change the required approvals\)$/,
   )
   t.same(rest, ['  the details of the report are not available'])
   t.end()

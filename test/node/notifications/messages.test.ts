@@ -150,6 +150,21 @@ await t.test('the risk is named, and a value that looks like a secret is withhel
   t.same([data['risk'], data['difference']], ['high', null])
 })
 
+await t.test('people read what was found, and programs get the rating', async (t) => {
+  const { harness, changeId, last } = opened()
+  const view = harness.change(changeId)
+  const basis = { paths: 2, evaluated: 1 }
+  const { bytes } = encodeDetached({ tier: 'low', scorePpm: 0, basis }, '00'.repeat(16))
+  const reports = [{ revision: 1, tier: 'low', counts: true, detached: [bytes] }]
+  Object.assign(harness.machine.reads, { change: () => ({ ...view, reports }) })
+  const notice = last('approval.wanted')
+  t.equal((await dataOf({}, notice))['risk'], 'unknown')
+  for (const entry of [json, ...chats.map(inChat)]) {
+    const body = (await hookOf(entry)).bodyOf(notice)
+    t.match(body, 'no findings; no rule could evaluate 1 of its 2 paths')
+  }
+})
+
 await t.test('a secret is withheld without a report, also as the old value', async (t) => {
   const { harness } = opened()
   const differenceAfter = async (password: string): Promise<unknown> => {

@@ -104,7 +104,7 @@ await t.test('a pull request is approved and merged, and the program has its val
   t.equal(await repository.status(head), 'pending')
   const [comment = ''] = await repository.comments(number)
   t.match(comment, /^- +4\n\+ +6$/m)
-  t.match(comment, /\*\*Risk: \w+\*\*/)
+  t.match(comment, /\*\*Risk: (no findings|notes only|medium|high)\*\*/)
   t.match(comment, /can approve: .*carol/)
   t.match(comment, `${page}#/changes/${id}`)
   t.match(comment, `short code \`${textOf(change['shortCode'])}\``)

@@ -9,7 +9,7 @@ export function jsonBody({ notice, link, command, difference, quote }: Message):
     sentence,
     quote !== null && say`Comment: ${unquoted(quote)}`,
     difference !== null && say`Difference: ${unquoted(difference)}.`,
-    risk !== null && say`Risk: ${risk}.`,
+    risk !== null && say`Risk: ${risk.text}.`,
     needed !== null && say`Needs: ${neededText(needed)}.`,
     link !== null && [link],
     link === null && !plainText(sentence).includes(command) && say`Run "${command}".`,
@@ -22,7 +22,14 @@ export function jsonBody({ notice, link, command, difference, quote }: Message):
       ...data,
       link,
       command,
-      ...(change && { difference, comment: quote, risk, needed, to, channels: change.channels }),
+      ...(change && {
+        difference,
+        comment: quote,
+        risk: risk?.rating ?? null,
+        needed,
+        to,
+        channels: change.channels,
+      }),
     },
   }
 }

@@ -64,7 +64,10 @@ function changeLines({ isRestricted, paths, pathCount, risk, needed }: ChangeFac
   const listed = unquoted(truncate(shown.join(', '), usersTextLengthMax))
   const lines = isRestricted
     ? []
-    : [say`Paths: ${listed}${more(pathCount - shown.length)}`, say`Risk: ${risk ?? 'no report'}`]
+    : [
+        say`Paths: ${listed}${more(pathCount - shown.length)}`,
+        say`Risk: ${risk?.text ?? 'no report'}`,
+      ]
   return needed === null ? lines : [...lines, say`Needs: ${neededText(needed)}`]
 }
 

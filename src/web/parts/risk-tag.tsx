@@ -1,0 +1,16 @@
+import { raisedRiskText } from '../../client/review/index.js'
+import type { Rating } from '../../risk/index.js'
+import { toneOfRating } from './risk-findings.js'
+
+/** Marks a raised tier or a missing report. Other changes get no tag, so that a tag is worth a look. */
+export function RiskTag({
+  risk,
+  isOpen,
+}: {
+  readonly risk: { readonly tier: string; readonly rating: Rating } | null
+  readonly isOpen: boolean
+}) {
+  if (risk === null) return isOpen ? <span class="tag">no risk report</span> : null
+  const text = raisedRiskText(risk)
+  return text === undefined ? null : <span class={`tag ${toneOfRating[risk.rating]}`}>{text}</span>
+}
