@@ -12,8 +12,8 @@ import {
 } from '../../client/index.js'
 import {
   signRequest,
-  addsScopedService,
-  signRecipient,
+  addsOnlyTrialKey,
+  addsReportingKey,
   type MemberInvitation,
   type Program,
   type Terms,
@@ -28,10 +28,11 @@ import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-files.js'
 import { findOrMakeKey } from './find-or-make-key.js'
 import type { JoinOptions } from './options.js'
+import { TrialKeyFile } from './trial-key.js'
 import { entryAt, waitUntilAdded } from './wait.js'
 import {
   finishService,
-  makeRecipient,
+  requestOtherKeys,
   readApprovedService,
   type ApprovedService,
 } from './service.js'
@@ -60,6 +61,10 @@ export async function joinAsMember(
       'Leave out --from-ssh and --key.',
     )
   }
+  const isForTrials = addsOnlyTrialKey(terms)
+  if (isForTrials && options.encrypt) {
+    throw usage('A trial key has no passphrase, because trials run unattended.', 'Leave out --encrypt.')
+  }
   const accounts = readAccounts(options.account)
   const cluster = await clusterOf(session, invitation)
   const folder = cluster.directory
@@ -68,13 +73,11 @@ export async function joinAsMember(
     `Joining "${name}" as ${person}. The short code of the cluster is ${shortCode(clusterId)}.`,
   )
   const file = path.join(folder, 'people', `${person}.key.pem`)
-  if (program !== undefined) await makeSecretFolder(path.dirname(file))
-  const key = await findOrMakeKey(session, {
-    ...options,
-    person,
-    file,
-    isHuman: program === undefined,
-  })
+  const trialKey = new TrialKeyFile(session, cluster, person)
+  if (program !== undefined && !isForTrials) await makeSecretFolder(path.dirname(file))
+  const key = isForTrials
+    ? { signer: await trialKey.findOrMake(), keyFile: trialKey.path }
+    : await findOrMakeKey(session, { ...options, person, file, isHuman: program === undefined })
   const { signer } = key
   const where = listCluster(session, cluster, program === undefined ? person : undefined)
   const client = await connectTo(session, cluster)
@@ -84,24 +87,25 @@ export async function joinAsMember(
     if (entry === undefined) {
       const holder = { clusterId, person, nowMs: environment.wallMs() }
       const made = await makeKeyRequest(holder, signer, program?.uses ?? ['approve', 'propose'])
-      const recipient = addsScopedService(terms)
-        ? await signRecipient(await makeRecipient(session, client, invitation, folder), signer)
-        : {}
+      const others = await requestOtherKeys(session, client, { invitation, cluster, signer })
       entry = await waitUntilAdded(session, client, {
         request: signRequest(invitation, {
           key: { ...made, ...(accounts.length > 0 && { accounts }) },
-          ...recipient,
+          ...others,
         }),
         path: `/sys/keys/${signer.keyId}`,
         outcome: () => ownKeyIn(client, terms, signer.keyId),
       })
     } else if (terms.adds === 'key' && entry.key?.state !== 'pending') {
       output.note(
-        'This key is registered already. For another one, add --from-ssh or --dir <new folder>.',
+        `This key is registered already. For another one, add ${isScoped ? '' : '--from-ssh or '}--dir <new folder>.`,
       )
     }
-    if (entry.key?.state === 'pending')
-      await acknowledge(session, client, cluster, { person, signer })
+    const signers = [
+      entry.key?.state === 'pending' ? signer : undefined,
+      addsReportingKey(terms) ? await trialKey.toAcknowledge(client) : undefined,
+    ].filter((one) => one !== undefined)
+    if (signers.length > 0) await acknowledge(session, client, cluster, { person, signers })
     const countsFrom =
       program === undefined ? (await entryAt(client, entry.path))?.key?.countsFrom : undefined
     const { keyId } = signer
@@ -171,13 +175,16 @@ async function acknowledge(
   { output }: Session,
   client: CountersignClient,
   { clusterId, name }: ClusterDirectory,
-  { person, signer }: { readonly person: string; readonly signer: AsyncSigner },
+  { person, signers }: { readonly person: string; readonly signers: readonly AsyncSigner[] },
 ): Promise<void> {
-  const ack = { clusterId, person, keyId: signer.keyId, notAfter: await client.notAfter() }
-  if (output.detail === 'whole')
-    output.note('The change is active. Acknowledging the key:', signatoryLines(ack, name))
-  else output.note('The change is active. Acknowledging the key.')
-  await client.acknowledge(await signAsync(composeAck(ack), signer))
+  const isWhole = output.detail === 'whole'
+  const keys = signers.length === 1 ? 'the key' : 'both keys'
+  output.note(`The change is active. Acknowledging ${keys}${isWhole ? ':' : '.'}`)
+  for (const signer of signers) {
+    const ack = { clusterId, person, keyId: signer.keyId, notAfter: await client.notAfter() }
+    if (isWhole) output.note(signatoryLines(ack, name))
+    await client.acknowledge(await signAsync(composeAck(ack), signer))
+  }
 }
 
 interface Joined {

@@ -9,14 +9,17 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
 import { valueOf, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
-import { servicePath, type MemberInvitation, type Terms } from '../../client/invitations/index.js'
+import { addsOnlyTrialKey, addsReportingKey, addsScopedService, servicePath, signRecipient, signTrialKey, type MemberInvitation, type RequestContent, type Terms } from '../../client/invitations/index.js'
 import { recipientCode } from '../../client/review/index.js'
 import { readTextFile } from '../../formats/index.js'
+import { makeKeyRequest } from '../../provisioning/index.js'
+import { shortCode, type AsyncSigner } from '../../signing/index.js'
 import {
   identityFileOf,
   listJoinedServices,
   readScope,
   scopeFileOf,
+  trialKeyFileOf,
   withApproved,
   writeScope,
   type ApprovedScope,
@@ -26,10 +29,44 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { connectTo } from './cluster-files.js'
 import { findOrMakeIdentity } from './recipient.js'
+import { TrialKeyFile } from './trial-key.js'
 import { entryAt } from './wait.js'
 
+interface Joining {
+  readonly invitation: MemberInvitation
+  readonly cluster: ClusterDirectory
+  /** The key that the invitation is for. */
+  readonly signer: AsyncSigner
+}
+
+/** Makes the keys that a service asks for beside the invited one, and shows their codes. */
+export async function requestOtherKeys(
+  session: Session,
+  client: CountersignClient,
+  { invitation, cluster, signer }: Joining,
+): Promise<RequestContent> {
+  const { terms } = invitation
+  const { id: person, clusterId } = terms
+  const recipient = addsScopedService(terms)
+    ? await makeRecipient(session, client, invitation, cluster.directory)
+    : undefined
+  const trialKey = addsReportingKey(terms)
+    ? await new TrialKeyFile(session, cluster, person).toRequest(client)
+    : undefined
+  const codes = [
+    ...(recipient === undefined ? [] : [`key for sealed values: ${recipientCode(recipient)}`]),
+    ...(trialKey === undefined ? [] : [`trial key: ${shortCode(trialKey.keyId)}`]),
+  ]
+  if (codes.length > 0) session.output.note(`Approvers also see the code of its ${codes.join(', and of its ')}`)
+  const holder = { clusterId, person, nowMs: session.environment.wallMs() }
+  return {
+    ...(recipient !== undefined && (await signRecipient(recipient, signer))),
+    ...(trialKey && (await signTrialKey(await makeKeyRequest(holder, trialKey, ['check']), signer))),
+  }
+}
+
 /** Returns the recipient to ask for. It is always made here, because the answer of a node could be anybody's. */
-export async function makeRecipient(
+async function makeRecipient(
   { output }: Session,
   client: CountersignClient,
   invitation: MemberInvitation,
@@ -37,9 +74,6 @@ export async function makeRecipient(
 ): Promise<string> {
   const { id } = invitation.terms
   const recipient = await findOrMakeIdentity(identityFileOf(folder, id), invitation)
-  output.note(
-    `Approvers also see the code of its key for sealed values: ${recipientCode(recipient)}`,
-  )
   if ((await readService(client, id))?.recipient !== undefined) {
     output.warn(
       `this replaces the key of ${id} for sealed values. Have its secrets sealed again with the old identity: \`countersign sealed reseal --for ${id} --identity FILE\`.`,
@@ -106,6 +140,11 @@ export async function finishService(
     output.warn(
       `the invitation was for ${escapeLine(asked)}, but the approved scope is ${approved}. ${name} reads what was approved. If you did not expect that, ask the approvers before you start it.`,
     )
+  }
+  if (addsOnlyTrialKey(terms)) {
+    const keyFile = escapeLine(trialKeyFileOf(folder, name))
+    output.note(`Next: copy ${keyFile} to the replicas that try changes (docs/trials.md). Keep it secret.`)
+    return
   }
   const problem = await findRecipientProblem(folder, service)
   if (problem !== undefined) output.warn(problem)

@@ -1,10 +1,11 @@
 /** Checks whom the user invites, and as what. */
-import { isId, features, hasFeature, isFolderGlob, type Person } from '../../approval/index.js'
+import { isId, features, hasFeature, isFolderGlob, serviceScopeOf, type Person } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, failure } from '../../base/failures.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import {
+  addsOnlyTrialKey,
   invitationLimits,
   programIn,
   programText,
@@ -89,7 +90,14 @@ export async function subjectOf(
   }
   if (options.node === undefined) {
     const known = found.governed.person(id)
-    return known === undefined ? newPerson(found, id, options) : newKey(found, known, options)
+    if (known === undefined) return newPerson(found, id, options)
+    const subject = newKey(found, known, options)
+    if (!addsOnlyTrialKey(subject) || hasFeature(await readLevel(client), 'trials')) return subject
+    throw failure(
+      'FEATURE_LEVEL',
+      `A trial key needs feature level ${features.trials}.`,
+      'Raise the level (docs/operating.md).',
+    )
   }
   if ((await readNodes(client)).every((node) => node.id !== id))
     return { adds: 'node', id, groups: [] }
@@ -171,7 +179,8 @@ function newKey(found: Governance, known: Person, options: InvitationOptions): S
   }
   const own = found.keys.filter(({ person }) => person === id)
   const model = own.find((key) => key.status === 'active') ?? own[0]
-  const uses = options.uses ?? (kind === 'service' ? model?.uses.join() : undefined)
+  const usual = serviceScopeOf(known) === undefined ? model?.uses.join() : 'report'
+  const uses = options.uses ?? (kind === 'service' ? usual : undefined)
   return { adds: 'key', id, groups: [], ...programOf(known, uses) }
 }
 

@@ -14,6 +14,7 @@ import {
   signedTermsOf,
   signInvitation,
   whyMayNotAdd,
+  addsOnlyTrialKey,
   addsScopedService,
   type ClusterPins,
   type MemberInvitation,
@@ -164,6 +165,8 @@ function sendText(terms: Terms): string {
   if (isForHuman(terms)) return `Send ${id} the line, or the link for a passkey. Send it privately.`
   if (adds === 'node')
     return "Run the line on the node's machine, with its name or address as HOST."
+  if (addsOnlyTrialKey(terms))
+    return `Run the line with the folder of ${id}, and with version 0.4 or newer. Send it privately.`
   const text = `Run the line where ${id} will run. Send it privately.`
   if (program?.kind === 'agent') {
     return `${text} For a pipeline, run it in the repository and add --dir deploy/countersign.`

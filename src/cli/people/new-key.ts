@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { Person, PersonKey, PersonKind } from '../../approval/index.js'
 import { exists } from '../../base/durable-files.js'
+import { newKeyTitle, trialKeyOps } from '../../client/invitations/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { readPublicKeyLine } from '../../signing/ssh/index.js'
 import type { Governance } from '../governed-documents.js'
@@ -26,7 +27,7 @@ export interface KeySource extends RequestChoice {
 }
 
 /** `invited` is set if `join` handed the request in. */
-type FoundRequest = KeyRequest & { readonly invited?: InvitedRequest }
+export type FoundRequest = KeyRequest & { readonly invited?: InvitedRequest }
 
 export const keyFileOption = [
   '--key-file <file>',
@@ -38,7 +39,7 @@ export function proposeNewKey(
   session: Session,
   text: string,
   options: KeySource & TextOptions,
-  instead: (found: Governance, person: Person) => readonly PersonKey[] = () => [],
+  instead: (found: Governance, person: Person, request: FoundRequest) => readonly PersonKey[] = () => [],
 ): Promise<void> {
   return proposeIdentity(session, options, async (found) => {
     const person = findPerson(found, text)
@@ -51,15 +52,15 @@ export function proposeNewKey(
     }
     const request = await readKeyRequest(session, { adds: 'key', id }, person.kind, options)
     refuseKnownKey(found, request)
-    const old = instead(found, person)
+    const old = instead(found, person, request)
     const key = keyDocument(request)
     const had = person.accounts ?? []
     const added = (request.accounts ?? []).filter((account) => !had.includes(account))
     const edited = added.length === 0 ? [] : [putPerson(withAccounts(person, [...had, ...added]))]
     const gone = old.length === 0 ? '' : ` instead of ${old.map(shortKeyId).join(', ')}`
     return {
-      ops: [putKey(key), ...old.map(revokeKey), ...edited],
-      title: `New key of ${id}${gone}`,
+      ops: [putKey(key), ...(request.invited ? trialKeyOps(request.invited) : []), ...old.map(revokeKey), ...edited],
+      title: newKeyTitle(request.invited?.terms ?? { id }) + gone,
       remarks: [compareCodeText(request)],
       next: [acknowledgeText(request)],
       json: { person: id, keyId: key.keyId, revokedKeys: old.map(({ keyId }) => keyId) },

@@ -3,7 +3,7 @@ import type { Person } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import type { ProposedOp } from '../../client/index.js'
-import { invitedPerson, serviceOps } from '../../client/invitations/index.js'
+import { invitedPerson, serviceOps, trialKeyOps } from '../../client/invitations/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -91,6 +91,7 @@ export async function proposePerson(session: Session, id: string, options: Optio
     const ops: ProposedOp[] = [
       putPerson(document),
       putKey(keyDocument(request)),
+      ...(request.invited ? trialKeyOps(request.invited) : []),
       ...groups.map((name) => withMember(groupNamed(found, name), id)),
       ...(request.invited ? serviceOps(request.invited, await readService(client, id)) : []),
     ]

@@ -1,6 +1,6 @@
 /** Sums up the change that `invite --reads` proposes. */
 import { isDeepStrictEqual } from 'node:util'
-import { isFolderGlob, isId } from '../../approval/index.js'
+import { isFolderGlob, isId, type KeyUse } from '../../approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { invitedPerson, servicePath, withRecipient } from '../../client/invitations/index.js'
 import { newKeyCheck, recipientCode, type ShownDiff } from '../../client/review/index.js'
@@ -8,39 +8,49 @@ import { escapeLine, type Style } from '../terminal-text.js'
 
 /** Returns undefined for any other diff. The documents are rebuilt from what is shown, so no field can hide. */
 export function newServiceLines(diff: readonly ShownDiff[], style: Style): string[] | undefined {
-  if (diff.length !== 3) return undefined
-  const items = ['people', 'keys', 'services'].map((folder) =>
-    diff.find(({ path }) => path.startsWith(`/sys/${folder}/`)),
+  const trialKey = diff.find((item) => isDeepStrictEqual(newDocument(item)?.['uses'], ['check']))
+  const others = diff.filter((item) => item !== trialKey)
+  if (others.length !== 3) return undefined
+  const items = ['people', 'services', 'keys'].map((folder) =>
+    others.find(({ path }) => path.startsWith(`/sys/${folder}/`)),
   )
-  const [person, key, service] = items.map(newDocument)
-  if (person === undefined || key === undefined || service === undefined) return undefined
+  const [person, service] = items.map(newDocument)
+  if (person === undefined || service === undefined) return undefined
   const id = textOf(person['id'])
   const glob = textOf(listOf(person['scope'])[0])
   const recipient = textOf(service['recipient'])
-  const { keyId, publicKey, proof } = key
-  const keyPath = `/sys/keys/${textOf(keyId)}`
   const uses = ['report'] as const
   // Version 0.3 proposes a copy of the scope.
   const reads = listOf(service['reads']).length === 0 ? [] : [glob]
   const rebuilt = [
     [`/sys/people/${id}`, invitedPerson({ id, program: { kind: 'service', scope: [glob], uses } })],
-    [
-      keyPath,
-      { keyId, person: id, algorithm: 'ed25519', publicKey, uses, proof, status: 'active' },
-    ],
     [servicePath(id), withRecipient(id, { reads }, recipient)],
   ]
-  const written = items.map((item) => [item?.path, newDocument(item)])
+  const written = items.slice(0, 2).map((item) => [item?.path, newDocument(item)])
   if (!isId(id) || !isFolderGlob(glob) || !isDeepStrictEqual(written, rebuilt)) return undefined
-  const code = newKeyCheck(keyPath, items[1]?.after)?.code
-  if (code === undefined) return undefined
+  const code = plainKeyCode(items[2], id, 'report')
+  const trialCode = plainKeyCode(trialKey, id, 'check')
+  if (code === undefined || (trialKey !== undefined && trialCode === undefined)) return undefined
+  const [keys, count, third] =
+    trialCode === undefined
+      ? ['Its key only reads and reports', 'both', '']
+      : ['Its keys only read, report and sign trials', 'all three', `, ${style.bold(trialCode)} (trial key)`]
   return [
     style.green(
-      `+ service ${id}: reads ${escapeLine(glob)} and opens what is sealed for it. Its key only reads and reports.`,
+      `+ service ${id}: reads ${escapeLine(glob)} and opens what is sealed for it. ${keys}.`,
     ),
-    '  Ask its operator whether `join` showed both short codes:',
-    `  ${style.bold(code)} (its key), ${style.bold(recipientCode(recipient))} (for sealed values)`,
+    `  Ask its operator whether \`join\` showed ${count} short codes:`,
+    `  ${style.bold(code)} (its key), ${style.bold(recipientCode(recipient))} (for sealed values)${third}`,
   ]
+}
+
+/** Returns undefined unless the item adds a key of `person` with this one use and no further field. */
+function plainKeyCode(item: ShownDiff | undefined, person: string, use: KeyUse): string | undefined {
+  const key = newDocument(item)
+  if (item === undefined || key === undefined) return undefined
+  const { keyId, publicKey, proof } = key
+  const rebuilt = { keyId, person, algorithm: 'ed25519', publicKey, uses: [use], proof, status: 'active' }
+  return isDeepStrictEqual(key, rebuilt) ? newKeyCheck(item.path, item.after)?.code : undefined
 }
 
 /** Returns undefined unless the path is verified to be new. */

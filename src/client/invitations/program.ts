@@ -21,12 +21,13 @@ const usesOfKind: Readonly<Record<Program['kind'], readonly KeyUse[]>> = {
 export function programIn(json: unknown, id: string): Program {
   const { kind, sponsor, scope, quota, uses: given } = membersOf(json)
   if (kind !== 'agent' && kind !== 'service') throw invalid('The kind must be agent or service.')
-  const allowed: readonly KeyUse[] =
-    kind === 'service' && scope !== undefined ? ['report'] : usesOfKind[kind]
+  const isScoped = kind === 'service' && scope !== undefined
+  const allowed: readonly KeyUse[] = isScoped ? ['report', 'check'] : usesOfKind[kind]
   const uses = allowed.filter((use) => listOf(given).includes(use))
   if (uses.length === 0 || uses.length !== listOf(given).length) {
     throw invalid(`A key of the kind ${kind} can only be for: ${allowed.join(', ')}.`)
   }
+  if (isScoped && uses.length > 1) throw invalid(`A key of ${id} is for report or for check, not both.`)
   const program = { kind, ...definedFields({ sponsor, scope, quota }), uses } as Program
   const value = invitedPerson({ id, program }) as unknown as Json
   const op = { action: 'put', path: `/sys/people/${id}`, value } as const
@@ -45,6 +46,15 @@ export function addsScopedService({ adds, program }: Pick<Terms, 'adds' | 'progr
   return adds === 'person' && serviceScopeOf(program) !== undefined
 }
 
+/** Such an invitation is for the key that reads and reports. Its request may bring a trial key along. */
+export function addsReportingKey({ program }: Pick<Terms, 'program'>): boolean {
+  return program?.uses.includes('report') === true
+}
+
+export function addsOnlyTrialKey({ program }: Pick<Terms, 'program'>): boolean {
+  return serviceScopeOf(program) !== undefined && program?.uses.includes('check') === true
+}
+
 export function invitedPerson({ id, program }: Pick<Terms, 'id' | 'program'>): Person {
   const { kind = 'human', sponsor, scope, quota } = program ?? {}
   return {
@@ -59,7 +69,11 @@ export function invitedPerson({ id, program }: Pick<Terms, 'id' | 'program'>): P
 /** Names every field. The scope is the inviter's text, so a terminal must escape the result. */
 export function programText({ kind, sponsor, scope, quota, uses }: Program): string {
   const prefixes = serviceScopeOf({ kind, ...definedFields({ scope }) })
-  if (prefixes !== undefined) return `a service that only reads ${prefixes.join(' ')} and reports`
+  if (prefixes !== undefined) {
+    return uses.includes('check')
+      ? `a trial key, which only reads ${prefixes.join(' ')} and signs the results of trials`
+      : `a service that only reads ${prefixes.join(' ')} and reports`
+  }
   return [
     kind === 'agent' ? `a pipeline or AI agent, sponsored by ${sponsor ?? ''}` : 'a service',
     `key for ${uses.join(', ')}`,

@@ -3,7 +3,8 @@ import type { Group } from '../../approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { copyKeyDescription, type Json, type KeyDescription } from '../../signing/index.js'
 import type { ProposedOp } from '../messages.js'
-import { invitedPerson, addsScopedService } from './program.js'
+import type { Terms } from './invitation.js'
+import { invitedPerson, addsOnlyTrialKey, addsScopedService } from './program.js'
 import type { OpenedRequest } from './request.js'
 
 export const servicePath = (name: string): string => `/sys/services/${name}`
@@ -23,6 +24,10 @@ export function serviceOps(
   return [{ action: 'put', path: servicePath(id), value }]
 }
 
+export function trialKeyOps({ terms, trialKey }: OpenedRequest): readonly ProposedOp[] {
+  return trialKey === undefined ? [] : [putKey(terms.id, trialKey)]
+}
+
 /** The request must not be a node's, which needs the CA's key. `documentAt` returns a document as it is now. */
 export function proposalOfRequest(
   request: OpenedRequest,
@@ -35,27 +40,14 @@ export function proposalOfRequest(
     const value = withRecipient(id, documentAt(path), recipient)
     return { ops: [{ action: 'put', path, value }], title: `Seal values for ${id}` }
   }
-  const { keyId, uses, proof, accounts } = membersOf(key)
-  const put = (path: string, value: object): ProposedOp => ({
-    action: 'put',
-    path: `/sys/${path}`,
-    value: value as Json,
-  })
-  const putKey = put(`keys/${textOf(keyId)}`, {
-    keyId,
-    person: id,
-    algorithm: 'ed25519',
-    ...copyKeyDescription(key as KeyDescription),
-    uses,
-    proof,
-    status: 'active',
-  })
-  if (terms.adds === 'key') return { ops: [putKey], title: `New key of ${id}` }
+  const { accounts } = membersOf(key)
+  const keyOps = [putKey(id, key), ...trialKeyOps(request)]
+  if (terms.adds === 'key') return { ops: keyOps, title: newKeyTitle(terms) }
   const person = invitedPerson(terms)
   return {
     ops: [
       put(`people/${id}`, listOf(accounts).length === 0 ? person : { ...person, accounts }),
-      putKey,
+      ...keyOps,
       ...(addsScopedService(terms) ? serviceOps(request, documentAt(servicePath(id))) : []),
       ...groups.map((name) => {
         const group = documentAt(`/sys/groups/${name}`) as Group
@@ -65,4 +57,25 @@ export function proposalOfRequest(
     ],
     title: `Add ${id} (${person.kind})${groups.length === 0 ? '' : ` to ${groups.join(', ')}`}`,
   }
+}
+
+export function newKeyTitle(terms: Pick<Terms, 'id' | 'program'>): string {
+  return `New ${addsOnlyTrialKey(terms) ? 'trial ' : ''}key of ${terms.id}`
+}
+
+function putKey(person: string, request: unknown): ProposedOp {
+  const { keyId, uses, proof } = membersOf(request)
+  return put(`keys/${textOf(keyId)}`, {
+    keyId,
+    person,
+    algorithm: 'ed25519',
+    ...copyKeyDescription(request as KeyDescription),
+    uses,
+    proof,
+    status: 'active',
+  })
+}
+
+function put(path: string, value: object): ProposedOp {
+  return { action: 'put', path: `/sys/${path}`, value: value as Json }
 }

@@ -28,7 +28,7 @@ import {
 import { nodeCode, recipientCode } from '../review/index.js'
 import type { MemberInvitation } from './invitation.js'
 import { invitationLimits } from './limits.js'
-import { programIn, addsScopedService } from './program.js'
+import { programIn, addsReportingKey, addsScopedService } from './program.js'
 import { invitationIdOf, signedTermsOf, type SignedTerms } from './terms.js'
 
 /** The documents are those of the files that `key new` and `key new --node` write. */
@@ -42,6 +42,10 @@ export interface RequestContent {
   readonly recipient?: string
   /** Beside a key: that key's signature over the recipient, in base64. */
   readonly recipientProof?: string
+  /** The key request of a service's trial key. Version 0.3 passes it on, and proposes the rest. */
+  readonly trialKey?: object
+  /** The signature of `key` over the id of the trial key, in base64. */
+  readonly trialKeyProof?: string
 }
 
 export interface SignedRequest {
@@ -56,7 +60,7 @@ export interface OpenedRequest extends RequestContent {
   readonly invitationId: string
   /** The code that the holder sees, and that approvers see in the change. */
   readonly shortCode: string
-  /** A digest of all that is asked for. Unlike the short code, it covers a key's uses and accounts. */
+  /** A digest of what is asked for. Unlike the short code, it covers a key's uses and accounts. */
   readonly fingerprint: string
   readonly signed: SignedRequest
 }
@@ -96,6 +100,18 @@ export async function signRecipient(
 
 function recipientBytes(recipient: string): Uint8Array {
   return pae('application/vnd.countersign.recipient.v1+json', encodeCanonical({ recipient }))
+}
+
+/** The service's key vouches for its trial key as it does for its recipient, so the request's code covers both. */
+export async function signTrialKey(
+  trialKey: { readonly keyId: string },
+  signer: AsyncSigner,
+): Promise<RequestContent> {
+  return { trialKey, trialKeyProof: toBase64(await signer.sign(trialKeyBytes(trialKey.keyId))) }
+}
+
+function trialKeyBytes(keyId: string): Uint8Array {
+  return pae('application/vnd.countersign.trial-key.v1+json', encodeCanonical({ keyId }))
 }
 
 /**
@@ -174,11 +190,31 @@ type Asked = RequestContent & Pick<OpenedRequest, 'shortCode' | 'fingerprint'>
 
 function keyIn(content: Readonly<Record<string, unknown>>, terms: SignedTerms): Asked {
   const key = membersOf(content['key'])
+  const { program } = terms
+  const { keyId, publicKey, asked } = provenKey(key, terms, program?.uses ?? ['approve', 'propose'])
+  const own = addsScopedService(terms) ? provenRecipientIn(content, publicKey) : {}
+  // The trial key is left out, so that a `join` that resumes after an upgrade does not contest its own request.
+  const fingerprint = fingerprintOf({ ...asked, ...(program && { program }), ...own })
+  const trial = provenTrialKeyIn(content, terms, publicKey)
+  return { key, ...own, ...trial, shortCode: shortCode(keyId), fingerprint }
+}
+
+interface ProvenKey {
+  readonly keyId: string
+  readonly publicKey: PublicKey
+  /** The key request without its proof. */
+  readonly asked: object
+}
+
+function provenKey(
+  key: Readonly<Record<string, unknown>>,
+  terms: SignedTerms,
+  allowed: readonly unknown[],
+): ProvenKey {
   const { proof, ...asked } = key
   if (key['person'] !== terms.id) throw invalid(`is not for ${terms.id}`)
   const uses = listOf(key['uses'])
   const { program } = terms
-  const allowed: readonly unknown[] = program?.uses ?? ['approve', 'propose']
   if (uses.length === 0 || uses.some((use) => !allowed.includes(use))) {
     throw invalid(`asks for other uses than its invitation allows: ${allowed.join(', ')}`)
   }
@@ -196,9 +232,22 @@ function keyIn(content: Readonly<Record<string, unknown>>, terms: SignedTerms): 
     ack.signed.body.clusterId === terms.clusterId &&
     verifyEnvelope(envelope, decoded.publicKey)
   if (!isProven) throw invalid('has no proof by its key for this cluster')
-  const own = addsScopedService(terms) ? provenRecipientIn(content, decoded.publicKey) : {}
-  const fingerprint = fingerprintOf({ ...asked, ...(program && { program }), ...own })
-  return { key, ...own, shortCode: shortCode(decoded.keyId), fingerprint }
+  return { keyId: decoded.keyId, publicKey: decoded.publicKey, asked }
+}
+
+function provenTrialKeyIn(
+  content: Readonly<Record<string, unknown>>,
+  terms: SignedTerms,
+  key: PublicKey,
+): RequestContent {
+  if (content['trialKey'] === undefined) return {}
+  if (!addsReportingKey(terms)) throw invalid('has a trial key, which its invitation does not allow')
+  const trialKey = membersOf(content['trialKey'])
+  const { keyId } = provenKey(trialKey, terms, ['check'])
+  if (keyId === membersOf(content['key'])['keyId']) throw invalid('has one key for reports and trials')
+  const proof = fromBase64(textOf(content['trialKeyProof']))
+  if (proof !== null && verifyStrict(key, trialKeyBytes(keyId), proof)) return { trialKey }
+  throw invalid('has a trial key that its key has not signed')
 }
 
 function provenRecipientIn(
