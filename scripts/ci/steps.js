@@ -95,7 +95,7 @@ export const steps = [
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/ client/unit/')] }),
   slowTests('the file agent with real servers', cost.medium, processes('agent-servers'), {
     tools: ['nginx', 'haproxy'], paths: under('src', 'daemons/file-agent/ client/unit/') }),
-  slowTests('services', cost.medium, processes('service-record services-review stopped-readers turns routine-units'), {
+  slowTests('services', cost.medium, processes('service-record service-keys services-review stopped-readers turns routine-units'), {
     paths: under('src', 'cli/daemons/ cli/join/ node/analysis/services/ server/reports/') }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {

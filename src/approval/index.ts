@@ -228,7 +228,13 @@ export {
   serviceRecordsOf,
   type ServiceRecord,
 } from './service-record.js'
-export { isFolderGlob, isWithin, reportersGroup, serviceScopeOf } from './service-scope.js'
+export {
+  isFolderGlob,
+  isTrialKey,
+  isWithin,
+  reportersGroup,
+  serviceScopeOf,
+} from './service-scope.js'
 export {
   folderOfLayout,
   isLayoutPath,

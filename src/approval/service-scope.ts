@@ -1,5 +1,5 @@
 /** A service with a scope reads the folders in it, reports on them and tries their changes. Its keys can do nothing else (docs/exec.md). */
-import type { Person } from './documents/types.js'
+import type { Person, PersonKey } from './documents/types.js'
 import { isPath, isSystemPath } from './forms/path.js'
 import type { Glob } from './types.js'
 
@@ -15,6 +15,14 @@ export function serviceScopeOf(
   person: Pick<Person, 'kind' | 'scope'> | undefined,
 ): readonly string[] | undefined {
   return person?.kind === 'service' ? person.scope?.map((glob) => glob.slice(0, -2)) : undefined
+}
+
+/** A trial key reads and signs results. It does not speak for the running service. */
+export function isTrialKey(
+  key: Pick<PersonKey, 'uses'> | undefined,
+  owner: Pick<Person, 'kind' | 'scope'> | undefined,
+): boolean {
+  return key?.uses.includes('check') === true && serviceScopeOf(owner) !== undefined
 }
 
 /** `place` is a path, a prefix or a glob. As with `/**`, the folder itself is included. */

@@ -10,6 +10,7 @@ import {
   proposalOfRequest,
   signRecipient,
   signRequest,
+  signTrialKey,
   type Invitation,
 } from '../../src/client/invitations/index.js'
 import { generateSigner } from '../../src/signing/key-file.js'
@@ -115,4 +116,29 @@ await t.test('the request of a service has only a recipient that its key has sig
   ])
   const swapped = signRequest(invitation, { ...content, recipient: replaces })
   t.throws(() => openRequest(swapped), { message: /its key has not signed/ })
+})
+
+await t.test('a request brings only a trial key that its key has signed', async (t) => {
+  const service = { kind: 'service', scope: ['/prod/shop/**'], uses: ['report'] } as const
+  const terms = { ...member.terms, id: 'shop', groups: [], program: service }
+  const holder = { clusterId: digest('a'), person: 'shop', nowMs: 1.7e12 }
+  const [signer, second] = [generateSigner(), generateSigner()]
+  const key = await makeKeyRequest(holder, signer, ['report'])
+  const trialKey = await makeKeyRequest(holder, second, ['check'])
+  const content = { key, ...(await signRecipient(replaces, signer)) }
+  const open = (more: object) =>
+    openRequest(signRequest({ ...member, terms }, { ...content, ...more }))
+  const signed = await signTrialKey(trialKey, signer)
+  t.match(proposalOfRequest(open(signed), () => undefined).ops[2], {
+    path: `/sys/keys/${second.keyId}`,
+    value: { person: 'shop', uses: ['check'] },
+  })
+  t.equal(open(signed).fingerprint, open({}).fingerprint, 'it does not contest the request of 0.3')
+  const wrong = [
+    [await signTrialKey(trialKey, second), /its key has not signed/],
+    [{ ...signed, trialKey: { ...trialKey, uses: ['report'] } }, /other uses/],
+    [{ ...signed, trialKey: { ...trialKey, person: 'bank' } }, /is not for shop/],
+    [await signTrialKey(await makeKeyRequest(holder, signer, ['check']), signer), /one key for/],
+  ] as const
+  for (const [more, message] of wrong) t.throws(() => open(more), { message })
 })

@@ -63,7 +63,10 @@ export async function joinAsMember(
   }
   const isForTrials = addsOnlyTrialKey(terms)
   if (isForTrials && options.encrypt) {
-    throw usage('A trial key has no passphrase, because trials run unattended.', 'Leave out --encrypt.')
+    throw usage(
+      'A trial key has no passphrase, because trials run unattended.',
+      'Leave out --encrypt.',
+    )
   }
   const accounts = readAccounts(options.account)
   const cluster = await clusterOf(session, invitation)

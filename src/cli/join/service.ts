@@ -9,7 +9,17 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
 import { valueOf, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
-import { addsOnlyTrialKey, addsReportingKey, addsScopedService, servicePath, signRecipient, signTrialKey, type MemberInvitation, type RequestContent, type Terms } from '../../client/invitations/index.js'
+import {
+  addsOnlyTrialKey,
+  addsReportingKey,
+  addsScopedService,
+  servicePath,
+  signRecipient,
+  signTrialKey,
+  type MemberInvitation,
+  type RequestContent,
+  type Terms,
+} from '../../client/invitations/index.js'
 import { recipientCode } from '../../client/review/index.js'
 import { readTextFile } from '../../formats/index.js'
 import { makeKeyRequest } from '../../provisioning/index.js'
@@ -57,11 +67,13 @@ export async function requestOtherKeys(
     ...(recipient === undefined ? [] : [`key for sealed values: ${recipientCode(recipient)}`]),
     ...(trialKey === undefined ? [] : [`trial key: ${shortCode(trialKey.keyId)}`]),
   ]
-  if (codes.length > 0) session.output.note(`Approvers also see the code of its ${codes.join(', and of its ')}`)
+  if (codes.length > 0)
+    session.output.note(`Approvers also see the code of its ${codes.join(', and of its ')}`)
   const holder = { clusterId, person, nowMs: session.environment.wallMs() }
   return {
     ...(recipient !== undefined && (await signRecipient(recipient, signer))),
-    ...(trialKey && (await signTrialKey(await makeKeyRequest(holder, trialKey, ['check']), signer))),
+    ...(trialKey &&
+      (await signTrialKey(await makeKeyRequest(holder, trialKey, ['check']), signer))),
   }
 }
 
@@ -143,7 +155,9 @@ export async function finishService(
   }
   if (addsOnlyTrialKey(terms)) {
     const keyFile = escapeLine(trialKeyFileOf(folder, name))
-    output.note(`Next: copy ${keyFile} to the replicas that try changes (docs/trials.md). Keep it secret.`)
+    output.note(
+      `Next: copy ${keyFile} to the replicas that try changes (docs/trials.md). Keep it secret.`,
+    )
     return
   }
   const problem = await findRecipientProblem(folder, service)

@@ -3,7 +3,12 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { hasFeature, type PersonKey } from '../../approval/index.js'
 import { exists } from '../../base/durable-files.js'
-import { readLevel, valueOf, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
+import {
+  readLevel,
+  valueOf,
+  type ClusterDirectory,
+  type CountersignClient,
+} from '../../client/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { shortCode, type Signer } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
@@ -60,7 +65,9 @@ export class TrialKeyFile {
     const person = this.#person
     const others = (await client.list('/sys/keys/')).value
       .map(({ content }) => valueOf(content) as unknown as PersonKey)
-      .filter((key) => key.person === person && key.status === 'active' && key.uses.includes('check'))
+      .filter(
+        (key) => key.person === person && key.status === 'active' && key.uses.includes('check'),
+      )
       .map(({ keyId }) => shortCode(keyId))
     const elsewhere =
       others.length === 0

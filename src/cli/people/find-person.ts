@@ -1,5 +1,5 @@
 /** Finds the person, key or group that a user names. A person is found by id, or by a display name that is unique. */
-import type { Group, Person, PersonKey } from '../../approval/index.js'
+import { isTrialKey, type Group, type Person, type PersonKey } from '../../approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import { nearest } from '../../base/nearest.js'
@@ -55,24 +55,47 @@ export function activeKeysOf({ keys }: Governance, { id }: Person): readonly Per
   return keys.filter(({ person, status }) => person === id && status === 'active')
 }
 
-/** Finds a key by a prefix of its id, or by its owner if they have only one. */
-export function findKey(found: Governance, text: string): PersonKey {
+/** A service's trial keys and its other keys cannot stand in for each other. */
+export function keysByPurpose(
+  found: Governance,
+  person: Person,
+): Readonly<Record<'main' | 'trial', readonly PersonKey[]>> {
+  const keys = activeKeysOf(found, person)
+  const trial = keys.filter((key) => isTrialKey(key, person))
+  return { main: keys.filter((key) => !trial.includes(key)), trial }
+}
+
+/** Finds a key by a prefix of its id, or by its owner if they have only one. A service's name adds its trial keys. */
+export function findKeys(found: Governance, text: string): readonly [PersonKey, ...PersonKey[]] {
   const beginning = text.toLowerCase()
   if (/^[0-9a-f]{6,64}$/.test(beginning)) {
     const [only, ...others] = found.keys.filter(({ keyId }) => keyId.startsWith(beginning))
     if (others.length > 0)
       throw badInput(`Several keys begin with ${text}.`, 'Type more digits of the key id.')
-    if (only !== undefined) return only
+    if (only !== undefined) return [only]
     if (found.governed.person(text) === undefined) {
       throw badInput(`There is no key ${text}.`, 'See `countersign people`.')
     }
   }
-  return onlyKeyOf(found, findPerson(found, text), 'countersign key revoke <key>')
+  const person = findPerson(found, text)
+  const { main, trial } = keysByPurpose(found, person)
+  const key = onlyKeyOf(
+    found,
+    person,
+    main.length > 0 ? main : trial,
+    'countersign key revoke <key>',
+  )
+  return [key, ...trial.filter((other) => other !== key)]
 }
 
-/** Returns the person's only active key. If there are several, the error suggests `command`. */
-export function onlyKeyOf(found: Governance, person: Person, command: string): PersonKey {
-  const [only, ...others] = activeKeysOf(found, person)
+/** Returns the only one of the person's `keys`. If there are several, the error suggests `command`. */
+export function onlyKeyOf(
+  found: Governance,
+  person: Person,
+  keys: readonly PersonKey[],
+  command: string,
+): PersonKey {
+  const [only, ...others] = keys
   if (only === undefined) {
     throw badInput(`${person.id} has no active key.`, 'See `countersign people`.')
   }

@@ -1,5 +1,12 @@
 /** Checks whom the user invites, and as what. */
-import { isId, features, hasFeature, isFolderGlob, serviceScopeOf, type Person } from '../../approval/index.js'
+import {
+  isId,
+  features,
+  hasFeature,
+  isFolderGlob,
+  serviceScopeOf,
+  type Person,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, failure } from '../../base/failures.js'

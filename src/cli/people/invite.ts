@@ -52,7 +52,10 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--group <name>', 'a group for the new member; repeatable', gather)
   const described = addProgramOptions(command)
-    .option('--uses <list>', 'for a service: propose (default), detect, analyse, or only check (a trial key, if it joined with --reads)')
+    .option(
+      '--uses <list>',
+      'for a service: propose (default), detect, analyse, or only check (a trial key, if it joined with --reads)',
+    )
     .option('--sealed', 'invite a service to make the key with which it opens sealed values')
     .option('--read-only', 'print a line that only fetches the public files; it needs no approval')
     .option('--node <id>', 'invite a node instead')

@@ -1,9 +1,11 @@
 import type { Command } from 'commander'
+import { isTrialKey, type Person, type PersonKey } from '../../approval/index.js'
+import type { Governance } from '../governed-documents.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
-import { findKey, onlyKeyOf } from './find-person.js'
+import { findKeys, keysByPurpose, onlyKeyOf } from './find-person.js'
 import { codeOption } from './invited.js'
-import { keyFileOption, proposeNewKey, type KeySource } from './new-key.js'
+import { keyFileOption, proposeNewKey, type FoundRequest, type KeySource } from './new-key.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 interface Options extends TextOptions, KeySource {
@@ -20,14 +22,36 @@ export function define(command: Command, open: OpenSession): void {
   )
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
-      await proposeNewKey(open(), text, options, (found, person) => {
-        const again = `countersign key replace ${person.id} --old <key>`
-        const old =
-          options.old === undefined ? onlyKeyOf(found, person, again) : findKey(found, options.old)
-        if (old.person === person.id && old.status === 'active') return [old]
-        throw badInput(`The key ${options.old ?? ''} is not an active key of ${person.id}.`, again)
-      })
+      await proposeNewKey(open(), text, options, (found, person, request) =>
+        replacedKeys(found, person, request, options.old),
+      )
     })
+}
+
+/** A new folder of a service brings both kinds of key, so it replaces both. */
+function replacedKeys(
+  found: Governance,
+  person: Person,
+  request: FoundRequest,
+  named: string | undefined,
+): readonly PersonKey[] {
+  const { id } = person
+  const again = `countersign key replace ${id} --old <key>`
+  const { main, trial } = keysByPurpose(found, person)
+  const isForTrials = isTrialKey(request, person)
+  if (isForTrials && trial.length === 0) {
+    throw badInput(`${id} has no trial key to replace.`, `Add this one: countersign key add ${id}`)
+  }
+  const alike = isForTrials ? trial : main
+  const old =
+    named === undefined ? onlyKeyOf(found, person, alike, again) : findKeys(found, named)[0]
+  if (!alike.includes(old)) {
+    const purpose = trial.length === 0 ? '' : ` for ${isForTrials ? 'trials' : 'reports'}`
+    throw badInput(`The key ${named ?? ''} is not an active key of ${id}${purpose}.`, again)
+  }
+  // Nothing says which of several trial keys lay beside the old key.
+  const isPair = request.invited?.trialKey !== undefined && main.length === 1 && trial.length === 1
+  return isPair ? [old, ...trial] : [old]
 }
 
 const remarks = `

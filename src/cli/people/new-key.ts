@@ -18,7 +18,7 @@ import {
   type KeyRequest,
 } from '../../provisioning/index.js'
 import type { TextOptions } from '../shared-options.js'
-import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
+import { findPerson, keysByPurpose, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'
 import { proposeIdentity, putKey, putPerson, revokeKey } from './propose-identity.js'
 
@@ -39,7 +39,11 @@ export function proposeNewKey(
   session: Session,
   text: string,
   options: KeySource & TextOptions,
-  instead: (found: Governance, person: Person, request: FoundRequest) => readonly PersonKey[] = () => [],
+  instead: (
+    found: Governance,
+    person: Person,
+    request: FoundRequest,
+  ) => readonly PersonKey[] = () => [],
 ): Promise<void> {
   return proposeIdentity(session, options, async (found) => {
     const person = findPerson(found, text)
@@ -54,14 +58,26 @@ export function proposeNewKey(
     refuseKnownKey(found, request)
     const old = instead(found, person, request)
     const key = keyDocument(request)
+    const staying = keysByPurpose(found, person).trial.filter((one) => !old.includes(one))
     const had = person.accounts ?? []
     const added = (request.accounts ?? []).filter((account) => !had.includes(account))
     const edited = added.length === 0 ? [] : [putPerson(withAccounts(person, [...had, ...added]))]
     const gone = old.length === 0 ? '' : ` instead of ${old.map(shortKeyId).join(', ')}`
     return {
-      ops: [putKey(key), ...(request.invited ? trialKeyOps(request.invited) : []), ...old.map(revokeKey), ...edited],
+      ops: [
+        putKey(key),
+        ...(request.invited ? trialKeyOps(request.invited) : []),
+        ...old.map(revokeKey),
+        ...edited,
+      ],
       title: newKeyTitle(request.invited?.terms ?? { id }) + gone,
-      remarks: [compareCodeText(request)],
+      remarks: [
+        compareCodeText(request),
+        ...staying.map(
+          (one) =>
+            `The trial key ${shortKeyId(one)} stays valid. If it is lost or stolen: countersign key revoke ${shortKeyId(one)}`,
+        ),
+      ],
       next: [acknowledgeText(request)],
       json: { person: id, keyId: key.keyId, revokedKeys: old.map(({ keyId }) => keyId) },
     }

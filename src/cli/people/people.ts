@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Person, PersonKey } from '../../approval/index.js'
+import { isTrialKey, type Person, type PersonKey } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { keyKindText } from '../../describe/index.js'
 import type { KeyStanding } from '../../queries/index.js'
@@ -45,7 +45,7 @@ function humanLines(found: Governance, style: Style): string[] {
   // Each additional key gets its own row.
   const rowsOf = (person: Person, before: readonly string[], ...after: string[]): string[][] => {
     const [first = style.yellow('no key'), ...others] = keysOf(found, person).map((key) =>
-      keyText(key, found.standings.get(key.keyId), style),
+      keyText(key, person, found.standings.get(key.keyId), style),
     )
     return [[...before, first, ...after], ...others.map((key) => [...before.map(() => ''), key])]
   }
@@ -78,12 +78,17 @@ function humanLines(found: Governance, style: Style): string[] {
     .flatMap((lines, at) => (at === 0 ? lines : ['', ...lines]))
 }
 
-function keyText(key: PersonKey, standing: KeyStanding | undefined, style: Style): string {
-  const kind = keyKindText(key)
+function keyText(
+  key: PersonKey,
+  owner: Person,
+  standing: KeyStanding | undefined,
+  style: Style,
+): string {
+  const kind = isTrialKey(key, owner) ? 'trial key' : keyKindText(key)
   const text = `${shortId(key.keyId)} (${key.uses.join(', ')}${kind === undefined ? '' : `; ${kind}`})`
   if (key.status !== 'active') return style.dim(`${text} revoked`)
   if (standing?.state === 'pending')
-    return `${text} ${style.yellow('pending: waits for `key ack`')}`
+    return `${text} ${style.yellow(`pending: waits for \`${isTrialKey(key, owner) ? 'join' : 'key ack'}\``)}`
   if (standing?.state !== 'waiting' || !key.uses.includes('approve')) return text
   const { countsFrom } = standing
   const when = countsFrom === undefined ? 'after its cool-off' : `from ${timeText(countsFrom)}`

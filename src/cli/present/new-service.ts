@@ -34,7 +34,11 @@ export function newServiceLines(diff: readonly ShownDiff[], style: Style): strin
   const [keys, count, third] =
     trialCode === undefined
       ? ['Its key only reads and reports', 'both', '']
-      : ['Its keys only read, report and sign trials', 'all three', `, ${style.bold(trialCode)} (trial key)`]
+      : [
+          'Its keys only read, report and sign trials',
+          'all three',
+          `, ${style.bold(trialCode)} (trial key)`,
+        ]
   return [
     style.green(
       `+ service ${id}: reads ${escapeLine(glob)} and opens what is sealed for it. ${keys}.`,
@@ -45,11 +49,23 @@ export function newServiceLines(diff: readonly ShownDiff[], style: Style): strin
 }
 
 /** Returns undefined unless the item adds a key of `person` with this one use and no further field. */
-function plainKeyCode(item: ShownDiff | undefined, person: string, use: KeyUse): string | undefined {
+function plainKeyCode(
+  item: ShownDiff | undefined,
+  person: string,
+  use: KeyUse,
+): string | undefined {
   const key = newDocument(item)
   if (item === undefined || key === undefined) return undefined
   const { keyId, publicKey, proof } = key
-  const rebuilt = { keyId, person, algorithm: 'ed25519', publicKey, uses: [use], proof, status: 'active' }
+  const rebuilt = {
+    keyId,
+    person,
+    algorithm: 'ed25519',
+    publicKey,
+    uses: [use],
+    proof,
+    status: 'active',
+  }
   return isDeepStrictEqual(key, rebuilt) ? newKeyCheck(item.path, item.after)?.code : undefined
 }
 

@@ -9,10 +9,25 @@ export type {
   Terms,
 } from './invitation.js'
 export { addCommand, asksText } from './asks.js'
-export { addsOnlyTrialKey, addsReportingKey, addsScopedService, invitedPerson, isForHuman, programIn, programText } from './program.js'
+export {
+  addsOnlyTrialKey,
+  addsReportingKey,
+  addsScopedService,
+  invitedPerson,
+  isForHuman,
+  programIn,
+  programText,
+} from './program.js'
 export { decodeInvitation, encodeInvitation, invitationLink } from './token.js'
 export { signInvitation } from './invite.js'
-export { newKeyTitle, proposalOfRequest, serviceOps, servicePath, trialKeyOps, withRecipient } from './proposal.js'
+export {
+  newKeyTitle,
+  proposalOfRequest,
+  serviceOps,
+  servicePath,
+  trialKeyOps,
+  withRecipient,
+} from './proposal.js'
 export { isWithdrawnBy, openRecord, signWithdrawal, type InvitationRecord } from './record.js'
 export { invitationLimits } from './limits.js'
 export {

@@ -2,6 +2,7 @@
 import {
   decodeDocuments,
   featureLevelMax,
+  isTrialKey,
   serviceScopeOf,
   type KeyUse,
   type Person,
@@ -27,7 +28,8 @@ export function programIn(json: unknown, id: string): Program {
   if (uses.length === 0 || uses.length !== listOf(given).length) {
     throw invalid(`A key of the kind ${kind} can only be for: ${allowed.join(', ')}.`)
   }
-  if (isScoped && uses.length > 1) throw invalid(`A key of ${id} is for report or for check, not both.`)
+  if (isScoped && uses.length > 1)
+    throw invalid(`A key of ${id} is for report or for check, not both.`)
   const program = { kind, ...definedFields({ sponsor, scope, quota }), uses } as Program
   const value = invitedPerson({ id, program }) as unknown as Json
   const op = { action: 'put', path: `/sys/people/${id}`, value } as const
@@ -52,7 +54,7 @@ export function addsReportingKey({ program }: Pick<Terms, 'program'>): boolean {
 }
 
 export function addsOnlyTrialKey({ program }: Pick<Terms, 'program'>): boolean {
-  return serviceScopeOf(program) !== undefined && program?.uses.includes('check') === true
+  return isTrialKey(program, program)
 }
 
 export function invitedPerson({ id, program }: Pick<Terms, 'id' | 'program'>): Person {

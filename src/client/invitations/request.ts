@@ -241,10 +241,12 @@ function provenTrialKeyIn(
   key: PublicKey,
 ): RequestContent {
   if (content['trialKey'] === undefined) return {}
-  if (!addsReportingKey(terms)) throw invalid('has a trial key, which its invitation does not allow')
+  if (!addsReportingKey(terms))
+    throw invalid('has a trial key, which its invitation does not allow')
   const trialKey = membersOf(content['trialKey'])
   const { keyId } = provenKey(trialKey, terms, ['check'])
-  if (keyId === membersOf(content['key'])['keyId']) throw invalid('has one key for reports and trials')
+  if (keyId === membersOf(content['key'])['keyId'])
+    throw invalid('has one key for reports and trials')
   const proof = fromBase64(textOf(content['trialKeyProof']))
   if (proof !== null && verifyStrict(key, trialKeyBytes(keyId), proof)) return { trialKey }
   throw invalid('has a trial key that its key has not signed')

@@ -4,6 +4,7 @@ import {
   decodeDocuments,
   isOpen,
   isSystemPath,
+  isTrialKey,
   restrictionsAgainst,
   serviceRecordsOf,
   type Hex16,
@@ -12,6 +13,7 @@ import {
   type Op,
   type Path,
   type Person,
+  type PersonKey,
   type ProposeBody,
   type Restriction,
   type ServiceRecord,
@@ -37,6 +39,7 @@ import type { Refusal } from '../../base/errors.js'
 export interface ReaderRights {
   readonly services: ReadonlyMap<Id, ServiceRecord>
   person(id: Id): Person | undefined
+  /** Trial keys are left out, because no unit can run with one. */
   activeKeysOf(id: Id): readonly Hex32[]
   restrictionsAgainst(person: Id | null): readonly Restriction[]
 }
@@ -155,13 +158,18 @@ const locksOut = (op: Op): boolean =>
 const byName = (records: readonly ServiceRecord[]): ReaderRights['services'] =>
   new Map(records.map((record) => [record.name, record]))
 
+const isKeyOfUnits = (key: PersonKey | undefined, owner: Person | undefined): boolean =>
+  key?.status === 'active' && !isTrialKey(key, owner)
+
 function rightsNow(state: State): ReaderRights {
   const { governance } = state
   return {
     services: byName(listServices(state)),
     person: (id) => governance.person(id),
     activeKeysOf: (id) =>
-      [...governance.keysOf(id)].filter((keyId) => governance.key(keyId)?.status === 'active'),
+      [...governance.keysOf(id)].filter((keyId) =>
+        isKeyOfUnits(governance.key(keyId), governance.person(id)),
+      ),
     restrictionsAgainst: (person) => restrictionsAgainst(governance, person),
   }
 }
@@ -181,7 +189,7 @@ function rightsAfter({ governance }: State, ops: readonly Op[]): ReaderRights | 
     person: (id) => governed.person(id),
     activeKeysOf: (id) =>
       [...governed.keys()]
-        .filter(({ person, status }) => person === id && status === 'active')
+        .filter((key) => key.person === id && isKeyOfUnits(key, governed.person(id)))
         .map(({ keyId }) => keyId),
     restrictionsAgainst: (person) => restrictionsAgainst({ ...governed, readers }, person),
   }

@@ -1,6 +1,7 @@
 /** Identifies callers by a token that a registered key has signed. Only recently verified tokens are cached. */
 import {
   decodeReadToken,
+  isTrialKey,
   lengthInWords,
   type Id,
   type Person,
@@ -86,7 +87,9 @@ export class Callers {
    */
   reader(authorization: string | undefined, isRequired = false): ReaderIdentity {
     const identity = this.identify(authorization, isRequired)
-    if (identity.person !== null) this.#take('reads', identity.person)
+    const { person, hasTrialKey } = identity
+    // Trials must not use up the reads of the running service.
+    if (person !== null) this.#take('reads', hasTrialKey ? `the trials of ${person}` : person)
     return identity
   }
 
@@ -96,14 +99,17 @@ export class Callers {
     const claim = this.#claimIn(authorization)
     const identity = { notCounted: () => notCounted(this.#present, claim) }
     const problem = identity.notCounted()
-    if (problem === null) return { ...identity, person: claim.person }
+    if (problem === null) {
+      return { ...identity, person: claim.person, hasTrialKey: isTrialKeyAt(this.#present, claim) }
+    }
     if (isRequired) throw refusedBecause(problem)
     return { ...identity, person: null }
   }
 
-  /** Returns the signer of a token that has been verified, also if their key no longer counts. */
+  /** Returns the signer of a token that has been verified, also if their key no longer counts, unless it is a trial key. */
   signerOf(authorization: string): Id | undefined {
-    return this.#verified.get(tokenIn(authorization) ?? '')?.person
+    const claim = this.#verified.get(tokenIn(authorization) ?? '')
+    return claim === undefined || isTrialKeyAt(this.#present, claim) ? undefined : claim.person
   }
 
   #take(what: keyof RefusedCalls, person: string): void {
@@ -176,6 +182,11 @@ export function activeKeyOf(documents: Documents, keyId: string): PersonKey {
   return key
 }
 
+export function isTrialKeyAt(documents: Documents, { person, keyId }: Claim): boolean {
+  const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
+  return isTrialKey(key, valueAt(documents, `/sys/people/${person}`) as Person | undefined)
+}
+
 const tokenIn = (authorization: string): string | undefined =>
   /^bearer +(\S+)$/i.exec(authorization)?.[1]
 
@@ -210,6 +221,8 @@ export interface ReaderIdentity {
    * never gives less access than sending none.
    */
   readonly person: Id | null
+  /** Such a caller reads as its service, but is none of its units. */
+  readonly hasTrialKey?: boolean
   /** Returns why a signer is treated as anonymous, or null. Each call checks the current state. */
   readonly notCounted: () => NotCounted | null
 }
@@ -246,7 +259,7 @@ function notCounted(documents: Documents, { person, keyId }: Claim): NotCounted 
   if (key.status !== 'active') {
     return {
       why: `The key ${short} of ${person} is revoked`,
-      next: `Use another key of ${person}, or ask a colleague for a new one: \`countersign invite ${person}\`.`,
+      next: `Use another key of ${person}, or ask a colleague for a new one: \`countersign invite ${person}${isTrialKey(key, owner) ? ' --uses check' : ''}\`.`,
     }
   }
   return null

@@ -2,6 +2,7 @@
 export {
   activeKeyOf,
   activeOwnerOf,
+  isTrialKeyAt,
   Callers,
   everybody,
   refusedBecause,

@@ -88,7 +88,7 @@ export function configService(
         query,
         level && { level, lineage, observer: observeWatch(context, call, query) },
       )
-      const over = reader && context.reports?.reading(reader, query.prefix, context.reader.person)
+      const over = reader && context.reports?.reading(reader, query.prefix, context.reader)
       // grpc-js reports every finished call as cancelled.
       if (over !== undefined) call.once('cancelled', over)
     }),

@@ -23,7 +23,8 @@ const attemptsOfStuck = 3
 const unnamedLevel = 14
 
 export function callerOf({ reader }: ReaderContext, peer: string): Who {
-  const person = reader.notCounted() === null ? reader.person : null
+  // A trial that cannot read is no fault of the running service.
+  const person = reader.notCounted() === null && !reader.hasTrialKey ? reader.person : null
   return { host: addressOf(peer), ...(person !== null && { person, isFault: true }) }
 }
 

@@ -3,7 +3,7 @@
  * of changes (docs/reading-configuration.md#http). Nodes and edge caches use the same routes.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { configFor, type Callers } from '../access/index.js'
+import { configFor, everybody, type Callers } from '../access/index.js'
 import {
   isId,
   isPath,
@@ -147,16 +147,16 @@ export function addConfigRoutes(
     return {
       ...parseRequest(request),
       source: configFor(options.source, reader),
-      person: reader.person,
+      identity: reader,
     }
   }
 
   function noteReader(
-    { reader, prefix, person = null }: ConfigRequest,
+    { reader, prefix, identity = everybody }: ConfigRequest,
     { raw }: FastifyReply,
   ): void {
     if (reader === undefined || options.reports === undefined || raw.destroyed) return
-    raw.once('close', options.reports.reading(reader, prefix, person))
+    raw.once('close', options.reports.reading(reader, prefix, identity))
   }
 
   /**

@@ -12,7 +12,7 @@ import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/por
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { WrittenPath } from '../../state-machine/index.js'
-import type { ReaderPort } from '../access/index.js'
+import type { ReaderIdentity, ReaderPort } from '../access/index.js'
 import { eventTextBytesMax, eventTextsMax, type ConfigHttpLimits } from './limits.js'
 
 /** A stream position: after all earlier revisions, and after the first `taken` changes of `revision`. */
@@ -24,8 +24,7 @@ export interface StreamPosition {
 export interface ConfigRequest extends Omit<WatchRequest, 'afterRevision'> {
   /** The node or edge, restricted to what this reader may see. */
   readonly source: ReaderPort
-  /** Null for an anonymous reader. */
-  readonly person?: string | null
+  readonly identity?: ReaderIdentity
 }
 
 interface Reader {
@@ -218,7 +217,7 @@ export class ConfigStreams {
 
 function requestOf({
   source: _port,
-  person: _person,
+  identity: _identity,
   ...request
 }: ConfigRequest): Omit<WatchRequest, 'afterRevision'> {
   return request

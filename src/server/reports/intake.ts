@@ -28,6 +28,7 @@ import { decodePersonKey, verifyEnvelope, type Envelope, type Json } from '../..
 import {
   activeKeyOf,
   isActivePerson,
+  isTrialKeyAt,
   RateLimit,
   refusedBecause,
   type ReaderIdentity,
@@ -84,6 +85,7 @@ export class ReportIntake {
   signed(envelope: Envelope, through: string | null = null): Promise<void> {
     return this.#counted(async () => {
       const key = activeKeyOf(this.#options.present, envelope.keyId)
+      if (isTrialKeyAt(this.#options.present, key)) throw trialKeyRefused()
       this.#admit(key.person, this.#sink)
       const body = this.#verified(envelope, key)
       const units = this.#readable(body, key)
@@ -100,6 +102,7 @@ export class ReportIntake {
       const { person } = reader
       const problem = reader.notCounted()
       if (problem !== null) throw refusedBecause(problem)
+      if (reader.hasTrialKey) throw trialKeyRefused()
       if (person === null && (node !== undefined || !isLocal)) throw tokenNeeded()
       this.#admit(person ?? '', relay)
       const { report } = unlessRefused(decodePlainReport(given))
@@ -111,7 +114,8 @@ export class ReportIntake {
   }
 
   /** The answer shows that something has changed under the unit's prefixes, so the caller must be their reader. */
-  turn(question: TurnQuestion, { person }: ReaderIdentity): Promise<Turn> {
+  turn(question: TurnQuestion, { person, hasTrialKey }: ReaderIdentity): Promise<Turn> {
+    if (hasTrialKey) throw trialKeyRefused()
     const { present, relay, turn } = this.#options
     const { mayWatch } = present.filterFor(person)
     const path = question.reads.find((prefix) => !mayWatch(prefix))
@@ -123,7 +127,8 @@ export class ReportIntake {
   }
 
   /** Notes a named reader that was served. Returns the function to call when the read is over. */
-  reading(reader: Reader, prefix: string, person: Id | null): () => void {
+  reading(reader: Reader, prefix: string, { person, hasTrialKey }: ReaderIdentity): () => void {
+    if (hasTrialKey) return () => undefined
     return this.#options.relay.readers.reading(reader, prefix, person)
   }
 
@@ -250,4 +255,9 @@ export class ReportIntake {
 function tokenNeeded(): CountersignError {
   const next = 'Send the output of `countersign token` as a bearer token, or sign the report.'
   return failure('TOKEN_NEEDED', 'This report needs a token.', next)
+}
+
+function trialKeyRefused(): CountersignError {
+  const next = "Use the service's other key, which `join` has put into the folder `people`."
+  return failure('KEY_USE', 'A trial key cannot report or take a turn.', next)
 }

@@ -5,6 +5,8 @@ import { previewLines } from '../../../src/cli/present/risk.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { proposalOfRequest, type OpenedRequest } from '../../../src/client/invitations/index.js'
 import { recipientCode, type ShownDiff } from '../../../src/client/review/index.js'
+import { shortCode, toBase64 } from '../../../src/signing/index.js'
+import { generateSigner } from '../../../src/signing/key-file.js'
 
 const program = { kind: 'service', scope: ['/prod/shop/**'], uses: ['report'] }
 const request = {
@@ -18,8 +20,8 @@ const request = {
   recipient: 'age1e5m2v466ksrnq2lys0wlfmufdhv29flgkwhwfd6upmfyj85m63estyq5yu',
 }
 
-function diffWith(folder = 'none', fields: object = {}): ShownDiff[] {
-  const { ops } = proposalOfRequest(request as unknown as OpenedRequest, () => undefined)
+function diffWith(folder = 'none', fields: object = {}, asked: object = request): ShownDiff[] {
+  const { ops } = proposalOfRequest(asked as OpenedRequest, () => undefined)
   return (ops as unknown as { path: string; value: object }[]).map(({ path, value }) => ({
     path,
     modRevision: 0,
@@ -84,5 +86,20 @@ await t.test('the same finding at many paths is one line that names them', (t) =
     'Risk: high',
     '  high: A, B, C in /prod/: the value was already set by change d229316f (values.failed-before)',
   ])
+  t.end()
+})
+
+await t.test('a trial key adds its code to the summary, and no line', (t) => {
+  const { keyId, publicKeySpki } = generateSigner()
+  const trialKey = { keyId, publicKey: toBase64(publicKeySpki), uses: ['check'], proof: {} }
+  const linesWith = (fields: object): string[] | undefined =>
+    newServiceLines(diffWith(keyId, fields, { ...request, trialKey }), plainStyle)
+  t.match(linesWith({}), { length: 3, 2: `${shortCode(keyId)} (trial key)` })
+  for (const fields of [
+    { person: 'bank' },
+    { uses: ['report'] },
+    { publicKey: request.key.publicKey },
+  ])
+    t.equal(linesWith(fields), undefined)
   t.end()
 })
