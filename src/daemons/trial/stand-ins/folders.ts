@@ -1,6 +1,6 @@
 /** Chooses the empty folders in which a trial writes its logs, sockets and data. */
 import path from 'node:path'
-import { namesIn, presenceOf, type HostFiles } from './host-files.js'
+import { isWithin, namesIn, presenceOf, type HostFiles } from './host-files.js'
 import type { FoundPath, Survey } from './survey.js'
 import { isMistyped } from './typos.js'
 
@@ -17,10 +17,14 @@ export async function folderStandIns(
   const approved = new Set(active.paths.flatMap(folderOf))
   const scratch: string[] = []
   const assumed: string[] = []
+  // A machine that only tries lacks the service's volumes, and cannot tell what is in them.
+  const lacking: string[] = []
   for (const folder of new Set([...approved, ...tried.paths.flatMap(folderOf)])) {
     if (folder === '/' || /[$%]/.test(folder) || (await host.isGiven(folder))) continue
     const isApproved = approved.has(folder)
-    const presence = await (isApproved ? presenceOf(folder) : host.publicPresenceOf(folder))
+    const found = await (isApproved ? presenceOf(folder) : host.publicPresenceOf(folder))
+    if (isApproved && found === 'missing') lacking.push(folder)
+    const presence = lacking.some((one) => isWithin(folder, one)) ? 'unknown' : found
     if (presence === 'file') continue
     if (!isApproved && (presence === 'missing' || (await isMistyped(folder, approved)))) continue
     if (!isApproved && presence === 'unknown') assumed.push(folder)

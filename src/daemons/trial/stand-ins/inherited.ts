@@ -48,7 +48,8 @@ function withoutCredentials(name: string, url: string): string {
   if (scheme === undefined) return word
   const login = user === undefined ? '' : `${word}:${word}@`
   // An "@" in a query may be part of a password, whose rest would pass for the host.
-  const place = /[?;]/.test(user ?? '') ? 'localhost' : (host ?? '')
+  const place =
+    /[?;]/.test(user ?? '') || secretName.test(wordsOf(name)) ? 'localhost' : (host ?? '')
   return `${scheme}${login}${place}${/^\/?\d{0,2}$/.test(rest) ? rest : `/${word}`}`
 }
 

@@ -25,8 +25,9 @@ export function mentionsStandIn(
   // A host's name alone is no excuse: `invalid port in "db:99999"` is a real mistake.
   if (hosts.length > 0 && noAnswer.test(line)) return true
   const words = new Set(line.split(/[\s"'`,;:=()<>[\]\\]+/).map((word) => word.replace(/\.$/, '')))
-  const letters = lettersOf(line)
+  const spelled = [...words].map(lettersOf)
   const names = newSecrets.map((secret) => lettersOf(secret.slice(secret.lastIndexOf('/'))))
-  if (names.some((name) => name.length > 2 && letters.includes(name))) return true
+  if (names.some((name) => name.length > 2 && spelled.some((word) => word.endsWith(name))))
+    return true
   return unseen.some((file) => /[/.]/.test(file) && words.has(file))
 }
