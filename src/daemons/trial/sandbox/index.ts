@@ -1,1 +1,14 @@
-export type { Answer, Command, Ending, HostView, Limit, Running, Sandbox, SandboxFile, SandboxSpec } from './types.js'
+export type {
+  Answer,
+  Command,
+  Ending,
+  HostView,
+  Limit,
+  Running,
+  Sandbox,
+  SandboxFile,
+  SandboxSpec,
+} from './types.js'
+export { isVisible } from './file-plan.js'
+export { findIsolation, type Isolation } from './isolation.js'
+export { openSandbox, type ReadyIsolation } from './sandbox.js'
