@@ -138,6 +138,7 @@ const inner = [
   'server/reading',
   'server/invitations',
   'server/reports',
+  'server/trials',
 ]
 
 const innerDoors = [

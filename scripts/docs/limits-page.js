@@ -17,6 +17,7 @@ const sections = {
   'Client port': 'See [gRPC](protocol.md#grpc).',
   'Peer port': 'These apply between the nodes.',
   Signals: 'See [Signals](signals.md).',
+  Trials: 'See [Trials](trials.md).',
   Webhooks: 'See [notices.md](notices.md).',
   'Status port':
     'A node serves its status, its metrics and the web page on this port, over plain HTTP.',

@@ -16,6 +16,7 @@ import {
   newRequestId,
   requestIdOf,
   signalsMethods,
+  trialsMethods,
   type Method,
 } from '../wire/index.js'
 import { callUntilAnswered, traced, type Attempts, type CallPlan } from './calls.js'
@@ -45,6 +46,10 @@ const defaults = {
   backoffMs: { min: 10, max: 1_000 },
   watchSilenceMs: 15_000,
 } as const
+
+/** This leaves time for another node after one that has stopped answering. */
+const leaseDeadlineMs = 20_000
+const connectedRestMsMax = 6000
 
 /** Creates a client. Connections are opened on first use. Throws INPUT_INVALID. */
 export function connect(options: ConnectOptions): CountersignClient {
@@ -78,19 +83,26 @@ export function openClient(options: ConnectOptions): OpenedClient {
     backoffMs: options.backoffMs ?? defaults.backoffMs,
     leaderProbe: new LeaderProbe({ connections, search, closed: closing.signal }),
   }
+  // The leader has no room for a connection from every unit. Leases use their own, which a resting unit can close.
+  let leaseConnections: Connections | undefined
+  const leasing = (): Attempts => ({
+    ...attempts,
+    connections: (leaseConnections ??= new Connections(options)),
+  })
 
   function call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
-    how: { readonly target: CallPlan['target']; readonly isWrite: boolean },
+    how: Pick<CallPlan, 'target' | 'isWrite' | 'isHeld'>,
     callOptions: PreviewOptions = {},
     requestId = newRequestId(),
   ): Promise<Response> {
     const { signal, readToken } = callOptions
     return traced({ name: method.path.slice(1), requestId, tracing }, (traceparent) =>
-      callUntilAnswered(attempts, method, request, {
+      callUntilAnswered(how.isHeld === true ? leasing() : attempts, method, request, {
         target: how.target,
         isWrite: how.isWrite,
+        isHeld: how.isHeld === true,
         deadlineMs: callOptions.deadlineMs ?? deadlineMs,
         signal: signal === undefined ? closing.signal : AbortSignal.any([closing.signal, signal]),
         traceparent,
@@ -310,6 +322,18 @@ export function openClient(options: ConnectOptions): OpenedClient {
       await ask(configMethods.report, report, undefined, callOptions)
     },
     turn: (question, callOptions) => ask(configMethods.turn, question, undefined, callOptions),
+    async leaseTrials(request, callOptions) {
+      const how = { target: 'leader', isWrite: false, isHeld: true } as const
+      const longer = { deadlineMs: leaseDeadlineMs, ...callOptions }
+      const answer = await call(trialsMethods.lease, request, how, longer).catch(
+        (thrown: unknown) => {
+          if (callOptions?.signal?.aborted !== true) leaseConnections?.dropAll()
+          throw thrown
+        },
+      )
+      if (answer.askAgainMs > connectedRestMsMax) leaseConnections?.dropAll()
+      return answer
+    },
     async adoption({ changeIds = [], paths = [] }, readOptions = {}) {
       const request = { changeIds, paths, local: readOptions.local ?? false }
       const { adoptions, revision } = await read(configMethods.adoption, request, readOptions)
@@ -344,6 +368,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
     close() {
       closing.abort()
       connections.close()
+      leaseConnections?.close()
     },
   }
   const warm: OpenedClient['warm'] = (use) => {

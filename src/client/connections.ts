@@ -157,6 +157,11 @@ export class Connections {
 
   close(): void {
     this.#isClosed = true
+    this.dropAll()
+  }
+
+  /** Closes all channels. The next call dials again. */
+  dropAll(): void {
     for (const client of this.#clients.values()) this.#shut(client)
     this.#clients.clear()
   }

@@ -34,6 +34,8 @@ import type {
   ReportRequest,
   SampleOutcome,
   StatusView,
+  LeaseAnswer,
+  LeaseRequest,
 } from '../wire/index.js'
 
 export type CaText = Uint8Array | string
@@ -410,6 +412,8 @@ export interface CountersignClient {
   report(report: ReportRequest, options?: CallOptions): Promise<void>
   /** Asks any one node or edge whether a healthy unit may take new values now (docs/rollout-rules.md#turns). */
   turn(question: TurnQuestion, options?: CallOptions): Promise<Turn>
+  /** Asks the leader which changes a unit should try (docs/protocol.md#trials). It may wait a few seconds for news. */
+  leaseTrials(request: LeaseRequest, options?: CallOptions): Promise<LeaseAnswer>
   /**
    * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
    * A prefix stands for those that its readers lack, which come first. Changes that were never active are left out.

@@ -37,6 +37,7 @@ import type { Command } from '../state-machine/commands.js'
 import { lostRevisions } from './epoch-document.js'
 import { possibleSources, recordedSource, type RecordedSource } from './changes/sources.js'
 import { firstValuesIn, isInEmptyScope, type FirstValues } from './changes/first-values.js'
+import { trialSubjectOf, type TrialSubject } from './changes/trial-subject.js'
 import { listServices } from './services.js'
 import { deliveredChange, deliveredChanges, type DeliveredChange } from './changes/deliveries.js'
 import { explainRefusal } from './changes/explain.js'
@@ -191,6 +192,8 @@ export interface MachineReads {
   openChanges(): readonly OpenListed[]
   /** Returns undefined unless the change is open. */
   reported(changeId: Hex16): Reported | undefined
+  /** Returns undefined unless the change is open and has trials. */
+  trialSubject(changeId: Hex16): TrialSubject | undefined
   /** Gathers a risk analysis's input. Undefined if all values are encrypted, or a snapshot replaces the state. */
   subject(changeId: Hex16, undeliverable?: Subject['undeliverable']): Steps<Subject | undefined>
   /** Like `subject`, for a proposal that is not in the log. Undefined for any other message. */
@@ -283,6 +286,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       refusalForSigner(current(), command, explainRefusal(current(), command, refusal)),
     openChanges: () => listOpen(current().state),
     reported: (changeId) => reportedOn(current().state, changeId),
+    trialSubject: (changeId) => trialSubjectOf(current(), changeId),
     subject: (changeId, undeliverable) =>
       gatherSubject(
         current,

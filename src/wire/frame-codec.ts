@@ -18,6 +18,7 @@ import {
   type ValueOf,
 } from './api/message.js'
 import { readerFinding } from './api/readers.js'
+import { trialProgram } from './api/trials.js'
 import { envelope } from './api/values.js'
 import { configurationIdsMax, frameMessagesMax } from './limits.js'
 import { checked, hello, keptBytes, shortText, under } from './peer-fields.js'
@@ -165,6 +166,7 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
     missed: texts,
     olderReader: optional(flag),
     readers: optional(list(readerFinding)),
+    trialPrograms: optional(list(trialProgram)),
   }),
   vitals: under('report', vitalsReport),
   /** Another process dials from `address` and claims to be the receiver's node. */

@@ -105,3 +105,12 @@ export type {
   StatusView,
   UnitsComparisonView,
 } from './api/types.js'
+export { trialsMethods, troubledTrialsMax } from './api/trials.js'
+export type {
+  DueTrial,
+  LeaseAnswer,
+  LeaseRequest,
+  TrialObstacle,
+  TrialProgram,
+  TriedRevision,
+} from './api/trials.js'

@@ -163,6 +163,7 @@ export async function loneMachine(
     },
     report: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node listens here')),
     turn: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node listens here')),
+    leaseTrials: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node listens here')),
     adoption: () => Promise.resolve({ value: [], revision: revision() }),
     notAfter: () => Promise.resolve(notAfterBy(Date.now(), machine.logTime)),
     status: () => Promise.reject(new CountersignError('UNREACHABLE', 'a lone machine is no node')),

@@ -11,7 +11,6 @@ export { readSarif } from './check/read-sarif.js'
 export { coveringPaths, readLatestValues } from './check/read-values.js'
 export { killGroup } from './check/run-command.js'
 export { Runner, type RunnerEvent } from './check/runner.js'
-export { nextInTurn } from './check/turns.js'
 export { openMemory, runAgent } from './follow.js'
 export {
   createReporter,

@@ -39,7 +39,10 @@ export function idPrefix(text: string): string {
 
 /** Accepts an id. The empty string means none. */
 export function optionalId(text: string, field: string): string | undefined {
-  if (text === '') return undefined
+  return text === '' ? undefined : id(text, field)
+}
+
+export function id(text: string, field: string): string {
   if (isId(text)) return text
   throw invalid(field, 'is not an id: a to z, 0 to 9 and "-", at most 63 characters')
 }
@@ -97,6 +100,11 @@ export function consistency(request: { readonly local: boolean }): Consistency {
 export function limit(value: number, usual: number): number {
   if (value > listLimitMax) throw invalid('limit', `is not from 1 to ${listLimitMax}`)
   return value === 0 ? usual : value
+}
+
+export function atMost<T>(items: readonly T[], most: number, field: string): readonly T[] {
+  if (items.length <= most) return items
+  throw invalid(field, `has more than ${most} entries`)
 }
 
 function invalid(field: string, what: string): CountersignError {

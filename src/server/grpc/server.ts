@@ -32,6 +32,7 @@ import {
   isIdentityRequired,
   readerHeader,
   signalsMethods,
+  trialsMethods,
   writeNotCounted,
 } from '../../wire/index.js'
 import { noUnits, type NodeReports, type ReportIntake } from '../reports/index.js'
@@ -60,6 +61,7 @@ import { signalsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
 import { noteRefusedWatch } from './observe-readers.js'
 import { toGrpcStatus } from './to-grpc-status.js'
+import { trialsService } from './trials-service.js'
 import { Watches, type WhyStale } from './watches.js'
 
 export interface ApiOptions extends PortOptions {
@@ -123,6 +125,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
   const refuse: ServeOptions['refuse'] = (method, request) => refuseCall(node, method, request)
   const isLeader = (): boolean => node.status().raft.role === 'leader'
   const units = options.units ?? noUnits
+  const { trials } = units
   const adoptionFor = (reader: ReaderIdentity): AdoptionSource => ({
     node: nodeFor(node, reader),
     units,
@@ -131,6 +134,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
     refuse,
     isLeader,
     adoptionFor,
+    onStop: () => trials?.release(),
     reports: options.units?.intake,
     sightings: options.units?.sightings,
   }
@@ -150,6 +154,9 @@ export function startApi(options: ApiOptions): Promise<Api> {
     addService(incidentsMethods, (reader) =>
       incidentsService({ ...context, units }, nodeFor(node, reader)),
     )
+    if (trials !== undefined) {
+      addService(trialsMethods, (reader) => trialsService(context, trials, reader))
+    }
     if (options.invitations !== undefined) {
       const service = invitationsService(context, options.invitations)
       addService(invitationsMethods, () => service)
@@ -171,6 +178,8 @@ export function startConfigApi(
 interface ServeOptions
   extends PortOptions, Pick<ApiOptions, 'wallMs'>, Pick<ServiceContext, 'refuse'> {
   readonly removal?: AbortSignal
+  /** Ends the calls that only wait for news. */
+  readonly onStop?: () => void
   readonly isLeader?: () => boolean
   readonly adoptionFor?: (reader: ReaderIdentity) => AdoptionSource
 }
@@ -284,6 +293,7 @@ async function serve(
     }),
     stop: async () => {
       gate.stop()
+      options.onStop?.()
       health.stop()
       unsubscribe?.()
       open.close()

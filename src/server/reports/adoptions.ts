@@ -17,6 +17,7 @@ import {
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../queries/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
+import type { TrialDispatcher } from '../trials/index.js'
 import { explainDoubts } from './doubt-texts.js'
 import type { FirstValuesCheck } from './first-values.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
@@ -33,6 +34,7 @@ export interface AdoptionQuery {
 /** A node's units, and what else decides about their stages and rollbacks. */
 export interface Fleet extends UnitsPort {
   readonly review?: ServiceReviewPort | undefined
+  readonly trials?: TrialDispatcher | undefined
   readonly firstValues?: FirstValuesCheck
   readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */

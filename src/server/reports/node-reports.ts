@@ -7,7 +7,7 @@ import { turns } from '../../base/turns.js'
 import type { KnownUnit, Taken } from '../../incidents/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
-import type { ReaderFinding } from '../../wire/index.js'
+import type { ReaderFinding, TrialProgram } from '../../wire/index.js'
 import { activeOwnerOf } from '../access/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
 import { FirstValuesCheck, type FirstValuesReads } from './first-values.js'
@@ -23,7 +23,7 @@ import { TurnQueues } from './turn-queues.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
-  'deliveries' | 'doubts' | 'review' | 'signalProblems'
+  'deliveries' | 'doubts' | 'review' | 'signalProblems' | 'trials'
 > {
   readonly present: PresentState
   readonly reads: SurveyReads & FirstValuesReads
@@ -48,6 +48,7 @@ interface Outgoing {
   bytes: number
   olderReader?: true
   readers?: readonly ReaderFinding[]
+  trialPrograms?: readonly TrialProgram[]
 }
 
 export class NodeReports implements Fleet {
@@ -55,6 +56,7 @@ export class NodeReports implements Fleet {
   readonly signalProblems: Fleet['signalProblems']
   readonly doubts: Fleet['doubts']
   readonly review: Fleet['review']
+  readonly trials: Fleet['trials']
   readonly incidents: IncidentSurvey
   readonly firstValues: FirstValuesCheck
   readonly intake: ReportIntake
@@ -78,6 +80,7 @@ export class NodeReports implements Fleet {
     this.#options = options
     this.doubts = options.doubts
     this.review = options.review
+    this.trials = options.trials
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
     this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
@@ -161,12 +164,21 @@ export class NodeReports implements Fleet {
       this.#surveyedAtMs = nowMs
       this.#surveying ??= this.#runSurveys().finally(() => (this.#surveying = null))
     }
+    this.#passOnTrials()
     await Promise.all([this.#advancing, this.#surveying, this.#relay.tick()])
   }
 
   stop(): void {
     this.#options.peers.listen(() => undefined)
     this.#cancelFlush?.()
+  }
+
+  /** News that a busy peer misses is repeated later. */
+  #passOnTrials(): void {
+    const news = this.trials?.tick() ?? []
+    if (news.length === 0) return
+    for (const peer of this.#options.peers.ids()) this.#to(peer).trialPrograms = news
+    this.#flushSoon()
   }
 
   async #runSurveys(): Promise<void> {
@@ -227,11 +239,12 @@ export class NodeReports implements Fleet {
     }
     const news = {
       missed: [...outgoing.missed],
-      ...definedFields(outgoing, ['olderReader', 'readers']),
+      ...definedFields(outgoing, ['olderReader', 'readers', 'trialPrograms']),
     }
     if (this.#options.peers.send(peer, { envelopes, ...news })) {
       delete outgoing.olderReader
       delete outgoing.readers
+      delete outgoing.trialPrograms
       outgoing.reports.splice(0, envelopes.length)
       outgoing.bytes -= bytes
       outgoing.missed.clear()
@@ -242,6 +255,7 @@ export class NodeReports implements Fleet {
   /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
   #received(from: string, passed: PassedReports): void {
     if (passed.readers) this.#survey.heard(from, passed.readers)
+    if (passed.trialPrograms) this.trials?.hear(passed.trialPrograms)
     if (passed.olderReader) this.#olderReaderSeenMs.set(from, this.#options.clock.wallMs())
     if (this.#incomingBytes > waitingReportBytesMax) return
     const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)

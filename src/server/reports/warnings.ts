@@ -46,7 +46,8 @@ export function* warnedChange(
       ? warnOfOwnVeto(now(), decodeProposal(open.envelope)?.ops ?? [], rules)
       : []),
   ]
-  return warnings.length === 0 ? change : { ...change, warnings }
+  const tried = open && port.trials ? yield* port.trials.withRunners(change) : change
+  return warnings.length === 0 ? tried : { ...tried, warnings }
 }
 
 export function* warnedPreview(

@@ -18,6 +18,7 @@ import {
 } from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
 import { NodeReports, reportTickMs, type Fleet } from '../reports/index.js'
+import { TrialDispatcher } from '../trials/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../../storage/index.js'
 import { noticeSources, publicAdoption } from './notice-sources.js'
@@ -116,6 +117,12 @@ async function startUnits(
     clock: node.clock,
     peers: node.peerReports,
     review: node.serviceReview,
+    trials: new TrialDispatcher({
+      node,
+      reads: machine.reads,
+      clock: node.clock,
+      leads: () => node.status().raft.role === 'leader',
+    }),
     deliveries: () => known.of(machine.status().appliedIndex, () => machine.reads.deliveries()),
     ...detected,
     key: await readServiceKey(config, 'detector'),

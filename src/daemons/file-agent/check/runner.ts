@@ -19,7 +19,7 @@ import { appendFindings } from './findings.js'
 import { openWithAwaited } from './open-change.js'
 import { shortened } from './output-text.js'
 import { coveringPaths, readLatestValues } from './read-values.js'
-import { nextInTurn } from './turns.js'
+import { nextInTurn } from '../../next-in-turn.js'
 
 export type RunnerEvent =
   | { readonly kind: 'signed'; readonly change: ChangeView; readonly outcome: CheckOutcome }

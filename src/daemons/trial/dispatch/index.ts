@@ -1,0 +1,2 @@
+export { followTrials, listDueTrials } from './follow.js'
+export type { FollowOptions } from './follow.js'

@@ -1,0 +1,1 @@
+export { TrialDispatcher } from './dispatcher.js'

@@ -1,0 +1,22 @@
+/** Limits of the leases under which units try changes. See docs/limits.md#trials. */
+
+/** Silence of the unit that tries the changes of its service. Exceeded: another unit takes over. */
+export const leaseMs = 10_000
+/** Time after that unit's connection has closed. Exceeded: another unit takes over. */
+export const hangUpMs = 2000
+
+// Users do not meet the rest.
+/** The holder's call waits this long for news. */
+export const heldMs = 4000
+/** One more unit of each program stands by. All of them together ask about once in `gap`. */
+export const standbyMs = { least: 2000, most: 5000, gap: 10 }
+/** The remaining units only look whether the place of the standby is free. */
+export const reserveMs = { least: 5000, most: 300_000, gap: 30 }
+/** The leader repeats what it knows of a program this often, and the others forget it after three times as long. */
+export const retellMs = 5000
+export const newsBytesMax = 64 * 1024
+/** After a start, the other programs of a service get this long to appear. */
+export const gatherProgramsMs = 6000
+export const duePerAuthorMax = 16
+/** Repeats of an inconclusive trial leave this many attempts for `--recheck`. */
+export const attemptsSpared = 20
