@@ -69,10 +69,10 @@ export const steps = [
     paths: ['cluster/monitoring/'] },
 
   // The quick tests include the recorded logs.
-  { name: 'quick tests', npm: 'test', seconds: cost.longest, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
+  { name: 'quick tests', npm: 'test', seconds: cost.longest, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu', 'bubblewrap'],
     always: true, partOf: 'all tests' },
   { name: 'all tests', npm: 'run test:all', seconds: 3 * cost.longest, ...wholeMachine,
-    tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd', 'nginx', 'haproxy'] },
+    tools: ['ssh', 'prometheus', 'tofu', 'bubblewrap', 'yaml', 'java', 'strace', 'systemd', 'nginx', 'haproxy'] },
   slowTests('rules and proofs', cost.short, under('test', 'signing/ audit/'), { ...background,
     paths: under('src', 'signing/ audit/') }),
   slowTests('the state machine', cost.medium, under('test', 'state-machine/ queries/'), { ...background,
@@ -92,6 +92,7 @@ export const steps = [
   slowTests('the client', cost.tiny, ['test/client/'], { paths: under('src', 'client/ describe/') }),
   slowTests('the command line', cost.medium, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
   slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec exec-passes-on witness deployments older-readers')], {
+    tools: ['bubblewrap', 'nginx', 'haproxy'],
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/ client/unit/')] }),
   slowTests('the file agent with real servers', cost.medium, processes('agent-servers'), {
     tools: ['nginx', 'haproxy'], paths: under('src', 'daemons/file-agent/ client/unit/') }),

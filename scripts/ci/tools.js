@@ -8,6 +8,7 @@ import path from 'node:path'
  */
 export const tools = {
   prometheus: { probe: 'hash prometheus promtool', debian: 'prometheus' },
+  bubblewrap: { probe: 'hash bwrap ip', debian: 'bubblewrap iproute2' },
   strace: { probe: 'command -v strace', debian: 'strace' },
   systemd: { probe: 'command -v systemd-analyze', debian: 'systemd' },
   ssh: { probe: 'command -v ssh-agent', debian: 'openssh-client' },
