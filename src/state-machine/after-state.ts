@@ -119,6 +119,7 @@ export function weakens(
   if (decoded.kind === 'refused') return true
   const isLooser = documentsWeaken({
     before: governance,
+    featureLevel: governance.featureLevel,
     documents: decoded.documents,
     defaults: constants.genesis.defaults,
     readers: governance.readers,

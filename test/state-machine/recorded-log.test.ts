@@ -9,6 +9,7 @@ import { recordFederated } from './record-federated.js'
 import { recordFirstValues } from './record-first-values-at-16.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
 import { recordRoutine } from './record-routine-at-16.js'
+import { recordTried } from './record-tried-at-16.js'
 import { recordGate } from './record-gate-at-16.js'
 import { recordLevelOne } from './record-level-1.js'
 import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
@@ -57,6 +58,7 @@ const logs = {
   'first-values-at-16': recordFirstValues,
   'level-15': recordLevelFifteen,
   'routine-at-16': recordRoutine,
+  'tried-at-16': recordTried,
   'gate-at-16': recordGate,
   'guessed-at-16': recordGuessed,
   'level-16': recordLevelSixteen,

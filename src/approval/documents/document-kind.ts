@@ -52,6 +52,7 @@ export type DecodedAck =
 /** The parts of the current state that a change can loosen. */
 export interface WeakeningContext {
   readonly before: Governed
+  readonly featureLevel: number
   readonly deadlines: Deadlines
   readonly readers: ReadonlyMap<Id, Readers>
   /** The standing approvals that have not expired. */

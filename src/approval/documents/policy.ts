@@ -49,6 +49,7 @@ import type {
   Window,
 } from './types.js'
 import type { DocumentKind } from './document-kind.js'
+import { dropsTrial } from '../rules/trials.js'
 
 type DecodedPolicy =
   | { readonly kind: 'ok'; readonly policy: PolicyDocument }
@@ -306,12 +307,11 @@ export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {
     after === 'deleted' && before.policy(name) === undefined
       ? invalid(`/sys/policies/${name}`, 'does not exist')
       : null,
-  weakens: (after, name, { before, deadlines }) =>
-    !tightensPolicy(
-      before.policy(name) ?? noRules,
-      after === 'deleted' ? noRules : after,
-      deadlines,
-    ),
+  weakens: (written, name, { before, deadlines, featureLevel }) => {
+    const [old, after] = [before.policy(name) ?? noRules, written === 'deleted' ? noRules : written]
+    const people = { featureLevel, person: (id: string) => before.person(id) }
+    return !tightensPolicy(old, after, deadlines) || dropsTrial(people, old.rules, after.rules)
+  },
 }
 
 const noRules = { rules: [] }

@@ -8,6 +8,7 @@ import type { Readers, Rule } from './types.js'
 import type { Id } from '../types.js'
 import type { Deadlines, DecodedAck, WeakeningContext, Succession, Watch } from './document-kind.js'
 import { rowOf, type GovernedDocument } from './registry.js'
+import { featureLevelMax } from '../bodies/features.js'
 
 /** Returns the state with these documents written or deleted. */
 export function overlay(before: Governed, documents: readonly GovernedDocument[]): Governed {
@@ -45,6 +46,8 @@ export function checkSuccession({ documents, ...input }: SuccessionInput): Refus
 interface WeakeningInput {
   readonly before: Governed
   readonly documents: readonly GovernedDocument[]
+  /** The newest, if omitted. */
+  readonly featureLevel?: number
   /** The default deadlines from genesis. */
   readonly defaults: Pick<Deadlines, 'open' | 'use'>
   /** May be omitted if the documents are only people, keys, groups and policies. */
@@ -59,6 +62,7 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
   const rules = [...before.policies()].flatMap(({ document }) => document.rules)
   const context: WeakeningContext = {
     before,
+    featureLevel: input.featureLevel ?? featureLevelMax,
     deadlines: { ...input.defaults, loosest: loosestDeadlines(rules, documents, input.defaults) },
     readers: input.readers ?? new Map(),
     standing: input.standing ?? new Map(),

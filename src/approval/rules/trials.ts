@@ -2,7 +2,7 @@
 import type { Json } from '../../signing/json.js'
 import { hasFeature } from '../bodies/features.js'
 import { standingWrittenBy } from '../documents/standing.js'
-import type { Person, RuleCheck } from '../documents/types.js'
+import type { Person, Rule, RuleCheck } from '../documents/types.js'
 import type { Governed } from '../governed.js'
 import { folderOfLayout, isLayoutPath } from '../layout-path.js'
 import { serviceScopeOf } from '../service-scope.js'
@@ -57,4 +57,20 @@ export function splitTrials(
     ...trying.filter((id) => reaches(governed.person(id))).map((id) => ({ name, by: [id] })),
     ...(runners.length === 0 ? [] : [{ name, by: runners }]),
   ]
+}
+
+/** A shorter `by` makes any other check stricter. In a trial, it frees the services that are left out. */
+export function dropsTrial(
+  governed: PeopleAtLevel,
+  before: readonly Rule[],
+  after: readonly Rule[],
+): boolean {
+  const servicesOf = (rule: Rule | undefined): readonly Id[] =>
+    rule?.checks?.flatMap(({ name, by }) => (name === trialName ? by : [])) ?? []
+  return before.some((rule) => {
+    const named = servicesOf(rule)
+    if (!named.some((service) => isTrialOf(governed, trialName, service))) return false
+    const kept = servicesOf(after.find(({ id }) => id === rule.id))
+    return named.some((service) => !kept.includes(service))
+  })
 }

@@ -67,7 +67,10 @@ export function approved(
   return changeId
 }
 
-export interface CheckFields extends Pick<CheckInput, 'text' | 'link' | 'reads'> {
+export interface CheckFields extends Pick<
+  CheckInput,
+  'text' | 'link' | 'reads' | 'program' | 'choicesChecked'
+> {
   readonly by?: string
   readonly signer?: Signer
   readonly name?: string

@@ -1,0 +1,50 @@
+/** Who may sign a trial, and when it blocks (feature level 16). */
+import t from 'tap'
+import { reachOf } from '../../../src/approval/index.js'
+import { check } from '../../support/state-machine/checks.js'
+import { outcome, person } from '../../support/state-machine/harness.js'
+import { routineHarness } from '../../support/state-machine/routine-scene.js'
+import { policyFor, TrialScene, trialStories } from '../../support/state-machine/trial-stories.js'
+
+const newScene = (): TrialScene => new TrialScene(routineHarness(), 'site').withServices()
+
+for (const [title, expected, play] of trialStories) {
+  await t.test(title, async (t) => {
+    t.strictSame(play(newScene()), expected)
+  })
+}
+
+await t.test('the key and the result need the level', async (t) => {
+  const scene = new TrialScene(routineHarness({ allowsForms: false, level: 15 }), 'site')
+  t.throws(() => scene.withServices())
+  t.equal(scene.tried('shop', scene.open({ a: 2 }), 'pass', { by: 'runner' }), 'FEATURE_LEVEL')
+})
+
+await t.test('released clients get no result that they cannot decode', async (t) => {
+  const scene = newScene()
+  scene.requireTrials()
+  const id = scene.set({ 'shop/a': 1 })
+  scene.tried('shop', id, 'inconclusive')
+  t.strictSame(scene.harness.change(id).checks, [
+    { name: 'trial', by: ['site-shop'], state: 'missing', results: [] },
+  ])
+  t.equal(outcome(check(scene.harness, id, 'inconclusive')), 'BODY_INVALID', 'only a trial')
+})
+
+await t.test('taking a service out of a required trial is a weakening', async (t) => {
+  const scene = newScene()
+  scene.document('policies', policyFor(scene, 'cart', 'shop'))
+  const isWeakening = (...services: string[]): unknown =>
+    scene.harness.change(scene.document('policies', policyFor(scene, ...services))).activation
+      ?.weakening
+  t.same([isWeakening('cart', 'shop'), isWeakening('shop')], ['no', 'yes'])
+})
+
+await t.test('which paths reach a service', async (t) => {
+  const shop = person('shop', { kind: 'service', scope: ['/prod/shop/**'] })
+  const reaches = (path: string): boolean => reachOf([{ path }])(shop)
+  for (const path of ['/prod/shop', '/prod/shop/a/b', '/prod/~layout', '/~layout'])
+    t.ok(reaches(path), path)
+  for (const path of ['/prod/shops/a', '/prod/a', '/prod/cart/~layout', '/sys/people/shop'])
+    t.notOk(reaches(path), path)
+})
