@@ -51,14 +51,15 @@ export async function requireStages(harness: ProcessCluster): Promise<void> {
 /** Invites the service, and lets it join in this folder. */
 export async function invite(
   harness: ProcessCluster,
-  name: ProgramName,
+  name: string,
+  prefix: string,
   folder: string,
 ): Promise<void> {
   const invited = await run(
     harness,
     'invite',
     name,
-    `--reads=${prefixOf(name)}`,
+    `--reads=${prefix}`,
     '--no-wait',
     '--as=alice',
   )

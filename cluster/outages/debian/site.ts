@@ -5,7 +5,7 @@ import type { ProcessCluster } from '../../harness/process-cluster.js'
 import { Database, passwords } from './database.js'
 import { Host, labels } from './host.js'
 import { allowFirstValues, change, describeCall, invite, requireStages } from './operators.js'
-import { programs, type ProgramName, type Values } from './programs.js'
+import { prefixOf, programs, type ProgramName, type Values } from './programs.js'
 
 export const hostCount = 4
 /** Only a broken run reaches this limit, even on a busy machine. */
@@ -141,7 +141,7 @@ export class Site {
     secrets: Values = {},
   ): Promise<void> {
     const joined = this.#folderOf(name)
-    await invite(this.#harness, name, joined)
+    await invite(this.#harness, name, prefixOf(name), joined)
     const id = await change(this.#harness, name, {
       ...programs[name].firstValues(server),
       ...secrets,
