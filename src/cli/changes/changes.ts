@@ -1,19 +1,25 @@
 import { Option, type Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import { changeStates, checkSummaryText, shownState } from '../../client/review/index.js'
+import {
+  changeStates,
+  checkSummaryText,
+  shownState,
+  summariesBesideTrials,
+} from '../../client/review/index.js'
 import { stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines, unfinishedLines } from '../present/change-rows.js'
 import { addListOptions, showWaiting, type ListOptions } from './inbox.js'
 import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
+import { escapeLine, type Style } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText } from '../../base/time-text.js'
 import { isOpen, openStates, type ChangeState } from '../../approval/index.js'
 import type { ChangeSummary } from '../../queries/index.js'
+import { trialMarks } from '../present/trials.js'
 
 /** SUPERSEDED applies only to revisions. A change never ends in that state. */
 const listedStates = changeStates.filter((state) => state !== 'SUPERSEDED')
@@ -71,14 +77,16 @@ async function showChanges(session: Session, options: Options): Promise<void> {
         ],
       })),
     ),
-    ...value.flatMap(({ changeId, state, checks }) =>
-      checks === undefined || !isOpen(state)
-        ? []
-        : `${shortId(changeId)} checks: ${checkSummaryText(checks)}`,
-    ),
+    ...value.flatMap((change) => (isOpen(change) ? resultLines(change, output.style) : [])),
     ...unfinishedLines(session, value),
   ])
   if (value.length === 0) output.note('No changes found.')
+}
+
+function resultLines(change: ChangeSummary, style: Style): string[] {
+  const checks = checkSummaryText(summariesBesideTrials(change.checks, change.trials))
+  const marks = [...trialMarks(change, style), ...(checks === '' ? [] : [`checks: ${checks}`])]
+  return marks.map((mark) => `${shortId(change.changeId)} ${mark}`)
 }
 
 function approvalsText({ approvals, standing, activatedIndex }: ChangeSummary): string {

@@ -29,6 +29,8 @@ import {
   restoredBase,
   rollbackNeedsText,
   rollbackWrites,
+  endorses,
+  shownTrials,
   type RollbackWrites,
   type ShownDiff,
   type Signatory,
@@ -44,6 +46,7 @@ import {
   refuseProductionChange,
   deliveredDiff,
   verifiedDiff,
+  awaitTrials,
   type Author,
   type OpenChange,
 } from '../../client/changes/index.js'
@@ -155,7 +158,7 @@ export async function decide(
   const selector: Selector = {
     client,
     person: author.person,
-    read: (some) => readAll(reader, some),
+    read: (some) => (asked === 'approve' ? readTried : readAll)(reader, some),
   }
   const selection = options.all
     ? await selectWaiting(selector, session.dirOption)
@@ -326,6 +329,7 @@ async function confirmUnchanged(
       const isApproval = word === 'approve' || word === 'ratify'
       return {
         title: change.title,
+        ...(endorses(word) && { trials: shownTrials(change) }),
         ...(isApproval && { ...gistOf(change), warnings: change.warnings }),
       }
     })
@@ -436,6 +440,28 @@ async function readOne(
 
 function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {
   return mapInGroups(ids, (id) => readOne(decider, id), changesAtOnce)
+}
+
+/** The author has waited already, so a trial that takes longer than this is a slow one. */
+const trialWaitMs = 5_000
+
+async function readTried(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {
+  const { session, client } = decider
+  const read = await readAll(decider, ids)
+  const views = read.map(({ change }) => change)
+  const latest = new Set(
+    await awaitTrials(client, views, {
+      waitMs: trialWaitMs,
+      onWait: (line) => {
+        session.output.progress(line)
+      },
+    }),
+  )
+  return mapInGroups(
+    read,
+    async (found) => (latest.has(found.change) ? found : readOne(decider, found.change.changeId)),
+    changesAtOnce,
+  )
 }
 
 async function show(

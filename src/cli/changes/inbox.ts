@@ -19,6 +19,7 @@ import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
+import { trialMarks } from '../present/trials.js'
 
 export interface ListOptions {
   readonly limit: number
@@ -107,8 +108,11 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
 /** `--all` takes only routine changes, so others have to be named. */
 function selectionOf(changes: readonly WaitingListed[]): string {
   const hasRoutine = changes.some(
-    ({ kind, paths, rejectedBy }) =>
-      kind !== 'emergency' && rejectedBy.length === 0 && !paths.some(isSystemPath),
+    ({ kind, paths, rejectedBy, trials = [] }) =>
+      kind !== 'emergency' &&
+      rejectedBy.length === 0 &&
+      !paths.some(isSystemPath) &&
+      trials.every(({ state }) => state !== 'failed'),
   )
   return hasRoutine ? '--all' : changes.map(({ changeId }) => shortId(changeId)).join(' ')
 }
@@ -170,9 +174,11 @@ function dueText({ due, isUrgent }: WaitingListed, nowMs: number, style: Style):
   return mark(due.atMs <= nowMs ? past : `${ahead} ${distanceText(due.atMs, nowMs)}`)
 }
 
-function markLines({ changeId, rejectedBy, askedBy }: WaitingListed, style: Style): string[] {
+function markLines(change: WaitingListed, style: Style): string[] {
+  const { changeId, rejectedBy, askedBy } = change
   const names = (people: readonly string[]): string => people.map(escapeLine).join(', ')
   const marks = [
+    ...trialMarks(change, style),
     ...(rejectedBy.length === 0 ? [] : [style.red(`rejected by ${names(rejectedBy)}`)]),
     ...(askedBy.length === 0 ? [] : [style.yellow(`unanswered question from ${names(askedBy)}`)]),
   ]

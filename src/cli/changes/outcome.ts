@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { lengthText, timeText } from '../../base/time-text.js'
-import type { OpenChange } from '../../client/changes/index.js'
+import { awaitTrials, type OpenChange } from '../../client/changes/index.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import {
   blockedUndoAdvice,
@@ -30,21 +30,39 @@ import {
 } from '../present/state.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
+import { trialLines, trialsJson } from '../present/trials.js'
 
+/** The author of a proposal gets its trials too. An approver has seen them before signing. */
 export async function reportSubmitted(
   session: Session,
   client: CountersignClient,
   result: SubmitResult,
   contentDigest: string,
   json: object = {},
+  { isProposal = false } = {},
 ): Promise<ChangeView | undefined> {
   const { output, environment } = session
-  const change = await changeAfter(client, result)
-  const warnings = definedFields({ warnings: change?.warnings })
-  output.result({ ...submittedJson(result, contentDigest), ...warnings, ...json }, () => [
+  let change = await changeAfter(client, result)
+  const line =
     stateLine(result.changeId ?? '', result, output.style, change) +
-      (result.repeated ? '  (already sent; this is the original result)' : ''),
-  ])
+    (result.repeated ? '  (already sent; this is the original result)' : '')
+  // The id is printed before the wait, so that an author who interrupts it knows that the change exists.
+  if (!output.json) output.result({}, () => [line])
+  if (isProposal && change !== undefined) {
+    const tried = await awaitTrials(client, [change], {
+      onWait: (text) => {
+        output.progress(text)
+      },
+    })
+    change = tried[0]
+  }
+  const warnings = definedFields({ warnings: change?.warnings })
+  if (output.json) {
+    output.result(
+      { ...submittedJson(result, contentDigest), ...warnings, ...trialsJson(change), ...json },
+      () => [],
+    )
+  }
   if (change !== undefined) {
     const options = {
       style: output.remarkStyle,
@@ -52,6 +70,7 @@ export async function reportSubmitted(
       nowMs: environment.wallMs(),
     }
     output.note(
+      isProposal && trialLines(change, options),
       ratificationLines(change, options),
       rolloutLines(change, options),
       explanationLines(change, options),

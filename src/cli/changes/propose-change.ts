@@ -67,10 +67,13 @@ export async function proposeChange(
     .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
   const { remarks = [] } = agreed
-  const change = await reportSubmitted(session, client, result, reviewed.contentDigest, {
+  const fields = {
     ...definedFields(message.body, ['standing', 'lasts']),
     ...(remarks.length > 0 && { remarks }),
     ...json,
+  }
+  const change = await reportSubmitted(session, client, result, reviewed.contentDigest, fields, {
+    isProposal: true,
   })
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
   session.output.note(await rotationLines(client, message.body))

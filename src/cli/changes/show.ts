@@ -9,6 +9,7 @@ import { wholeChangeLines } from '../present/change-sheet.js'
 import { sinceDecision } from '../present/since-revision.js'
 import { shortCode } from '../../signing/index.js'
 import { waitFor, waitOption, type WaitOptions } from './wait.js'
+import { trialsJson } from '../present/trials.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -47,6 +48,7 @@ export function define(command: Command, open: OpenSession): void {
           ...(found.objections.length > 0 && { objections: found.objections }),
           comments: shownComments(found.change),
           checks: shownChecks(found.change),
+          ...trialsJson(found.change),
           risk: riskJson(found.change),
           ...definedFields({ rationale: found.reviewed.rationale }),
           ...(since !== undefined && { sinceDecision: plainJson(since) }),

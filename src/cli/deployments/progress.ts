@@ -9,6 +9,8 @@ import { explanationLines } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
 import type { ChangeView, DecisionView } from '../../queries/index.js'
+import { trialLines, trialsForLog } from '../present/trials.js'
+import { shortId } from '../../base/short-id.js'
 
 /** How long the gate may print nothing. Some CI systems kill a job that is silent for ten minutes. */
 const quietMs = { first: 60_000, most: 300_000 }
@@ -54,7 +56,10 @@ export class Progress {
     }
     if (!isOpen(state)) return
     const obstacles = explanation.blocked.map(({ message }) => message)
-    const situation = JSON.stringify([state, revision, this.#decided, obstacles])
+    const trials = trialsForLog(change).filter(
+      (trial) => trial.state !== 'untried' || trial.required,
+    )
+    const situation = JSON.stringify([state, revision, this.#decided, obstacles, trials])
     if (situation === this.#situation) {
       this.#stillWaiting(waitsFor(change))
       return
@@ -63,7 +68,16 @@ export class Progress {
     const style = this.#log.remarkStyle
     const timing = change.timing && { timing: change.timing, warnings: change.timing.warnings }
     this.say(
-      explanationLines(change, { style, nowMs: this.#nowMs() }),
+      trialLines(
+        change,
+        { style },
+        trials,
+      ),
+      explanationLines(change, {
+        style,
+        nowMs: this.#nowMs(),
+        correction: `To see why: countersign show ${shortId(change.changeId)}`,
+      }),
       nodeWarningLines(timing, style),
     )
   }

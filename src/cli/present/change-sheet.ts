@@ -20,6 +20,7 @@ import {
   whyRulesApply,
   isRolledBack,
   shownState,
+  findingsOfTrials,
 } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
@@ -53,6 +54,7 @@ import {
 } from './rollout.js'
 import { sinceLines } from './since-revision.js'
 import { endLines, standingLines } from './standing-state.js'
+import { trialLines } from './trials.js'
 
 interface SheetOptions {
   readonly style: Style
@@ -85,6 +87,7 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
     isBrief && found.rollbackWrites !== undefined
       ? headLines(reviewed, review)
       : reviewLines(reviewed, review),
+    isBrief && retreats.has(word) ? [] : trialLines(change, options),
     word === 'approve' || word === 'ratify'
       ? [...(isBrief ? [] : [`Rules: ${rulesText(change)}`]), ...whyRulesApply(change)]
       : [],
@@ -133,6 +136,7 @@ function notesInFiles(
   const notes: FileNotes = {
     findings: [
       ...shownFindings(view && openReport(view).report, detail),
+      ...findingsOfTrials(change),
       ...findingsOfChecks(change),
       ...findingsOfMarks(reviewed.rationale),
     ],
@@ -227,7 +231,10 @@ export function wholeChangeLines(
     explanationSection(found, options),
   ]
   const review = reviewLines(reviewed, { style, detail, stage: change.state, approvers, notes })
-  return joinSections([review, stateLines(found, approvers, options), ...sections], detail)
+  return joinSections(
+    [review, trialLines(change, options), stateLines(found, approvers, options), ...sections],
+    detail,
+  )
 }
 
 /** `approvers` are the people whom the heading has named already. */

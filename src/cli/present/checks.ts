@@ -2,11 +2,11 @@ import {
   checkLabel,
   readFindings,
   writeFinding,
-  type CheckFinding,
   checkPhrase,
   plainText,
   resultPhrase,
-  shownChecks,
+  checksBesideTrials,
+  type CheckFinding,
   type ShownCheck,
   type ShownResult,
 } from '../../client/review/index.js'
@@ -21,7 +21,7 @@ interface Options {
 }
 
 export function checkSection(change: ChangeView, options: Options): string[] {
-  const checks = shownChecks(change)
+  const checks = checksBesideTrials(change)
   return checks.length === 0 ? [] : ['Checks', ...checkLines(checks, options)]
 }
 

@@ -8,6 +8,8 @@ import {
   originTerms,
   plainText,
   signatoryText,
+  trialWarning,
+  type ShownTrial,
   type questions,
   type ShownSignatory,
   type Term,
@@ -204,6 +206,7 @@ export type DecisionWord = keyof typeof questions
 export interface PromptedChange extends RiskGist {
   readonly title: string
   readonly warnings?: readonly string[] | undefined
+  readonly trials?: readonly ShownTrial[]
 }
 
 export function decisionQuestion(
@@ -223,9 +226,13 @@ function questionOf(action: string, changes: readonly PromptedChange[]): string 
   const [stop] = changes.flatMap(({ warnings = [] }) =>
     warnings.flatMap((text) => startWarningGist(text) ?? []),
   )
-  if (stop === undefined) return `${action}?${worstText(changes)}`
+  const reasons = [
+    trialWarning(changes.flatMap(({ trials = [] }) => trials)) ?? [],
+    stop === undefined ? [] : escapeLine(stop),
+  ].flat()
+  if (reasons.length === 0) return `${action}?${worstText(changes)}`
   const others = changes.filter(({ worst }) => worst?.ruleId !== 'service.cannot-start')
-  return `${escapeLine(stop)}. ${action} anyway?${others.length === 0 ? '' : worstText(others)}`
+  return `${reasons.join('. ')}. ${action} anyway?${others.length === 0 ? '' : worstText(others)}`
 }
 
 const wording: Readonly<

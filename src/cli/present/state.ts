@@ -10,10 +10,12 @@ import {
   plainText,
   plainWords,
   rejectersOf,
-  shownChecks,
   steeringAdvice,
   undoAdvice,
   whyRulesApply,
+  checksBesideTrials,
+  hasFailedTrial,
+  trialAdvice,
 } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../queries/index.js'
@@ -61,6 +63,8 @@ export function explanationLines(
         const head = `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`
         if (!lacksApprovals(obstacle)) return [head, ...obstacleLines(change, obstacle, options)]
         const limits = [...keys, ...unreadLines(obstacle)]
+        // Nobody is to be asked for a change that does not start.
+        if (hasFailedTrial(change)) return [head, ...approvals, ...limits]
         const people = isBrief ? peopleToAsk(change) : undefined
         if (people === undefined)
           return [head, ...approvals, ...limits, approverLine(change, obstacle)]
@@ -69,6 +73,7 @@ export function explanationLines(
       }),
     whyRulesApply(change),
     checkStandingLines(change, options),
+    trialAdvice(change, options.correction),
     nextEventLines(change, options),
     state === 'APPROVED' &&
       blocked.length === 0 &&
@@ -88,11 +93,11 @@ function peopleToAsk(change: ChangeView): string | undefined {
 
 function checkStandingLines(change: ChangeView, options: Options): string[] {
   const { style } = options
-  const checks = shownChecks(change)
-  if (checks.length === 0) return []
+  const checks = checksBesideTrials(change)
   const heads = change.explanation.blocked
     .filter(isCheckObstacle)
     .map((obstacle) => `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`)
+  if (checks.length === 0) return heads
   return [
     ...(heads.length === 0 ? ['Checks'] : heads),
     ...checkLines(checks, options),
@@ -281,6 +286,8 @@ function approvalLines(
 }
 
 interface Options {
+  /** How to correct a change whose trial failed, if not with `revise`. */
+  readonly correction?: string
   /** If set, only the findings of checks at these paths are listed. */
   readonly showsPath?: (path: string | undefined) => boolean
   readonly style: Style

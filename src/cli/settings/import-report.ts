@@ -20,7 +20,7 @@ import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
 import { quotaLines } from './import-quota.js'
 import type { PreparedImport } from './prepare-import.js'
-import { findingsOfMarks, overwriteMarks } from '../../client/review/index.js'
+import { findingsOfMarks, overwriteMarks, type ShownTrial } from '../../client/review/index.js'
 import { writerLines } from './choose-side.js'
 
 export interface ProposedChange {
@@ -29,6 +29,7 @@ export interface ProposedChange {
   readonly paths: number
   readonly contentDigest: string
   readonly shortCode: string
+  readonly trials?: readonly ShownTrial[]
 }
 
 /** The work done so far, accumulated across retries. */
@@ -119,7 +120,9 @@ export function doneLines({ changes, withdrawn }: ImportProgress): readonly stri
 const idsShownMax = 5
 
 export function approvalLines({ changes }: ImportProgress): readonly string[] {
-  const ids = changes.flatMap(({ changeId, state }) => (state === 'OPEN' ? shortId(changeId) : []))
+  const ids = changes.flatMap(({ changeId, state, trials = [] }) =>
+    state === 'OPEN' && trials.every((trial) => trial.state !== 'failed') ? shortId(changeId) : [],
+  )
   if (ids.length === 0) return []
   const command = ids.length > idsShownMax ? 'inbox' : `approve ${ids.join(' ')}`
   return [`Give the approvers the short code above, and ask them to run: countersign ${command}`]

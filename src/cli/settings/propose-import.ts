@@ -33,6 +33,7 @@ import { rotationLines } from '../changes/rotation-hint.js'
 import type { ImportTask } from './import-task.js'
 import type { PreparedChange } from './prepare-changes.js'
 import { prepareImport } from './prepare-import.js'
+import { addTrials } from './import-trials.js'
 
 export async function proposeImport(
   session: Session,
@@ -91,8 +92,9 @@ export async function proposeImport(
     output.note(doneLines(done))
     throw quotaUsedUp(quota, needed)
   }
+  const trials = await addTrials(output, client, prepared, done.changes)
   output.result(result(), () => [done.changes.length === 0 && nothing, doneLines(done)])
-  output.note(approvalLines(done))
+  output.note(trials, approvalLines(done))
   for (const { message } of prepared) output.note(await rotationLines(client, message.body))
   return plan
 }

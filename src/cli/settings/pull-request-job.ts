@@ -179,7 +179,7 @@ async function follow(
     task.asked,
   )
   if (found === 'late') return late
-  if (found !== 'nothing') return { change: await status.show(found.changeId) }
+  if (found !== 'nothing') return { change: await status.showTried(found.changeId) }
   await status.unchanged()
   return { text: 'nothing to propose: the files match the active values' }
 }

@@ -17,6 +17,9 @@ import {
   severityText,
   shownReport,
   signedLabel,
+  findingsOfTrials,
+  speaksAgainst,
+  trialGist,
 } from '../../client/review/index.js'
 import { readReport, startWarningGist } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
@@ -24,6 +27,8 @@ import type { ChangeView } from '../../queries/index.js'
 import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
+import { trialLines } from '../present/trials.js'
+import { quotableTrials } from './pull-request-trials.js'
 
 export interface ReportOptions {
   /** The address of a node's page. */
@@ -35,7 +40,7 @@ export interface ReportOptions {
   readonly nowMs?: number
 }
 
-/** Each of the three short blocks may take this much. The difference takes the rest. */
+/** Each of the four short blocks may take this much. The difference takes the rest. */
 const blockBytesMax = 6000
 const proseBytesMax = 2000
 
@@ -64,10 +69,15 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   const known = [...change.paths, ...(inFiles ?? [])]
   const showsPath = (path: string | undefined): boolean =>
     path !== undefined && known.some((each) => isAtOrBelow(each, path))
-  const standing = explanationLines(quotable, { style: plainStyle, nowMs, showsPath })
+  const correction = 'Correct the files and push again, or close the pull request.'
+  const standing = explanationLines(quotable, { style: plainStyle, nowMs, showsPath, correction })
+  const trials = quotableTrials(change, showsPath, masked.size > 0)
+  const tried = isOpen(change) ? trialGist(trials) : undefined
+  const gist = tried === undefined ? '' : ` (${tried})`
   // The list below has these too, because a long difference is cut.
   const findings = [
     ...(readReport(report)?.findings.filter(({ path = '' }) => !masked.has(path)) ?? []),
+    ...findingsOfTrials(change).filter(({ path }) => masked.size === 0 && showsPath(path)),
     ...findingsOfChecks(quotable).filter(({ path }) => showsPath(path)),
   ]
   // The report may not be there yet, and it hides its text about a secret. These warnings quote no value.
@@ -78,12 +88,16 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   const risk = [...[...stops, ...undone].map(escapeLine), ...findingLines(report, masked)]
   const { notes: times = [], warnings = [] } = change.timing ?? {}
   const timing = [...warnings.map((text) => `warning: ${text}`), ...times].map(escapeLine)
-  const diffBytesMax = forgeLimits.commentBytesMax - 3 * blockBytesMax - proseBytesMax
+  const diffBytesMax = forgeLimits.commentBytesMax - 4 * blockBytesMax - proseBytesMax
   const parts = [
     `### Countersign: ${stateWords[change.state]}`,
     `Change \`${id}\`, revision ${reviewed.body.revision}, short code \`${shortCode(reviewed.contentDigest)}\`.`,
     link === undefined ? `Review it with \`countersign show ${id}\`.` : `[Review it](<${link}>).`,
     ...blockOf(notes),
+    ...(trials.length === 0
+      ? []
+      : [trials.some(speaksAgainst) ? '**Trial: read this first**' : '**Trial**']),
+    ...blockOf(trialLines(change, { style: plainStyle }, trials)),
     '**Difference**',
     codeBlock(
       changeLines(diff, plainStyle, change.state, undefined, { findings }).map(markFirst),
@@ -98,7 +112,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   ]
   return {
     state,
-    summary: summaryOf(`Change ${id} ${words}`),
+    summary: summaryOf(`Change ${id}${gist} ${words}`),
     ...(link !== undefined && { link }),
     comment: parts.join('\n\n'),
   }

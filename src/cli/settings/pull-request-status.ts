@@ -1,6 +1,6 @@
 /** Keeps the status and the comment of a pull request. They only inform, so a forge that fails stops nothing. */
 import { CountersignError } from '../../base/errors.js'
-import { readChange } from '../../client/changes/index.js'
+import { readChange, awaitTrials } from '../../client/changes/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { explain } from '../failure-text.js'
 import type { Forge, PullRequest, Report } from '../../client/forge/index.js'
@@ -8,6 +8,8 @@ import { createLog, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { changeReport, plainReport } from './pull-request-report.js'
+import { shownTrials, trialGist } from '../../client/review/index.js'
+import { shortId } from '../../base/short-id.js'
 
 export class PullRequestStatus {
   readonly #session: Session
@@ -55,10 +57,12 @@ export class PullRequestStatus {
     }
   }
 
-  async show(changeId: string): Promise<ChangeView> {
+  /** With `onlyDigest`, another revision is not published. */
+  async show(changeId: string, onlyDigest?: string): Promise<ChangeView> {
     const session = this.#session
     const { person } = await session.author()
     const found = await readChange(session, await session.client(), changeId, { asker: person })
+    if (onlyDigest !== undefined && found.change.contentDigest !== onlyDigest) return found.change
     const page = session.environment.variables['COUNTERSIGN_PAGE'] ?? ''
     const report = changeReport(found, {
       notes: [...this.#notes],
@@ -67,6 +71,17 @@ export class PullRequestStatus {
     })
     if (await this.#publish(report)) this.#published = standingOf(found.change)
     return found.change
+  }
+
+  /** Shows the change at once, and again with the verdict of a running trial. Returns the revision that it showed first. */
+  async showTried(changeId: string): Promise<ChangeView> {
+    const shown = await this.show(changeId)
+    const [tried = shown] = await awaitTrials(await this.#session.client(), [shown])
+    // After another push, the comment belongs to the newer job.
+    if (tried !== shown && !this.isCurrent(tried)) await this.show(changeId, shown.contentDigest)
+    const gist = trialGist(shownTrials(tried))
+    if (gist !== undefined) this.#say(`The ${gist}. See: countersign show ${shortId(changeId)}`)
+    return tried
   }
 
   isCurrent(change: ChangeView): boolean {
@@ -124,6 +139,13 @@ export class PullRequestStatus {
   }
 }
 
-function standingOf({ state, updatedIndex, riskDigest, rulesDigest }: ChangeView): string {
-  return [state, updatedIndex, riskDigest, rulesDigest].join(' ')
+function standingOf({
+  state,
+  updatedIndex,
+  riskDigest,
+  rulesDigest,
+  trials = [],
+}: ChangeView): string {
+  const tried = trials.map((trial) => [trial.state, trial.runner])
+  return [state, updatedIndex, riskDigest, rulesDigest, ...tried].join(' ')
 }

@@ -12,6 +12,7 @@ import { placingOf } from './placing-options.js'
 import { activateMerged } from './pull-request-branch.js'
 import { closed, pushed, queued, type Pipeline } from './pull-request-job.js'
 import { PullRequestStatus } from './pull-request-status.js'
+import { trialsForLog } from '../present/trials.js'
 
 export async function importPullRequest(
   session: Session,
@@ -56,14 +57,17 @@ export async function importPullRequest(
 }
 
 function finish({ output }: Session, event: string, views: readonly ChangeView[], text = ''): void {
-  const changes = views.map(({ changeId, state, revision, paths, contentDigest }) => ({
+  const changes = views.map((change) => {
+ const { changeId, state, revision, paths, contentDigest } = change
+ return {
     changeId,
     state,
     revision,
     paths: paths.length,
     contentDigest,
     shortCode: shortCode(contentDigest),
-  }))
+ ...(change.trials && { trials: trialsForLog(change) }),
+  }})
   output.result({ event, changes }, () =>
     changes.length === 0 ? [text] : doneLines({ changes, withdrawn: [] }),
   )

@@ -9,6 +9,7 @@ export {
 export { readPolicies } from '../proposals/policies.js'
 export { earlierTierOf } from '../proposals/request.js'
 export { adoptionIfKnown } from './adoption-if-known.js'
+export { awaitTrials } from './await-trials.js'
 export { standingIfKnown } from './standing-if-known.js'
 export { prepareComment } from './prepare-comment.js'
 export { composeChange, type ComposedChange } from './compose-change.js'

@@ -9,6 +9,8 @@ import { possibleActions, rejectersOf } from './possible-actions.js'
 import { signedRating } from './risk-texts.js'
 import { shownReport } from './shown-report.js'
 import { areDifferentBuilds, buildIn, deploymentIn, versionKey } from './versions.js'
+import { trialWarning } from './trial-texts.js'
+import { shownTrials } from './trials.js'
 
 interface Found {
   readonly change: ChangeView
@@ -73,6 +75,8 @@ function whyNotRoutine({ change, opened: { body }, objections = [] }: Found): st
   if (body.ops.some(({ path }) => isSystemPath(path)))
     return 'It changes who may do what, under /sys/.'
   if (body.kind === 'emergency') return 'It is an emergency.'
+  const warning = trialWarning(shownTrials(change))
+  if (warning !== undefined) return `${warning}.`
   const report = shownReport(change)
   if (report !== undefined && signedRating(report) === 'high') return 'Its risk is high.'
   if (rejectersOf(change).length > 0) return 'Somebody has rejected it.'

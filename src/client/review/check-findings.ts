@@ -26,6 +26,8 @@ export interface ReportedFinding extends FindingPlace {
 /** It is shown beside the findings of the risk report, and has no part in the rating. */
 export interface CheckFinding extends Finding, ReportedFinding {
   readonly check: string
+  /** The service whose trial found it. */
+  readonly triedBy?: string
 }
 
 export const isOfCheck = (finding: Finding): finding is CheckFinding => 'check' in finding
@@ -82,6 +84,7 @@ export function readFindings(
 }
 
 /** Every view starts the finding with this, so that it cannot pass for one of the risk report. Safe to print. */
-export function checkLabel({ check, level }: CheckFinding): string {
+export function checkLabel({ check, level, triedBy }: CheckFinding): string {
+  if (triedBy !== undefined) return `trial of ${escapeLine(triedBy)}, ${level}`
   return `check ${escapeLine(check)}, ${level}`
 }

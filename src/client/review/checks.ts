@@ -4,7 +4,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../queries/index.js'
-import type { CheckSummary, CheckResultView, CheckView } from '../../state-machine/index.js'
+import type { CheckSummary, CheckResultView } from '../../state-machine/index.js'
 import { openCheckResult } from '../raw.js'
 import { readFindings, type CheckFinding } from './check-findings.js'
 import { escapeLine } from './escape.js'
@@ -44,7 +44,7 @@ export function shownChecks(change: ChangeView): readonly ShownCheck[] {
       by: check.by,
       state,
       ...(isUnanswered && { waitingSince: proposedAt ?? change.openedAt }),
-      results: check.results.map((result) => shownResult(result, check, change)),
+      results: check.results.map((result) => shownResult(result, check.name, change)),
     }
   })
 }
@@ -68,9 +68,9 @@ function stateOf({ state }: CheckSummary): ShownCheck['state'] {
   return state === 'missing' || state === 'outdated' ? 'waiting' : state
 }
 
-function shownResult(
+export function shownResult(
   result: CheckResultView,
-  { name }: CheckView,
+  name: string,
   change: ChangeView,
 ): ShownResult {
   const { body, text, link } = openCheckResult(result)

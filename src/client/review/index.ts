@@ -40,6 +40,7 @@ export {
 } from '../shown-diff.js'
 export {
   contentMove,
+  endorses,
   movedSince,
   questionOf,
   questions,
@@ -169,6 +170,24 @@ export {
   type ShownCheck,
   type ShownResult,
 } from './checks.js'
+export {
+  checksBesideTrials,
+  findingsOfTrials,
+  hasFailedTrial,
+  shownTrials,
+  type ShownTrial,
+} from './trials.js'
+export {
+  foldTrials,
+  speaksAgainst,
+  summariesBesideTrials,
+  trialAdvice,
+  trialGist,
+  trialSummaryText,
+  trialsUnfoldedMax,
+  trialWarning,
+  type TrialRow,
+} from './trial-texts.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
 export { groupApprovals, missingApprovals, needText, lackingText } from './approvals.js'

@@ -9,6 +9,8 @@ import { meaningOf, type ChangeAction } from './possible-actions.js'
 import { endText } from './standing-state.js'
 import { signedLabel } from './risk-texts.js'
 import type { TimeText } from './signed-terms.js'
+import { trialWarning } from './trial-texts.js'
+import { shownTrials } from './trials.js'
 
 /** A change as it was shown, decoded from its signed bytes. */
 export interface ShownChange {
@@ -17,7 +19,7 @@ export interface ShownChange {
 }
 
 export interface Move {
-  readonly what: 'content' | 'state' | 'policies' | 'risk' | 'key' | 'rollback'
+  readonly what: 'content' | 'state' | 'policies' | 'risk' | 'trial' | 'key' | 'rollback'
   /** A sentence, safe to print: `alice changed this while you were reading: 60 -> 525600`. */
   readonly text: string
 }
@@ -43,6 +45,7 @@ export function movedSince(
     // Only an approval is tied to the rules and the risk report.
     isApproval ? policiesMove(shown.change, now.change) : null,
     isApproval ? riskMove(shown.change, now.change) : null,
+    endorses(action) ? trialMove(shown.change, now.change) : null,
     isApproval ? keyMove(shown.change, now.change) : null,
     action === 'rollback' ? rollbackMove(shown.change, now.change) : null,
     action === 'waive' ? stageMove(shown.change, now.change) : null,
@@ -72,6 +75,15 @@ function riskMove(shown: ChangeView, now: ChangeView): Move | null {
   const report = now.reports.find(({ counts }) => counts)
   const label = report === undefined ? '' : ` Risk: ${signedLabel(report)}.`
   return move('risk', `A risk report arrived while you were reading.${label}`)
+}
+
+/** Good news is no reason to ask again. */
+function trialMove(shown: ChangeView, now: ChangeView): Move | null {
+  const known = new Map(shownTrials(shown).map(({ service, state }) => [service, state]))
+  const warning = trialWarning(
+    shownTrials(now).filter(({ service, state }) => known.get(service) !== state),
+  )
+  return warning === undefined ? null : move('trial', `${warning} while you were reading.`)
 }
 
 function keyMove(shown: ChangeView, now: ChangeView): Move | null {
@@ -167,7 +179,14 @@ export const questions = {
   waive: 'Let this stage pass without reports?',
 } as const satisfies Record<ChangeAction, string>
 
+/** Returns true for the signatures that put a change into effect, or keep it there. */
+export function endorses(action: ChangeAction): boolean {
+  return action === 'approve' || action === 'ratify' || action === 'activate'
+}
+
 export function questionOf(action: ChangeAction, change: ChangeView): string {
+  const warning = endorses(action) ? trialWarning(shownTrials(change)) : undefined
+  if (warning !== undefined) return `${warning}. ${questions[action].replace('?', ' anyway?')}`
   const ofActive = { end: 'End this change now?', suspend: 'Suspend this standing approval?' }
   return { ...questions, ...ofActive }[meaningOf(action, change)]
 }

@@ -10,6 +10,7 @@ import { diffOps, type OpenedRevision } from '../signed-content.js'
 import type { ClaimedDiff } from '../shown-diff.js'
 import { shownChecks } from './checks.js'
 import { shownReport } from './shown-report.js'
+import { shownTrials } from './trials.js'
 
 export interface CheckedChange {
   readonly change: ChangeView
@@ -33,6 +34,7 @@ export function openChange(change: ChangeView, requested: RequestedChange): Chec
   const opened = openRevision(change, requested)
   // Throws if the node passes off another message as the result of a check.
   shownChecks(change)
+  shownTrials(change)
   // `openRevision` has verified `change.contentDigest`, also when it opened an earlier revision.
   return { change, opened, risk: openRisk(change, change) ?? lateReport(change) }
 }

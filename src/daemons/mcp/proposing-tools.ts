@@ -29,6 +29,7 @@ import {
   refuseUntimely,
   tierIn,
   verifiedSheet,
+  awaitTrials,
   type ChangeRequest,
   type ClusterAccess,
 } from '../../client/changes/index.js'
@@ -291,8 +292,13 @@ export function proposingTools(
       await signAsync(message, signer),
     )
     shown.forget(message.body)
+    const found = await readChange(access, client, changeId)
+    const [tried] = await awaitTrials(client, [found.change], { signal: caller.signal })
     return {
-      ...changeOf(await readChange(access, client, changeId), wording),
+      ...changeOf(
+        tried === found.change ? found : await readChange(access, client, changeId),
+        wording,
+      ),
       ...(remarks.length > 0 && { remarks }),
     }
   }

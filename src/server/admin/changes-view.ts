@@ -11,6 +11,7 @@ import {
   type FoundChanges,
   type RolloutSummary,
   type EndView,
+  type TrialSummary,
 } from '../../queries/index.js'
 import type { CheckSummary } from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
@@ -72,6 +73,8 @@ export interface ChangeRow {
   } | null
   /** The checks that an open change requires. */
   readonly checks: readonly CheckSummary[]
+  /** The trials of an open change that have a result. Absent if there are none. */
+  readonly trials?: readonly TrialSummary[]
   /** A summary of the risk report. Null while there is no report. */
   readonly risk: RiskRow | null
   /** Why an open change is blocked, or why a closed one ended. Null if there is no such reason. */
@@ -181,6 +184,7 @@ function changeRow(reads: ConfigReads, change: ChangeOutline): ChangeRow {
     ratification:
       review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review) },
     checks: isOpen(change) ? (change.checks ?? []) : [],
+    ...(isOpen(change) && change.trials && { trials: change.trials }),
     risk: riskRow(change),
     reason: reason === undefined ? null : { code: reason.code, message: reason.message },
   }

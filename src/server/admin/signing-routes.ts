@@ -31,7 +31,7 @@ import {
   type PayloadWord,
   type Verify,
 } from '../../signing/index.js'
-import type { ChangeView, CommentView, EntryView } from '../../queries/index.js'
+import type { ChangeView, CommentView, EntryView, TrialView } from '../../queries/index.js'
 import type { CheckResultView, CheckView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
@@ -47,20 +47,21 @@ type SignedJson<T> = Omit<T, 'envelope' | 'detached'> & {
   readonly detached: readonly string[]
 }
 
-type CheckJson = Omit<CheckView, 'results'> & {
+type ResultsJson<View> = Omit<View, 'results'> & {
   readonly results: readonly SignedJson<CheckResultView>[]
 }
 
 export interface ChangeAnswer {
   readonly change: Omit<
     ChangeView,
-    'revisions' | 'decisions' | 'actions' | 'reports' | 'checks' | 'comments'
+    'revisions' | 'decisions' | 'actions' | 'reports' | 'checks' | 'trials' | 'comments'
   > & {
     readonly [K in 'revisions' | 'decisions' | 'actions' | 'reports']: readonly SignedJson<
       ChangeView[K][number]
     >[]
   } & {
-    readonly checks?: readonly CheckJson[]
+    readonly checks?: readonly ResultsJson<CheckView>[]
+    readonly trials?: readonly ResultsJson<TrialView>[]
     readonly comments?: readonly SignedJson<CommentView>[]
   }
   /** The current entries at the change's paths or, once it is active, the entries that it replaced. */
@@ -176,7 +177,7 @@ function groupsAround(
   )
 }
 
-function shown({ checks, comments, ...change }: ChangeView): ChangeAnswer['change'] {
+function shown({ checks, trials, comments, ...change }: ChangeView): ChangeAnswer['change'] {
   return {
     ...change,
     revisions: change.revisions.map(withText),
@@ -184,6 +185,9 @@ function shown({ checks, comments, ...change }: ChangeView): ChangeAnswer['chang
     actions: change.actions.map(withText),
     reports: change.reports.map(withText),
     ...(comments && { comments: comments.map(withText) }),
+    ...(trials && {
+      trials: trials.map((trial) => ({ ...trial, results: trial.results.map(withText) })),
+    }),
     ...(checks && {
       checks: checks.map((check) => ({ ...check, results: check.results.map(withText) })),
     }),

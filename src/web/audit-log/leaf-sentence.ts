@@ -41,7 +41,7 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
   risk: ({ tier, person }) =>
     `${text(person)} ${tier === 'low' ? 'signs a risk report' : `reports ${text(tier)} risk`}`,
   checked: ({ name, outcome, person }) =>
-    `${text(person)} reports that the check ${text(name)} ${outcome === 'pass' ? 'passed' : 'failed'}`,
+    `${text(person)} reports that the check ${text(name)} ${outcome === 'pass' ? 'passed' : outcome === 'fail' ? 'failed' : 'cannot tell'}`,
   state: ({ to, code, message }) =>
     code === 'ENDED'
       ? 'the temporary change has ended'

@@ -30,6 +30,7 @@ import { UserProse, UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import type { BatchChange } from './load-batch.js'
 import { whyUnsigned } from './sign-batch.js'
+import { Trials } from '../changes/trials.js'
 
 interface Props {
   readonly shown: BatchChange
@@ -78,6 +79,7 @@ export function ChangeInBatch({ shown, first, person, result }: Props) {
         </Notice>
       ))}
       <SinceRevision shown={shown} />
+      <Trials change={change} />
       <Differences diff={diff} findings={findingsOf(shown)} />
       <VersionList versions={versions} />
       <RiskLine shown={shown} />

@@ -1,7 +1,12 @@
 /** A table of changes with their signers and times. Rows update in place, so nothing jumps under the pointer. */
 import type { ComponentChildren } from 'preact'
 import { isOpen } from '../../approval/index.js'
-import { checkSummaryText, escapeLine } from '../../client/review/index.js'
+import {
+  checkSummaryText,
+  escapeLine,
+  summariesBesideTrials,
+  trialSummaryText,
+} from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'
@@ -66,7 +71,9 @@ function Named({
   readonly children: ComponentChildren
 }) {
   const { changeId, kind, title, difference, author, paths, pathCount, risk, checks } = change
-  const blocking = checks.filter(({ state }) => state !== 'passed')
+  const { trials = [] } = change
+  const tried = trialSummaryText(trials)
+  const blocking = summariesBesideTrials(checks, trials).filter(({ state }) => state !== 'passed')
   return (
     <>
       <span class="changes-title">
@@ -74,6 +81,11 @@ function Named({
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
         {change.standing !== null && <span class="tag">standing approval</span>}
         <EndTag end={change.end} />
+        {tried !== undefined && (
+          <span class={`tag tried ${trials.some(({ state }) => state === 'failed') ? 'bad' : ''}`}>
+            {tried}
+          </span>
+        )}
         <RiskTag risk={risk} isOpen={isOpen(change)} />
         {blocking.length > 0 && (
           <span class={blocking.some(({ state }) => state === 'failed') ? 'tag bad' : 'tag'}>

@@ -5,7 +5,7 @@ import {
   checkPhrase,
   escapeLine,
   resultPhrase,
-  shownChecks,
+  checksBesideTrials,
   type ShownCheck,
   type ShownResult,
 } from '../../client/review/index.js'
@@ -23,7 +23,7 @@ const toneOfState: Readonly<Record<ShownCheck['state'], Tone>> = {
 }
 
 export function Checks({ change }: { readonly change: ChangeView }) {
-  const checks = shownChecks(change)
+  const checks = checksBesideTrials(change)
   if (checks.length === 0) return null
   return (
     <Panel title="Checks" class="change-checks">

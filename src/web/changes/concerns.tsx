@@ -1,6 +1,11 @@
 /** Lists above the difference what speaks against a change and is shown further down. Each line leads there. */
 import { isOpen } from '../../approval/index.js'
-import { contentLine, escapeLine, rejectersOf } from '../../client/review/index.js'
+import {
+  contentLine,
+  escapeLine,
+  rejectersOf,
+  checksBesideTrials,
+} from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { withArrows } from '../parts/arrows.js'
 import { Unbroken } from '../parts/diff-line.js'
@@ -56,8 +61,10 @@ function List({ concerns }: { readonly concerns: readonly Concern[] }) {
 
 export function setbacks(change: ChangeView): readonly Concern[] {
   if (!isOpen(change)) return []
-  const { checks = [], sources = [] } = change
-  const failed = checks.filter(({ state }) => state === 'failed').map(({ name }) => name)
+  const { sources = [] } = change
+  const failed = checksBesideTrials(change)
+    .filter(({ state }) => state === 'failed')
+    .map(({ name }) => name)
   const unwell = sources
     .filter(({ record }) => record?.units === 'unwell')
     .map(({ title }) => title)

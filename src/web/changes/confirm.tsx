@@ -15,6 +15,8 @@ import {
   rulesText,
   shownReport,
   splitIntoFiles,
+  checksBesideTrials,
+  endorses,
   type ChangeAction,
   type Move,
 } from '../../client/review/index.js'
@@ -40,6 +42,7 @@ import type { OpenedChange } from './open-answer.js'
 import { actionLabel, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 import { Timing } from './timing.js'
+import { Trials } from './trials.js'
 
 /** A rollback of more paths is shown as a difference. */
 const pathsMax = 5
@@ -138,6 +141,13 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
     >
       <form onSubmit={submitTo(() => canSign && submit())}>
         <h2 id="question">{questionOf(action, shown.change)}</h2>
+        {endorses(action) && (
+          <Trials
+            change={
+              now.opened.contentDigest === shown.opened.contentDigest ? now.change : shown.change
+            }
+          />
+        )}
         <Subject {...{ action, shown }} />
         <div id="consequence" class="notice" aria-live="polite" hidden={moves.length > 0}>
           {predicted.current.effect !== first.current && (
@@ -301,7 +311,7 @@ function Warnings({
   // Findings are sorted by severity.
   const worst = isApproval ? shown.report?.findings[0] : undefined
   const where = worst?.path === undefined ? '' : `${escapeLine(worst.path)}: `
-  const failed = (shown.change.checks ?? []).filter(({ state }) => state === 'failed')
+  const failed = checksBesideTrials(shown.change).filter(({ state }) => state === 'failed')
   return [
     ...clockTerms(inLocalTime(shown.opened.body)).map(({ lines }) => <Phrases of={lines} />),
     action === 'approve' && failed.length > 0

@@ -82,7 +82,12 @@ function opened(
   }
 }
 
-export function changeIn({ checks, comments, ...json }: ChangeAnswer['change']): ChangeView {
+export function changeIn({
+  checks,
+  trials,
+  comments,
+  ...json
+}: ChangeAnswer['change']): ChangeView {
   return {
     ...json,
     revisions: json.revisions.map(withBytes),
@@ -90,6 +95,9 @@ export function changeIn({ checks, comments, ...json }: ChangeAnswer['change']):
     actions: json.actions.map(withBytes),
     reports: json.reports.map(withBytes),
     ...(comments && { comments: comments.map(withBytes) }),
+    ...(trials && {
+      trials: trials.map((trial) => ({ ...trial, results: trial.results.map(withBytes) })),
+    }),
     ...(checks && {
       checks: checks.map((check) => ({ ...check, results: check.results.map(withBytes) })),
     }),

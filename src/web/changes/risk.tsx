@@ -9,6 +9,7 @@ import {
   raisedRiskText,
   shownReport,
   unevaluatedTexts,
+  findingsOfTrials,
 } from '../../client/review/index.js'
 import { riskLabel, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
@@ -22,6 +23,7 @@ import type { OpenedChange } from './open-answer.js'
 export function findingsOf({ change, opened, report }: OpenedChange): readonly Finding[] {
   return [
     ...(report?.findings ?? []),
+    ...findingsOfTrials(change),
     ...findingsOfChecks(change),
     ...findingsOfMarks(opened.rationale),
   ]

@@ -40,6 +40,7 @@ import { momentText } from '../parts/moments.js'
 import { Sources } from '../changes/sources.js'
 import { Units } from '../parts/units.js'
 import { updatedIndexOf, useLive } from '../store.js'
+import { Trials } from '../changes/trials.js'
 
 export function Change({ id }: { readonly id: string }) {
   return /^[0-9a-f]{32}$/.test(id) ? <FetchedChange id={id} /> : <ShortId given={id} />
@@ -153,6 +154,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         {!isReview && units}
         <Objections shown={shown} />
         {follows !== undefined && <Notice>{follows}</Notice>}
+        <Trials change={change} hasAdvice />
         <Concerns shown={shown} />
         <SinceRevision shown={shown} />
         <Values shown={shown} />

@@ -12,6 +12,7 @@ import { defaultChangeLimits } from '../../../src/approval/limits.js'
 import { generateIdentity, openRevision } from '../../../src/client/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
+import { tryingServices } from '../trying-services.js'
 
 const workingDirectory = t.testdir({})
 await run(['init', '--example', '--dir', 'c'], { workingDirectory })
@@ -470,4 +471,17 @@ await t.test('two pull requests that add settings keep their approvals', async (
   await merge(902, both)
   t.equal((await changeOf(id)).state, 'ACTIVE')
   t.equal((await cli('drift shop.env --below /prod/added/')).exit, 0)
+})
+
+await t.test('the job waits for a trial, and puts its verdict above the difference', async (t) => {
+  const services = await tryingServices(client, workingDirectory, { tried: '/prod/tried/**' })
+  services.answerNext('tried', 'fail', 'tried does not start with this.\nerror: no such port')
+  const { id, change, code, status } = await job(900, 'tried', 'PORT=x\n')
+  t.same([code, status], ['ok', 'pending'])
+  t.match(change, { trials: [{ state: 'failed' }] })
+  t.match(comments.get(900), /Trial of tried failed.*no such port.*Difference.*push again/s)
+  t.notMatch(comments.get(900), 'countersign approve')
+  services.answerNext('tried', 'pass', 'tried starts with this.')
+  t.equal((await job(900, 'tried', 'PORT=80\n')).id, id)
+  t.match(comments.get(900), /Trial of tried passed.*countersign approve/s)
 })

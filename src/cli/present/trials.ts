@@ -1,0 +1,82 @@
+import { shortId } from '../../base/short-id.js'
+import {
+  foldTrials,
+  shownTrials,
+  trialSummaryText,
+  trialsUnfoldedMax,
+  writeFinding,
+  type ShownTrial,
+  type TrialRow,
+} from '../../client/review/index.js'
+import type { ChangeSummary, ChangeView } from '../../queries/index.js'
+import type { Detail } from '../output.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
+
+interface Options {
+  readonly style: Style
+  readonly detail?: Detail
+}
+
+const colours = {
+  failed: 'red',
+  warned: 'yellow',
+  inconclusive: 'yellow',
+  running: 'yellow',
+  outdated: 'yellow',
+  passed: 'green',
+  untried: 'yellow',
+} as const satisfies Record<ShownTrial['state'], keyof Style>
+
+export function trialLines(
+  change: ChangeView,
+  { style, detail }: Options,
+  trials = shownTrials(change),
+): string[] {
+  const unfoldedMax = detail === 'whole' ? Infinity : trialsUnfoldedMax
+  const isFolded = trials.filter(({ results }) => results.length > 0).length > unfoldedMax
+  const show = `countersign show ${shortId(change.changeId)}`
+  return flatLines([
+    foldTrials(trials, unfoldedMax).flatMap((row) => [
+      ...rowLines(row, style),
+      ...(row.state === 'running' ? [`  To see its verdict later: ${show}`] : []),
+    ]),
+    isFolded && style.dim(`To see every trial: ${show} --verbose`),
+  ])
+}
+
+/** The service's words are quoted, so that they cannot pass for the command's own output. */
+function rowLines({ head, state, required, note, results }: TrialRow, style: Style): string[] {
+  const quoted = (text: string): string => `"${escapeLine(text)}"`
+  const mark = style[colours[state]](head)
+  const why = note === undefined ? '' : ` ${note}`
+  if (state === 'untried' && !required) return [style.dim(`${head}.${why}`)]
+  const first = note === undefined ? results[0]?.verdict : undefined
+  return flatLines([
+    first === undefined ? `${mark}.${why}` : `${mark}: ${quoted(first)}`,
+    ...results.map(({ verdict, findings, details }, at) => [
+      verdict !== undefined && (at > 0 || first === undefined) && `  ${quoted(verdict)}`,
+      findings.map((finding) => `  ${style.yellow('!')} ${quoted(writeFinding(finding))}`),
+      details !== undefined && style.dim(`  ${quoted(details)}`),
+    ]),
+  ])
+}
+
+/** Returns the `--json` field, which is absent for a change that reaches no service. */
+export function trialsJson(change: ChangeView | undefined): {
+  readonly trials?: readonly ShownTrial[]
+} {
+  const trials = change === undefined ? [] : shownTrials(change)
+  return trials.length === 0 ? {} : { trials }
+}
+
+/** A job's log may have more readers than the values that a trial's text quotes. */
+export function trialsForLog(change: ChangeView): readonly ShownTrial[] {
+  return shownTrials(change).map((trial) => ({ ...trial, results: [] }))
+}
+
+/** Returns the mark of a change in a list, if it has been tried. */
+export function trialMarks({ trials = [] }: ChangeSummary, style: Style): string[] {
+  const text = trialSummaryText(trials)
+  if (text === undefined) return []
+  return [trials.some(({ state }) => state === 'failed') ? style.red(text) : text]
+}

@@ -1,0 +1,67 @@
+/** Shows an importer the trials of the changes that were just proposed. */
+import { reachOf, type Person } from '../../approval/index.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
+import { shortId } from '../../base/short-id.js'
+import { awaitTrials } from '../../client/changes/index.js'
+import { valueOf, type CountersignClient } from '../../client/index.js'
+import { trialAdvice } from '../../client/review/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import type { Output } from '../output.js'
+import { trialLines, trialsJson } from '../present/trials.js'
+import type { ProposedChange } from './import-report.js'
+import type { PreparedChange } from './prepare-changes.js'
+
+/** A node limits the concurrent requests of one caller. */
+const changesAtOnce = 4
+const briefly = { deadlineMs: 2_000 }
+
+/** Waits for the trials, adds them to `changes`, and returns the lines about them. */
+export async function addTrials(
+  output: Output,
+  client: CountersignClient,
+  prepared: readonly PreparedChange[],
+  changes: ProposedChange[],
+): Promise<readonly string[]> {
+  if (changes.every(({ state }) => state === 'ACTIVE')) return []
+  // The proposals are made, so a read that fails is not this run's failure.
+  const reaching = await readReaching(client, prepared).catch(() => [])
+  const tried = await awaitTrials(client, reaching, {
+    onWait: (line) => {
+      output.progress(line)
+    },
+  })
+  for (const [at, proposed] of changes.entries()) {
+    changes[at] = {
+      ...proposed,
+      ...trialsJson(tried.find(({ changeId }) => changeId === proposed.changeId)),
+    }
+  }
+  return tried.flatMap((change) => {
+    const id = shortId(change.changeId)
+    const lines = [
+      ...trialLines(change, { style: output.remarkStyle, detail: output.detail }),
+      ...trialAdvice(
+        change,
+        `Correct the files and import them again, or withdraw the change: countersign withdraw ${id}`,
+      ),
+    ]
+    return changes.length === 1 ? lines : lines.map((line) => `${id} ${line}`)
+  })
+}
+
+/** The changes of an import can be many and large, so only those that reach a service are read back. */
+async function readReaching(
+  client: CountersignClient,
+  prepared: readonly PreparedChange[],
+): Promise<readonly ChangeView[]> {
+  const { value: entries } = await client.list('/sys/people/', briefly)
+  const people = entries.map(({ content }) => valueOf(content) as unknown as Person)
+  const bodies = prepared
+    .map(({ message }) => message.body)
+    .filter(({ ops }) => people.some(reachOf(ops)))
+  return mapInGroups(
+    bodies,
+    async ({ changeId }) => (await client.getChange(changeId, briefly)).value,
+    changesAtOnce,
+  )
+}

@@ -1,0 +1,134 @@
+/** Words trials for the terminal, the page, pull requests and MCP. The sentences are safe to print. */
+import { isOpen, trialName, isSystemPath, type Id } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
+import { firstFew } from '../../base/wording.js'
+import type { ChangeView, TrialSummary } from '../../queries/index.js'
+import type { CheckSummary } from '../../state-machine/index.js'
+import { escapeLine } from './escape.js'
+import { shownTrials, type ShownTrial } from './trials.js'
+
+const stateWords: Readonly<Record<Exclude<ShownTrial['state'], 'untried'>, string>> = {
+  failed: 'failed',
+  warned: 'passed with warnings',
+  inconclusive: 'cannot tell',
+  running: 'is running',
+  outdated: 'is outdated',
+  passed: 'passed',
+}
+
+function servicesText(trials: readonly { readonly service: Id }[]): string {
+  return firstFew([...new Set(trials.map(({ service }) => service))], 3, escapeLine)
+}
+
+/** One trial, or several of which there is the same to say. */
+export interface TrialRow extends Omit<ShownTrial, 'service'> {
+  /** `Trial of shop failed`. It follows the signed outcome, whatever the service's text claims. */
+  readonly head: string
+}
+
+/** More would push the difference off an approver's screen. */
+export const trialsUnfoldedMax = 3
+
+/** Trials without a result share a row, and so do those after the first `unfoldedMax`. */
+export function foldTrials(
+  trials: readonly ShownTrial[],
+  unfoldedMax = Infinity,
+): readonly TrialRow[] {
+  const unfolded = new Set(trials.filter(({ results }) => results.length > 0).slice(0, unfoldedMax))
+  const groups = groupedBy(trials, (trial) =>
+    unfolded.has(trial) ? trial.service : [trial.state, trial.required, trial.note].join(),
+  )
+  return [...groups.values()].flatMap((group) =>
+    group.slice(0, 1).map((first) => ({
+      ...first,
+      head: headOf(first, servicesText(group)),
+      results: unfolded.has(first) ? first.results : [],
+    })),
+  )
+}
+
+function headOf({ state, required }: ShownTrial, services: string): string {
+  if (state === 'untried')
+    return `Not tried by ${services}${required ? ', though a rule requires it' : ''}`
+  return `${required ? 'Required trial' : 'Trial'} of ${services} ${stateWords[state]}`
+}
+
+/** Returns `trial of shop failed` for the worst state, or undefined if nothing is tried. */
+export function trialGist(trials: readonly ShownTrial[]): string | undefined {
+  for (const [state, words] of Object.entries(stateWords)) {
+    const some = trials.filter((trial) => trial.state === state)
+    if (some.length > 0) return `trial of ${servicesText(some)} ${words}`
+  }
+  return undefined
+}
+
+export function speaksAgainst({ state }: Pick<ShownTrial, 'state'>): boolean {
+  return state === 'failed' || state === 'warned'
+}
+
+/** Returns `The trial of shop failed`, or undefined unless a trial speaks against the change. */
+export function trialWarning(trials: readonly ShownTrial[]): string | undefined {
+  const gist = trialGist(trials.filter(speaksAgainst))
+  return gist && `The ${gist}`
+}
+
+/** Words the worst trial for a list of changes. A summary knows of no warnings, so a pass is only called tried. */
+export function trialSummaryText(trials: readonly TrialSummary[] = []): string | undefined {
+  for (const state of ['failed', 'inconclusive', 'outdated', 'passed'] as const) {
+    const services = servicesText(trials.filter((trial) => trial.state === state))
+    if (services === '') continue
+    return state === 'passed' ? `tried by ${services}` : `trial of ${services} ${stateWords[state]}`
+  }
+  return undefined
+}
+
+/** Leaves out the required trials that `trialSummaryText` accounts for. */
+export function summariesBesideTrials(
+  checks: readonly CheckSummary[] = [],
+  trials: readonly TrialSummary[] = [],
+): readonly CheckSummary[] {
+  const told = new Set<string>(
+    trials.flatMap(({ state }) =>
+      state === 'missing' ? [] : state === 'inconclusive' ? ['missing', 'outdated'] : state,
+    ),
+  )
+  return checks.filter(({ name, state }) => name !== trialName || !told.has(state))
+}
+
+/** Says what to do about trials that failed or block. `correction` replaces the commands to revise and withdraw. */
+export function trialAdvice(change: ChangeView, correction?: string): readonly string[] {
+  if (!isOpen(change)) return []
+  const id = shortId(change.changeId)
+  const trials = shownTrials(change)
+  const blocking = trials.filter(({ required }) => required)
+  const failed = trials.filter(({ state }) => state === 'failed')
+  const unclear = blocking.filter(({ state }) => state === 'inconclusive')
+  const absent = blocking.filter(({ state }) => state === 'untried' || state === 'outdated')
+  const advice: string[] = []
+  if (failed.length > 0)
+    advice.push(...(correction === undefined ? correctingCommands(change) : [correction]))
+  const doubted = [...failed.filter(({ required }) => required), ...unclear]
+  if (doubted.length > 0) {
+    advice.push(
+      `If the fault is not in the change, the owner of ${servicesText(doubted)} can mend it and try again: add --recheck ${id} to the options of its agent or exec command.`,
+    )
+  }
+  if (absent.length > 0) {
+    advice.push(
+      `Ask the owner of ${servicesText(absent)} to turn trials on, or to look at its log (docs/trials.md).`,
+    )
+  }
+  if (unclear.length + absent.length > 0)
+    advice.push('Without a pass, only an emergency or a new policy gets past a required trial.')
+  return advice
+}
+
+/** The values of a rollback or a standing approval are not the author's to set. */
+function correctingCommands({ changeId, kind, paths }: ChangeView): readonly string[] {
+  const id = shortId(changeId)
+  const withdraw = `To withdraw it: countersign withdraw ${id}`
+  if (kind === 'rollback' || paths.some(isSystemPath)) return [withdraw]
+  const all = paths.length > 1 ? ', give all its paths again' : ''
+  return [`To correct it${all}: countersign revise ${id} --set PATH=VALUE`, withdraw]
+}

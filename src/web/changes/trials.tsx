@@ -1,0 +1,84 @@
+/** What the services found when they tried a change. It stands directly above the difference. */
+import {
+  escapeLine,
+  foldTrials,
+  shownTrials,
+  speaksAgainst,
+  trialAdvice,
+  trialsUnfoldedMax,
+  writeFinding,
+  type TrialRow,
+} from '../../client/review/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import { Badge, type Tone } from '../parts/badge.js'
+
+const toneOfState: Readonly<Record<TrialRow['state'], Tone>> = {
+  failed: 'bad',
+  warned: 'warn',
+  inconclusive: 'plain',
+  running: 'open',
+  outdated: 'plain',
+  passed: 'good',
+  untried: 'warn',
+}
+
+export function Trials({
+  change,
+  hasAdvice = false,
+}: {
+  readonly change: ChangeView
+  readonly hasAdvice?: boolean
+}) {
+  const rows = foldTrials(shownTrials(change))
+  if (rows.length === 0) return null
+  const folded = rows.slice(trialsUnfoldedMax)
+  const against = folded.filter(speaksAgainst).length
+  const advice = hasAdvice ? trialAdvice(change, 'Its author can revise or withdraw it.') : []
+  return (
+    <div class="trials" role="group" aria-label="Trials" aria-live="polite">
+      {rows.slice(0, trialsUnfoldedMax).map((row, at) => (
+        <Trial key={at} row={row} />
+      ))}
+      {folded.length > 0 && (
+        <details>
+          <summary>
+            {folded.length} more{against > 0 && `, ${against} with a failure or warnings`}
+          </summary>
+          {folded.map((row, at) => (
+            <Trial key={at} row={row} />
+          ))}
+        </details>
+      )}
+      {advice.length > 0 && <p class="quiet small">{advice.join(' ')}</p>}
+    </div>
+  )
+}
+
+/** The service's words are quoted, so that they cannot pass for the page's own. */
+function Trial({ row: { head, state, required, note, results } }: { readonly row: TrialRow }) {
+  if (state === 'untried' && !required)
+    return (
+      <p class="quiet small">
+        {head}. {note}
+      </p>
+    )
+  const tone = toneOfState[state]
+  return (
+    <div class={`notice ${tone}`}>
+      <p>
+        <Badge tone={tone}>{head}.</Badge> {note}
+      </p>
+      {results.map(({ verdict, findings, details }, at) => (
+        <blockquote key={at}>
+          {verdict !== undefined && <p>{escapeLine(verdict)}</p>}
+          {findings.map((finding, place) => (
+            <p key={place}>
+              <code>{escapeLine(writeFinding(finding))}</code>
+            </p>
+          ))}
+          {details !== undefined && <p class="quiet small">{escapeLine(details)}</p>}
+        </blockquote>
+      ))}
+    </div>
+  )
+}
