@@ -28,6 +28,7 @@ function answerOf(harness: StateMachineHarness, changeId: string): ChangeAnswer 
     actions,
     reports,
     checks: _checks,
+    trials: _trials,
     comments: _none,
     ...rest
   } = change

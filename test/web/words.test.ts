@@ -21,6 +21,9 @@ await t.test('each leaf of a history is a whole sentence', (t) => {
   t.equal(sentences.get('activated'), 'it takes effect: /prod/a, approved by bob, carol')
   t.equal(sentences.get('detected'), 'detector-2 blames it for errors and asks to roll it back')
   t.equal(sentences.get('rolled_back'), 'it is rolled back, requested by detector-1, detector-2')
+  const body = { name: 'trial', outcome: 'inconclusive', person: 'shop' }
+  const [tried] = harness.fields.map((fields) => leafSentence({ ...fields, type: 'checked', body }))
+  t.equal(tried, 'shop reports that the check trial cannot tell')
   t.end()
 })
 

@@ -68,11 +68,7 @@ export class Progress {
     const style = this.#log.remarkStyle
     const timing = change.timing && { timing: change.timing, warnings: change.timing.warnings }
     this.say(
-      trialLines(
-        change,
-        { style },
-        trials,
-      ),
+      trialLines(change, { style }, trials),
       explanationLines(change, {
         style,
         nowMs: this.#nowMs(),

@@ -58,16 +58,17 @@ export async function importPullRequest(
 
 function finish({ output }: Session, event: string, views: readonly ChangeView[], text = ''): void {
   const changes = views.map((change) => {
- const { changeId, state, revision, paths, contentDigest } = change
- return {
-    changeId,
-    state,
-    revision,
-    paths: paths.length,
-    contentDigest,
-    shortCode: shortCode(contentDigest),
- ...(change.trials && { trials: trialsForLog(change) }),
-  }})
+    const { changeId, state, revision, paths, contentDigest } = change
+    return {
+      changeId,
+      state,
+      revision,
+      paths: paths.length,
+      contentDigest,
+      shortCode: shortCode(contentDigest),
+      ...(change.trials && { trials: trialsForLog(change) }),
+    }
+  })
   output.result({ event, changes }, () =>
     changes.length === 0 ? [text] : doneLines({ changes, withdrawn: [] }),
   )
