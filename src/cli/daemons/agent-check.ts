@@ -1,13 +1,21 @@
 /** `countersign agent --check`: runs the plan's check on open changes. It writes none of the service's files. */
+import { readdir } from 'node:fs/promises'
+import path from 'node:path'
 import type { PolicyDocument } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../client/changes/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
-import { Runner, type Plan, type RunnerEvent } from '../../daemons/file-agent/index.js'
+import {
+  Runner,
+  whyNotConfined,
+  type Plan,
+  type RunnerEvent,
+} from '../../daemons/file-agent/index.js'
 import { peekKeyFile } from '../local-files.js'
 import { failureJson } from '../output.js'
+import { agentSockets } from '../people/agent-sockets.js'
 import { defaultKeyFile } from '../people/own-key.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -32,12 +40,16 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
   const client = await session.client({ proven: true, requireIdentity: true })
   const keyFile = session.options.key ?? defaultKeyFile(session, author.person)
   const keyText = await peekKeyFile(session.resolve(keyFile))
+  const confinement = { hidden: await findKeyPlaces(session, plan, keyFile) }
+  const why = await whyNotConfined(confinement, environment.variables)
+  output.warn(why === undefined ? confinedWarning : unconfinedWarning(why))
   const { stop, done } = session.abortOnInterrupt()
   const runner = new Runner({
     client,
     author,
     signer,
     keyText,
+    confinement: why === undefined ? confinement : undefined,
     plan: { ...plan, check },
     variables: environment.variables,
     signal: stop.signal,
@@ -68,6 +80,37 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
   }
 }
 
+const trialAdvice =
+  'A trial is isolated: add `trial: true` to the plan of an invited service. See docs/checks.md#move-to-a-trial'
+
+const confinedWarning = `This check is only partly isolated. Its command runs on unapproved content, and can use the network and read this machine's files, except the runner's keys. ${trialAdvice}`
+
+function unconfinedWarning(why: string): string {
+  return `This check is not isolated. Its command runs on unapproved content, and can write files, use the network and read the runner's keys. ${escapeLine(why)} ${trialAdvice}`
+}
+
+/** The rest of the cluster folder stays visible, because a script may use it to read the change. */
+const privateNames = /^(?:people|sealed|trial-keys|nodes|cache)$|\.key\.pem$|\.identity$/
+
+async function findKeyPlaces(
+  session: Session,
+  { identityFile }: Plan,
+  keyFile: string,
+): Promise<readonly string[]> {
+  const { directory, options, environment } = session
+  const { HOME, COUNTERSIGN_IDENTITY } = environment.variables
+  const names = await readdir(directory).catch(() => [])
+  return [
+    keyFile,
+    identityFile,
+    COUNTERSIGN_IDENTITY,
+    options.passphraseFile,
+    ...agentSockets(environment.variables),
+    HOME && path.join(HOME, '.ssh'),
+    ...names.filter((name) => privateNames.test(name)).map((name) => path.join(directory, name)),
+  ].flatMap((file) => (file === undefined || file === '' ? [] : session.resolve(file)))
+}
+
 /** A mistyped name would otherwise look like a runner with nothing to do. An error here is left to the runner. */
 async function isRequired(
   client: CountersignClient,
@@ -84,6 +127,10 @@ async function isRequired(
 
 function printEvent(session: Session, check: string, event: RunnerEvent, options: Options): void {
   const { output, environment } = session
+  if (event.kind === 'unconfined') {
+    output.warn(unconfinedWarning('With the active values, it works only without bubblewrap.'))
+    return
+  }
   if (event.kind !== 'signed') {
     const [name, about, line] =
       event.kind === 'away'

@@ -2,6 +2,7 @@
  * Renders the configuration into the files of a service and reloads it, or tries open changes on such files. It can also
  * run another installer: daemons/kubernetes/apply/ is one.
  */
+export { whyNotConfined } from './check/confined-command.js'
 export { appendFindings } from './check/findings.js'
 export { variablesFor } from './check/folder.js'
 export { quotesKey } from './check/local-files.js'

@@ -43,6 +43,7 @@ export interface Plan {
   readonly release?: ReleasePlan
   /** The content of the service's identity file. If absent, sealed values stay sealed. */
   readonly identities?: string
+  readonly identityFile?: string
   readonly memory: string
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
@@ -160,7 +161,10 @@ export async function readPlan(file: string): Promise<Plan> {
     files,
     memory,
     prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
-    ...(identityFile !== undefined && { identities: await readTextFile(identityFile) }),
+    ...(identityFile !== undefined && {
+      identityFile,
+      identities: await readTextFile(identityFile),
+    }),
     ...running,
     ...(checkGiven !== undefined && {
       check: checkOf(new Fields(checkGiven, 'check'), folder, targets),

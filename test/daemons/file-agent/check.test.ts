@@ -14,9 +14,9 @@ import type { JsonObject } from '../../../src/signing/index.js'
 const cluster = await checkedCluster(t)
 const { at, client, cs, csWith, signed, propose, approve, put, change, checkOf } = cluster
 
-/** A validator that refuses "bad" and the sum 5, quotes the file, and waits while the file says "slow". */
+/** A validator that refuses "bad" and the sum 5, quotes the file, and waits while the file says "slow". It logs proposals. */
 const validator = `#!/bin/sh
-cat shop.conf >> '${at('seen')}'
+case $CHECK_CHANGE in *[!0]*) cat shop.conf ;; esac >> '${at('seen')}'
 { pwd; ls -ld .; ls; env; } > '${at('place')}'
 while grep -q slow shop.conf && [ ! -e '${at('go')}' ]; do echo $$ > '${at('slow')}'; sleep 0.05; done
 if grep -q -e bad -e 'a=2 b=3' shop.conf; then echo "$PWD/shop.conf: cannot use $(cat shop.conf)" >&2; exit 1; fi
@@ -113,7 +113,13 @@ await t.test('no value gets the key or another local file into a result', async 
     [`echo "unknown directive $(cat '${at('local.txt')}') in ${at('local.txt')}:1"`, withheld],
     ['echo ./shop.conf:1: no /no/file', 'sh failed with exit code 1: ./shop.conf:1: no /no/file'],
   ] as const) {
-    await plan({ run: JSON.stringify(['sh', '-c', `${script}; exit 1`]) })
+    await plan({
+      run: JSON.stringify([
+        'sh',
+        '-c',
+        `touch '${at('cache')}' || exit 1; grep -q include shop.conf || exit 0; ${script}; exit 1`,
+      ]),
+    })
     const { stdout } = await agent(client, '--recheck', id)
     t.equal((await resultOf(id))?.text, text, script)
     t.equal(stdout, `fail ${id.slice(0, 8)} revision 1: ${text}\n`)

@@ -1,26 +1,21 @@
 /** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
 import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { isAtOrBelow } from '../../../approval/index.js'
-import { CountersignError } from '../../../base/errors.js'
 import { badInput } from '../../../base/failures.js'
 import type { OpenedRevision } from '../../../client/index.js'
 import type { ReportedFinding } from '../../../client/review/index.js'
 import type { Json } from '../../../signing/index.js'
+import { hasMadeUpWord } from '../../made-up/index.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
-import {
-  contentOf,
-  emptyRefusal,
-  isEmptyByMistake,
-  openValues,
-  renderFiles,
-} from '../render-files.js'
 import { chooseResults, publishResult } from './findings.js'
 import { inFolder, variablesFor } from './folder.js'
+import { noChange, type Launch, type Launcher } from './launcher.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
 import { written } from './open-change.js'
-import { cleanLines, plainText } from './output-text.js'
+import { cleanLines, plainText, shortened } from './output-text.js'
 import { readSarif } from './read-sarif.js'
-import { runCommand } from './run-command.js'
+import { render, renderAfter, type Rendered } from './render.js'
 import {
   choiceName,
   choicesToTry,
@@ -35,6 +30,7 @@ interface CheckSubject {
   readonly change: OpenedRevision
   /** The open changes that it depends on, in the order in which they would take effect. */
   readonly earlier: readonly OpenedRevision[]
+  /** The active values. */
   readonly values: Values
 }
 
@@ -57,6 +53,7 @@ interface CheckContext {
   readonly variables: Readonly<NodeJS.ProcessEnv>
   /** The content of the runner's key file, or '' if an ssh-agent holds the key. */
   readonly keyText: string
+  readonly launcher: Launcher
   readonly signal: AbortSignal
 }
 
@@ -133,24 +130,96 @@ function isRead({ files }: Plan, at: string): boolean {
 }
 
 async function checkValues(
-  { plan, variables, keyText, signal }: CheckContext,
-  { change }: CheckSubject,
+  context: CheckContext,
+  { change, values: active }: CheckSubject,
   values: Values,
   before: Values,
 ): Promise<CheckOutcome> {
+  const { plan, launcher } = context
   const rendered = await renderAfter(plan, values, before)
   if (typeof rendered === 'string') {
     const text = `The files cannot be rendered: ${rendered}`
     return { passed: false, text, output: [], isConfidential: false }
   }
+  const unseen = [...rendered.replaced.keys()].filter(
+    (at) => !isDeepStrictEqual(before.get(at), values.get(at)),
+  )
+  const whole = unseen.find((at) => rendered.opaque.includes(at))
+  if (whole !== undefined) throw cannotTell(`${whole} is sealed whole.`)
+  const approved = await render(plan, active)
+  const launch = await launcher.launchFor(typeof approved === 'string' ? [] : approved.contents)
+  const { changeId, revision } = change.body
+  const named = { CHECK_CHANGE: changeId, CHECK_REVISION: String(revision) }
+  const outcome = await checkRendered(context, { launch, change, named, rendered, values })
+  if (outcome.passed) return { ...outcome, text: outcome.text + standInNote(rendered, unseen) }
+
+  // The comparison gets the same stand-ins, or a new secret would look like the author's mistake.
+  const usual = await render(plan, new Map([...active, ...rendered.replaced]))
+  const compared =
+    typeof usual === 'string' || usual.empty.length > 0
+      ? undefined
+      : await checkRendered(context, {
+          launch,
+          change,
+          named: noChange,
+          rendered: usual,
+          values: active,
+        }).catch(() => undefined)
+  if (compared?.passed === true) return outcome
+  const complaint = complaintOf(outcome)
+  const isAlike =
+    compared !== undefined && withoutNumbers(complaintOf(compared)) === withoutNumbers(complaint)
+  const [sealed] = rendered.replaced.keys()
+  if (sealed !== undefined && (isAlike || hasMadeUpWord(complaint))) {
+    throw cannotTell(
+      `the cause may be the stand-in for a sealed value, such as ${sealed}.${compared ? ' The active values fail too.' : ''} ${shortened(outcome.text, quotedBytesMax)}`,
+    )
+  }
+  return compared === undefined
+    ? outcome
+    : { ...outcome, text: `${outcome.text} (The active values fail too.)` }
+}
+
+const quotedBytesMax = 600
+
+/** A fail would blame the author, and a pass would let an unchecked change through, so neither is signed. */
+function cannotTell(why: string): Error {
+  return badInput(
+    `Cannot tell: ${why}`,
+    'To check with the real secrets, add the identity file of the service to the plan: identity: <file>. To decide by hand, use `countersign report-check`.',
+  )
+}
+
+/** Line numbers, times and process ids differ between two runs that fail for one reason. */
+const withoutNumbers = (text: string): string => text.replace(/\d+/g, '')
+
+function complaintOf({ output, findings = [] }: CheckOutcome): string {
+  return [...output, ...findings.map(({ message }) => message).sort()].join('\n')
+}
+
+function standInNote({ replaced }: Rendered, unseen: readonly string[]): string {
+  if (replaced.size === 0) return ''
+  const note = ` Stand-ins: ${counted(replaced.size, 'secret')}.`
+  return unseen.length === 0 ? note : `${note} Sealed, and so not checked: ${unseen.join(', ')}.`
+}
+
+interface Attempt {
+  readonly launch: Launch
+  readonly change: OpenedRevision
+  /** The variables that name the change to the command. */
+  readonly named: Readonly<Record<string, string>>
+  readonly rendered: Rendered
+  readonly values: Values
+}
+
+async function checkRendered(
+  { plan, variables, keyText, signal }: CheckContext,
+  { launch, change, named, rendered, values }: Attempt,
+): Promise<CheckOutcome> {
   const { program, parameters } = plan.check
   const ran = await inFolder(plan.check, rendered.contents, async (folder) => {
-    const given = {
-      ...variablesFor(variables, folder),
-      CHECK_CHANGE: change.body.changeId,
-      CHECK_REVISION: String(change.body.revision),
-    }
-    const run = await runCommand(plan.check, { folder, variables: given, signal })
+    const given = { ...variablesFor(variables, folder), ...named }
+    const run = await launch({ folder, variables: given, signal })
     const results = readSarif(run.stdout ?? '', folder)
     const total = run.ending === 'trouble' ? 0 : (results?.length ?? 0)
     const chosen = rendered.hasSecrets
@@ -192,43 +261,4 @@ async function checkValues(
       : `: ${lines.map((line) => line.trim()).join(' | ')}`
   if (ending === 'trouble') throw badInput(said + quote, 'See check.run in the plan.')
   return { passed, text: said + quote, output: lines, isConfidential }
-}
-
-interface Rendered {
-  /** In the order of the plan's files. */
-  readonly contents: readonly Uint8Array[]
-  readonly hasSecrets: boolean
-  /** The positions of the files that are empty although the plan does not allow that. */
-  readonly empty: readonly number[]
-}
-
-/** Also returns a reason if a file loses all its content, which the agent would refuse. */
-async function renderAfter(
-  plan: CheckPlan,
-  values: Values,
-  before: Values,
-): Promise<Rendered | string> {
-  const rendered = await render(plan, values)
-  if (typeof rendered === 'string' || rendered.empty.length === 0) return rendered
-  const former = await render(plan, before)
-  if (typeof former === 'string') return rendered
-  const emptied = rendered.empty.find((at) => !former.empty.includes(at))
-  return emptied === undefined ? rendered : emptyRefusal(plan.check.names[emptied] ?? '').message
-}
-
-/** Returns the reason if the agent could not write the files either. It names paths, and never a value. */
-async function render(plan: Plan, sealed: Values): Promise<Rendered | string> {
-  try {
-    const files = renderFiles(plan, await openValues(plan, { revision: 0, values: sealed }))
-    return {
-      contents: files.map(contentOf),
-      hasSecrets: files.some(({ hasSecret }) => hasSecret),
-      empty: files.flatMap((file, at) => (isEmptyByMistake(file) ? [at] : [])),
-    }
-  } catch (thrown) {
-    // Loops can multiply a value beyond the longest string.
-    if (thrown instanceof RangeError) return 'a file would be too large.'
-    if (thrown instanceof CountersignError) return thrown.message
-    throw thrown
-  }
 }

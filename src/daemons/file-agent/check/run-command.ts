@@ -11,9 +11,13 @@ export interface CommandRun {
   readonly output: string
   /** Its stdout alone, up to `stdoutLengthMax`. Absent if it did not start. */
   readonly stdout?: string
+  /** Absent unless it exited by itself. */
+  readonly code?: number
 }
 
-interface CommandPlace {
+export type CheckCommand = Pick<Check, 'program' | 'parameters' | 'timeoutMs'>
+
+export interface CommandPlace {
   readonly folder: string
   readonly variables: Readonly<NodeJS.ProcessEnv>
   /** Aborting kills the command, and the run is `trouble`. */
@@ -30,7 +34,7 @@ const drainMs = 1000
 const stdoutLengthMax = 8 * 2 ** 20
 
 export function runCommand(
-  { program, parameters, timeoutMs }: Pick<Check, 'program' | 'parameters' | 'timeoutMs'>,
+  { program, parameters, timeoutMs }: CheckCommand,
   { folder, variables, signal }: CommandPlace,
 ): Promise<CommandRun> {
   if (signal.aborted) return Promise.resolve({ ending: 'trouble', how: 'was stopped', output: '' })
@@ -54,7 +58,7 @@ export function runCommand(
     }
     const endWith = (ending: CommandRun['ending'], how: string): void => {
       if (end !== undefined) return
-      end = { ending, how }
+      end = { ending, how, ...(child.exitCode !== null && { code: child.exitCode }) }
       killGroup(child.pid)
       clearTimeout(timer)
       timer = setTimeout(finish, drainMs)
@@ -70,14 +74,8 @@ export function runCommand(
       endWith('trouble', `could not be started: ${error.message}`)
     })
     child.once('exit', (code, killer) => {
-      if (code === 0) endWith('passed', 'passed')
-      else if (code === null) {
-        endWith(
-          troubleSignals.has(killer ?? '') ? 'trouble' : 'failed',
-          `ended with ${killer ?? ''}`,
-        )
-      } else if (troubleCodes.has(code)) endWith('trouble', `could not run (exit code ${code})`)
-      else endWith('failed', `failed with exit code ${code}`)
+      const { ending, how } = endingOf(code, killer ?? '')
+      endWith(ending, how)
     })
     child.once('close', finish)
     child.stdout.on('data', (text: string) => {
@@ -89,6 +87,19 @@ export function runCommand(
       })
     }
   })
+}
+
+export function endingOf(code: number | null, killer: string): Pick<CommandRun, 'ending' | 'how'> {
+  if (code === 0) return { ending: 'passed', how: 'passed' }
+  if (code === null) {
+    return {
+      ending: troubleSignals.has(killer) ? 'trouble' : 'failed',
+      how: `ended with ${killer}`,
+    }
+  }
+  return troubleCodes.has(code)
+    ? { ending: 'trouble', how: `could not run (exit code ${code})` }
+    : { ending: 'failed', how: `failed with exit code ${code}` }
 }
 
 export function killGroup(leader: number | undefined): void {

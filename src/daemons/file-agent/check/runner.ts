@@ -15,7 +15,9 @@ import type { CheckResultView } from '../../../state-machine/index.js'
 import { readingOf } from '../layouts-above.js'
 import { linkFor, type CheckPlan } from '../read-plan.js'
 import { checkFiles, type CheckOutcome } from './check-files.js'
+import type { Confinement } from './confined-command.js'
 import { appendFindings } from './findings.js'
+import { Launcher } from './launcher.js'
 import { openWithAwaited } from './open-change.js'
 import { shortened } from './output-text.js'
 import { coveringPaths, readLatestValues } from './read-values.js'
@@ -27,6 +29,8 @@ export type RunnerEvent =
   | { readonly kind: 'trouble'; readonly changeId: string; readonly error: CountersignError }
   /** Reported once per outage. */
   | { readonly kind: 'away'; readonly error: CountersignError }
+  /** The command does not work under bubblewrap with the active values, and runs without it. */
+  | { readonly kind: 'unconfined' }
 
 export interface RunnerOptions {
   readonly client: CountersignClient
@@ -35,6 +39,8 @@ export interface RunnerOptions {
   readonly signer: AsyncSigner
   /** The content of the signer's key file. Output that quotes it is never signed. */
   readonly keyText?: string
+  /** If absent, the command has all the rights of the runner. */
+  readonly confinement?: Confinement | undefined
   readonly variables: Readonly<NodeJS.ProcessEnv>
   /** Aborting kills the commands that run. Their results are not signed. */
   readonly signal: AbortSignal
@@ -69,6 +75,7 @@ const retryMs = { first: 5_000, most: 300_000 }
 
 export class Runner {
   readonly #options: RunnerOptions
+  readonly #launcher: Launcher
   /** By change id, oldest first. */
   readonly #jobs = new Map<string, Job>()
   /** Runs that have not ended. Some may belong to a job that was dropped. */
@@ -84,7 +91,18 @@ export class Runner {
   #wake = new AbortController()
 
   constructor(options: RunnerOptions) {
+    const { plan, confinement, variables, signal, report } = options
+    const onUnconfined = (): void => {
+      report({ kind: 'unconfined' })
+    }
     this.#options = options
+    this.#launcher = new Launcher({
+      check: plan.check,
+      confinement,
+      variables,
+      signal,
+      onUnconfined,
+    })
   }
 
   /** Runs until the signal aborts, or an error occurs that waiting cannot mend. */
@@ -228,7 +246,10 @@ export class Runner {
     if (!replaces && !this.#isWaiting(before)) return
     const { basedOn, values } = this.#snapshotAfter(how.seenAt)
     const subject = { values: await values, change: opened, earlier }
-    const checked = await checkFiles({ plan, variables, keyText, signal }, subject)
+    const checked = await checkFiles(
+      { plan, variables, keyText, launcher: this.#launcher, signal },
+      subject,
+    )
     const { findings = [], findingsTotal = 0 } = checked
     const text = appendFindings(shortened(checked.text, textBytesMax), findings, findingsTotal)
     const outcome = { ...checked, text }
