@@ -20,7 +20,13 @@ import {
 } from './cluster.js'
 import { isSame, type Sides } from './compare-fields.js'
 import { Globs } from './globs.js'
-import { describeGroup, describeKey, describePerson, keySubject } from './identities.js'
+import {
+  describeFirstTrialKey,
+  describeGroup,
+  describeKey,
+  describePerson,
+  keySubject,
+} from './identities.js'
 import { describeService, describeSignal } from './monitoring.js'
 import { describePolicies, type PolicyEdit } from './policies.js'
 import { describeFreeze, describeReaders } from './restrictions.js'
@@ -34,7 +40,7 @@ import {
   type Sentence,
 } from './sentence.js'
 import { describeStanding } from './standing.js'
-import { features } from '../approval/index.js'
+import { features, isTrialKey, type Person, type PersonKey } from '../approval/index.js'
 
 export interface DocumentEdit extends Sides<Json> {
   readonly path: Path
@@ -55,10 +61,21 @@ export function describeDocuments(
   })
   const policies = documents.filter(({ kind }) => kind === 'policy') as unknown as PolicyEdit[]
   const ofPolicies = describePolicies(policies, context, globs)
+  const newPeople = new Map(
+    documents
+      .filter(({ kind, before }) => kind === 'person' && before === undefined)
+      .map(({ name, after }) => [name, after as unknown as Person]),
+  )
   return new Map(
     documents.map((edit) => {
       const { path, kind, name } = edit
       if (kind === 'policy') return [path, ofPolicies.get(name) ?? []]
+      const key =
+        kind === 'key' && edit.before === undefined
+          ? (edit.after as unknown as PersonKey)
+          : undefined
+      if (key !== undefined && isTrialKey(key, newPeople.get(key.person)))
+        return [path, describeFirstTrialKey(key)]
       const describe = describers[kind] as Describer<Json>
       return [path, sentencesAbout(...describe(edit, context, globs))]
     }),

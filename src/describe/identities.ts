@@ -13,7 +13,16 @@ import {
 } from './compare-fields.js'
 import type { Globs } from './globs.js'
 import { nameText } from '../approval/plan-text.js'
-import { clause, counted, insteadOf, listed, unmarked, type Clause } from './sentence.js'
+import {
+  clause,
+  counted,
+  insteadOf,
+  listed,
+  sentencesAbout,
+  unmarked,
+  type Clause,
+  type Sentence,
+} from './sentence.js'
 
 const kinds = { human: 'a human', agent: 'an AI agent or pipeline', service: 'a service' }
 
@@ -128,6 +137,13 @@ const keyWording: Wording<PersonKey> = {
 
 export function describeKey({ before, after }: Sides<PersonKey>): readonly Clause[] {
   return compareFields(keyWording, before, after)
+}
+
+/** The sentence about the new service already says that it gains access, so its trial key is no further finding. */
+export function describeFirstTrialKey(key: PersonKey): readonly Sentence[] {
+  return sentencesAbout(keySubject(key), [
+    clause('is its trial key, and can only read and sign the results of trials and checks'),
+  ])
 }
 
 export function describeGroup({ before, after }: Sides<Group>): readonly Clause[] {

@@ -11,6 +11,7 @@ import { durationMs } from '../approval/forms/duration.js'
 import { zoneText } from '../approval/forms/zone.js'
 import { linesAt } from '../approval/rules/quorum.js'
 import { keepsTicket } from '../approval/rules/tickets.js'
+import { trialName } from '../approval/rules/trials.js'
 import type { Duration, Id } from '../approval/types.js'
 import {
   compareFields,
@@ -306,16 +307,26 @@ function originClause(
   )
 }
 
+/** One service's trial does not stand in for another's, so "or" would mislead. */
+export function signersText({ name, by }: RuleCheck): string {
+  return name === trialName && by.length > 1
+    ? `${by.join(', ')} (each service with a scope must pass the changes that reach it)`
+    : listed(by, 'or')
+}
+
 const checks: FieldWording<readonly RuleCheck[]> = items<RuleCheck>(
   ({ name }) => name,
   (name, before, after) => {
     if (after === undefined) return [clause(`no longer requires the check ${name}`, 'safeguard')]
     if (before === undefined) {
-      return [clause(`requires the check ${name}, signed by ${listed(after.by, 'or')}`)]
+      return [clause(`requires the check ${name}, signed by ${signersText(after)}`)]
     }
     const by = names(
       (services) => clause(`${services} can pass the check ${name}`, 'access'),
-      (services) => clause(`${services} can no longer sign the check ${name}`),
+      (services) =>
+        name === trialName
+          ? clause(`no longer requires the trial of ${services}`, 'safeguard')
+          : clause(`${services} can no longer sign the check ${name}`),
     )
     return compareFields({ by }, before, after)
   },

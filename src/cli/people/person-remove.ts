@@ -75,6 +75,10 @@ function planOf(
         ({ name }) =>
           `${id} stays listed in ${name}. That group has a veto, so leaving it would delay this change. A removed person cannot use the veto.`,
       ),
+      ...policiesCheckedBy(found, id).map(
+        (name) =>
+          `The policy ${name} still names ${id} under \`checks\`. Changes that need its result will wait until you take it out there.`,
+      ),
       ...readers.map(
         (name) =>
           `/sys/readers/${name} still lists ${id}. Remove the name there in a separate change.`,
@@ -88,4 +92,12 @@ function planOf(
       readers,
     },
   }
+}
+
+function policiesCheckedBy({ governed }: Governance, id: string): readonly string[] {
+  return [...governed.policies()]
+    .filter(({ document }) =>
+      document.rules.some(({ checks }) => checks?.some(({ by }) => by.includes(id))),
+    )
+    .map(({ name }) => name)
 }

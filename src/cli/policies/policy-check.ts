@@ -1,6 +1,5 @@
 import type { Command } from 'commander'
 import {
-  canSignChecks,
   decodeGenesis,
   featureLevelMax,
   governedBy,
@@ -19,6 +18,7 @@ import { encodeCanonical, sha256Hex, type Json } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../governed-documents.js'
 import { readDocument } from '../../formats/index.js'
+import { checkRemarks } from './check-remarks.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
 import { rolloutRemarks, type PolicyRemark } from './rollout-remarks.js'
 import { ignoring, unlessRefused, usage, withAdvice } from '../../base/failures.js'
@@ -171,20 +171,6 @@ function ticketRemarks({ rules }: PolicyDocument): PolicyRemark[] {
         field: 'ticket',
         message: `${prefix} also allows ${prefix}-other: end the prefix with a slash or another separator`,
       })),
-  )
-}
-
-function checkRemarks(governed: Governed, policy: PolicyDocument): PolicyRemark[] {
-  return policy.rules.flatMap(({ id, checks = [] }) =>
-    checks.flatMap(({ name, by }) => {
-      const unable = by.filter((service) => !canSignChecks(governed, service))
-      const effect = unable.length === by.length ? `, so no change can pass ${name}` : ''
-      return unable.map((service) => ({
-        rule: id,
-        field: 'checks',
-        message: `${service} is not active or has no active key with the use \`check\`${effect}`,
-      }))
-    }),
   )
 }
 

@@ -6,6 +6,7 @@ import {
   type Line,
   type Rule,
 } from '../../approval/index.js'
+import { signersText } from '../../describe/index.js'
 
 type RuleFact = readonly [name: string, text: string]
 
@@ -28,7 +29,8 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
         ['', `${allOf(instead)} instead, after ${stood} in the cluster ${from}`] as const,
     ),
     ...(rule.checks ?? []).map(
-      ({ name, by }) => ['check', `${name} must pass, signed by ${by.join(' or ')}`] as const,
+      ({ name, by }) =>
+        ['check', `${name} must pass, signed by ${signersText({ name, by })}`] as const,
     ),
     ['ticket', rule.ticket && ticketText(rule.ticket)],
     ['notify', rule.notify?.join(', ')],

@@ -9,6 +9,7 @@ import {
 } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { RequiredApprovalView } from '../../queries/index.js'
+import { signersText } from '../../describe/index.js'
 import { escapeLine } from './escape.js'
 
 interface ApprovalGroup {
@@ -81,7 +82,8 @@ export function needText(rule: Rule, tier: Tier | undefined, kind: ChangeKind = 
   })
   if (rule.keys !== undefined) parts.push('only with device-bound keys')
   const checks = (kind === 'config' ? (rule.checks ?? []) : []).map(
-    ({ name, by }) => `the check ${escapeLine(name)} by ${by.map(escapeLine).join(' or ')}`,
+    ({ name, by }) =>
+      `the check ${escapeLine(name)} by ${signersText({ name, by: by.map(escapeLine) })}`,
   )
   return [parts.length === 0 ? 'no approvals' : parts.join(', '), ...checks].join(', and ')
 }

@@ -1,6 +1,6 @@
 // @slow
 /** The life of a service's trial key: it comes with `join`, can be replaced and revoked, and cannot report. */
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
@@ -47,15 +47,22 @@ async function ask(who: string, options = ''): Promise<Started & { readonly line
 
 /** Returns the ids of the keys of shop that are acknowledged and not revoked. */
 async function validKeys(): Promise<Set<string>> {
-  const { data } = JSON.parse(await run('people --json')) as {
-    data: { people: { id: string; keys: { keyId: string; status: string; state: string }[] }[] }
+  const { result } = JSON.parse(await run('people --json')) as {
+    result: { people: { id: string; keys: { keyId: string; status: string; state: string }[] }[] }
   }
-  const keys = data.people.find(({ id }) => id === 'shop')?.keys ?? []
+  const keys = result.people.find(({ id }) => id === 'shop')?.keys ?? []
   return idsOf(...keys.filter(({ status, state }) => status === 'active' && state !== 'pending'))
 }
 
 const idsOf = (...keys: { readonly keyId: string }[]): Set<string> =>
   new Set(keys.map(({ keyId }) => keyId))
+
+function remarksOn(glob: string, name: string): Promise<string> {
+  const need = [{ group: 'operators', count: 2 }]
+  const rule = { id: 'tried', paths: [glob], need, checks: [{ name, by: ['shop'] }] }
+  writeFileSync(path.join(homes.folderOf('team'), 'tried.yaml'), JSON.stringify({ format: 1, rules: [rule] }))
+  return run('policy check tried.yaml')
+}
 
 await run(`init --example --node node-1=${loopbackHosts(1).join()}`)
 homes.start('team', wordsOf('node --config c/nodes/node-1/node.json'))
@@ -111,6 +118,15 @@ await t.test('both keys read, and only the other one reports and takes turns', a
   }
 })
 
+await t.test(
+  'policy check finds a required trial that would never be asked for or given',
+  async (t) => {
+    t.notMatch(await remarksOn('/prod/**', 'trial'), 'shop')
+    t.match(await remarksOn('/staging/**', 'trial'), 'no path in the scope of shop')
+    t.match(await remarksOn('/prod/**', 'trail'), 'only for a check named trial')
+  },
+)
+
 await t.test('a lost trial key is replaced, and the other key stays', async (t) => {
   rmSync(trialKeyFileOf(folderOf('shop'), 'shop'))
   const join = await ask('shop', '--uses check')
@@ -125,6 +141,7 @@ await t.test('a revoked trial key stops no unit, and the advice brings a new one
   const text = await carry(`key revoke ${(await trialKeyIn('shop')).keyId}`)
   t.match(text, 'countersign invite shop --uses check')
   t.notMatch(text, 'It revokes')
+  t.match(await remarksOn('/prod/**', 'trial'), 'shop has no trial key')
   const join = await ask('shop', '--uses check')
   await carry('key add shop')
   await textOf(join)
