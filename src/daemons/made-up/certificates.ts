@@ -8,6 +8,7 @@ import {
 } from 'node:crypto'
 import { element, elementsIn, pemOf, sequence, tags } from './der.js'
 
+let certificate: string | undefined
 let pair: KeyPairKeyObjectResult | undefined
 
 /** RSA is the one type that TLS, SSH and most libraries for tokens all take. */
@@ -40,7 +41,9 @@ export const madeUpKey = (): string =>
 export const madeUpPublicKey = (): string => pemOf('PUBLIC KEY', publicDer())
 
 /** The certificate is its own CA, so it also serves as a CA bundle. */
-export function madeUpCertificate(): string {
+export const madeUpCertificate = (): string => (certificate ??= makeCertificate())
+
+function makeCertificate(): string {
   const names = sequence(element(tags.dnsName, localhost), element(tags.address, hex('7f000001')))
   const extensions = sequence(
     sequence(basicConstraints, element(tags.octets, isAuthority)),

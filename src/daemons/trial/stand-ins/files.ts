@@ -17,6 +17,8 @@ export interface FileStandIn {
   readonly isAssumed?: boolean
 }
 
+const standInsMax = 2000
+
 type Credential = Extract<FoundPath, { role: 'credential' }>
 
 interface Context {
@@ -55,11 +57,15 @@ export async function fileStandIns(
       ).every(Boolean),
   }
   const found = new Map<string, FileStandIn>()
+  const done = new Set<string>()
   for (const one of [
     ...credentials,
     ...paths.filter(({ role }) => role === 'include' || role === 'input'),
   ]) {
     if (found.has(one.path) || host.holdsGiven(one.path) || (await host.isGiven(one.path))) continue
+    const key = `${isCredential(one) ? one.kind : one.role} ${one.path}`
+    if (done.has(key) || found.size >= standInsMax) continue
+    done.add(key)
     const standIns = await (isCredential(one)
       ? forCredential(one, context)
       : forInput(one, context))
@@ -149,12 +155,17 @@ async function forFolder(folder: Credential, context: Context): Promise<FileStan
 /** An empty file serves for a private one only if the active values show whether the program starts with that. */
 async function forInput(
   { path: file, spelling, role }: FoundPath,
-  { host, approved }: Context,
+  { host, approved, hasCredentials }: Context,
 ): Promise<FileStandIn[]> {
   if (await host.isVisible(file)) return []
   const isApproved = approved.has(file)
   const presence = await (isApproved ? presenceOf(file) : host.publicPresenceOf(file))
-  if (presence === 'missing' || (!isApproved && (await isMistyped(file, approved)))) return []
+  const mayBeElsewhere = !hasCredentials && /\.(p12|pfx|jks|der|keytab)$/.test(file)
+  if (
+    (presence === 'missing' && !mayBeElsewhere) ||
+    (!isApproved && (await isMistyped(file, approved)))
+  )
+    return []
   return [
     {
       path: file,

@@ -40,7 +40,7 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
   const host = new HostFiles(request.isVisible, given)
   const active = await survey(activeTexts, folders, host)
   const tried = texts === activeTexts ? active : await survey(texts, folders, host)
-  const hosts = hostsIn(tried.words, active.words)
+  const { hosts, certain } = hostsIn(tried.words, active.words)
   const addresses = addressesIn(tried.words)
   const named = await folderStandIns(tried, active, host)
   const defaults = await defaultFolders(programs, [
@@ -59,12 +59,12 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
   )
   const files = made.filter((one) => !taken.has(one.path)).slice(0, filesMax)
   const known = new Set([
-    ...hostsIn(active.words, active.words),
+    ...hostsIn(active.words, active.words).hosts,
     ...addressesIn(active.words),
     ...defaults,
   ])
   const assumed = [
-    ...hosts,
+    ...certain,
     ...addresses,
     ...named.assumed,
     ...files.flatMap((one) => (one.isAssumed === true ? one.spelling : [])),
@@ -85,7 +85,7 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
       ),
     ],
     counts: {
-      hosts: hosts.length,
+      hosts: certain.length,
       certificates,
       files: countOf(files) - certificates,
       folders: isSeen.filter((seen) => !seen).length,

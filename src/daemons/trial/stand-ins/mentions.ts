@@ -2,7 +2,8 @@
 import { hasMadeUpWord } from '../../made-up/index.js'
 import type { StandIns } from './find-stand-ins.js'
 
-const noNetwork = /network is unreachable|no route to host|E(NET|HOST)UNREACH/i
+const noNetwork =
+  /network is unreachable|no route to host|E(NET|HOST)UNREACH|EAI_AGAIN [a-z]|lookup [a-z]\S* on /i
 const noAnswer =
   /connection refused|ECONNREFUSED|(could not|cannot|can't|unable to|failed to) connect/i
 const otherKey =

@@ -14,7 +14,11 @@ const bindSetting =
 const fileEnding =
   /\.(html?|php|[cm]?js|css|json|ya?ml|toml|ini|conf|cfg|txt|log|pid|sock|pem|crt|key|types|rdb|aof|so|py|sh|lua|xml|png|ico|gz)$/
 
-export function hostsIn(words: readonly Word[], activeWords: readonly Word[]): string[] {
+/** A word that may be a host resolves too, which costs nothing. Only the `certain` ones are shown to people. */
+export function hostsIn(
+  words: readonly Word[],
+  activeWords: readonly Word[],
+): { hosts: string[]; certain: string[] } {
   const blocks = [
     ...new Set(
       [...activeWords, ...words].flatMap(({ text, namesBlock }) =>
@@ -24,10 +28,16 @@ export function hostsIn(words: readonly Word[], activeWords: readonly Word[]): s
   ].slice(0, blocksMax)
   const activeTexts = new Set(activeWords.map(({ text }) => text))
   const hosts = new Set<string>()
+  const certain = new Set<string>()
   for (const word of words) {
     if (hosts.size === hostsMax) break
     const { host, hasPort, isUrl } = placeIn(word.text)
-    if (!isHostName(host) || hosts.has(host) || host === 'localhost' || isTypoOf(host, 'localhost'))
+    if (
+      !isHostName(host) ||
+      certain.has(host) ||
+      host === 'localhost' ||
+      isTypoOf(host, 'localhost')
+    )
       continue
     // `http://orders` may mean a block of that name. If that is misspelt or gone, a host must not hide the mistake.
     if (
@@ -36,16 +46,22 @@ export function hostsIn(words: readonly Word[], activeWords: readonly Word[]): s
       blocks.some((name) => name === host || (!activeTexts.has(word.text) && isTypoOf(host, name)))
     )
       continue
-    if (hasPort || isUrl || isBareHost(word, host)) hosts.add(host)
+    if (!hasPort && !isUrl && !isBareHost(word, host)) continue
+    hosts.add(host)
+    const isNamed =
+      hostSetting.test(word.setting) &&
+      (word.isLast || host.includes('.') || word.setting.endsWith('host'))
+    if (hasPort || isUrl || isNamed) certain.add(host)
   }
-  return [...hosts]
+  return { hosts: [...hosts], certain: [...certain] }
 }
 
 function isBareHost({ text, setting, position, namesBlock }: Word, host: string): boolean {
   if (namesBlock || text.replace(/\.$/, '').length !== host.length) return false
-  if (host.includes('.')) return hostSetting.test(setting) || !fileEnding.test(host)
+  if (host.includes('.'))
+    return (hostSetting.test(setting) && position === 0) || !fileEnding.test(host)
   return (
-    hostSetting.test(setting) &&
+    (hostSetting.test(setting) || /^(sys)?log$/.test(setting)) &&
     position <= 1 &&
     !/^(on|off|yes|no|true|false|null|none|all|ssl|backup|down)$/.test(host)
   )
@@ -71,6 +87,6 @@ function placeIn(text: string): { host: string; hasPort: boolean; isUrl: boolean
   const isUrl = rest.length < text.length
   if (rest.includes(':') && isIP(rest) !== 0) return { host: rest, hasPort: false, isUrl }
   const [, inBrackets, name = '', port] =
-    /^(?:[^/]*@)?(?:\[([^\]]+)\]|([\w.-]+))(:[\d$])?/.exec(rest) ?? []
+    /^(?:[^/]*@)?(?:\[([^\]]+)\]|([\w.-]+))(:\d+\b|:\$)?/.exec(rest) ?? []
   return { host: inBrackets ?? name.replace(/\.$/, ''), hasPort: port !== undefined, isUrl }
 }

@@ -11,11 +11,14 @@ export interface Word {
   readonly position: number
   /** True for `orders` in `upstream orders {`. */
   readonly namesBlock: boolean
+  /** True if no further value follows after a space. */
+  readonly isLast: boolean
 }
 
 /** Text that is searched for hosts and paths, in characters. The rest gets no stand-ins. */
 export const textLengthMax = 4 * 1024 * 1024
 const wordLengthMax = 1024
+const wordsMax = 100_000
 
 /** Matches a comment, a word (which may hold `[::1]` or `${name}`), or a separator. */
 const token =
@@ -31,6 +34,7 @@ export function readWords(texts: readonly string[]): Word[] {
     .slice(0, textLengthMax)
   let [setting, label, position, isFirst] = ['', '', 0, true]
   for (const { 0: text, index } of whole.matchAll(token)) {
+    if (words.size === wordsMax) break
     if (/^[\n;{}#]/.test(text)) {
       isFirst = true
       // The items of a list may follow their name on lines of their own.
@@ -39,7 +43,7 @@ export function readWords(texts: readonly string[]): Word[] {
       continue
     }
     const rest = whole.slice(index + text.length, index + text.length + 40)
-    const isName = /^-{0,2}[a-z_][\w.-]*:?$/i.test(text)
+    const isName = /^-{0,2}[a-z_][\w.-]*(:[a-z]*)?$/i.test(text)
     const isAssigned = text.endsWith(':') || /^(["']:|[ \t]*=)/.test(rest)
     if (
       isName &&
@@ -50,7 +54,15 @@ export function readWords(texts: readonly string[]): Word[] {
     } else if (text !== '-' && text !== ':' && text.length <= wordLengthMax) {
       const namesBlock = isName && /^\s*\{/.test(rest)
       const key = `${setting}\n${label}\n${text}\n${namesBlock}`
-      if (!words.has(key)) words.set(key, { text, setting, label, position, namesBlock })
+      if (!words.has(key))
+        words.set(key, {
+          text,
+          setting,
+          label,
+          position,
+          namesBlock,
+          isLast: !/^[ \t]+\w/.test(rest),
+        })
       label = isName && !text.includes('.') ? wordsOf(text) : setting
       position += 1
     }

@@ -38,7 +38,7 @@ export async function survey(
       if (one.isBase && path.isAbsolute(one.path) && bases.size < basesMax) bases.add(one.path)
     const included: string[] = []
     for (const one of named) {
-      if (!isNew(JSON.stringify(one))) continue
+      if (paths.length === pathsMax || !isNew(JSON.stringify(one))) continue
       for (const file of await locate(one, [...bases], host)) {
         if (paths.length === pathsMax) break
         paths.push({
@@ -91,20 +91,16 @@ async function locate(
       file.split('/').length <= pathDepthMax,
   )
   const found: string[] = []
-  const possible: string[] = []
+
   for (const file of candidates) {
-    const presence = await host.publicPresenceOf(file)
+    const presence = file.includes('*') ? 'unknown' : await host.publicPresenceOf(file)
     if (file.includes('*')) found.push(...(await matchesOf(file, host)))
     else if (presence === 'folder' && named.role === 'include')
-      found.push(file, ...(await host.list(file)))
+      found.push(file, ...(await host.list(file)).filter((one) => !one.includes('/README')))
     else if (presence === 'file' || presence === 'folder' || (await host.isGiven(file)))
       found.push(file)
-    else if (presence === 'unknown') possible.push(file)
   }
-  return (
-    [found, possible].find((files) => files.length > 0) ??
-    candidates.filter((file) => !file.includes('*'))
-  )
+  return found.length > 0 ? found : candidates.filter((file) => !file.includes('*'))
 }
 
 async function matchesOf(pattern: string, host: HostFiles): Promise<string[]> {

@@ -39,6 +39,7 @@ await t.test('hosts are found in any format, and mistakes are no hosts', async (
     ['{"db":{"host":"pg"},"url":"amqp://a:b@queue/x"}', 'pg', 'queue'],
     ['shop = host=pg port=5432', 'pg'],
     ['proxy_pass http://cart/; index index.html;', 'cart'],
+    ['access_log syslog:server=logs; keys_zone=a:1m;\nbind :443 ssl crt a.pem', 'logs'],
     ['listen 80a; server 10.0.0.300:80; server locahost:80;'],
     ['upstream orders { } proxy_pass http://ordres;'],
   ]
