@@ -5,7 +5,8 @@ import type { StandIns } from './find-stand-ins.js'
 const noNetwork =
   /network is unreachable|no route to host|E(NET|HOST)UNREACH|EAI_AGAIN [a-z]|lookup [a-z]\S* on /i
 const noAnswer =
-  /connection refused|ECONNREFUSED|(could not|cannot|can't|unable to|failed to) connect/i
+  /connection refused|no servers? available|no live upstreams|ECONNREFUSED|(could not|cannot|can't|unable to|failed to) connect/i
+const noSyslog = /\/dev\/log\b.*no such file|\blogger\b.*no such file or directory \(errno/i
 const otherKey =
   /key values mismatch|private key does not match|inconsistencies between private key/i
 /** A program that does not know a setting would not know it with the real value either. */
@@ -22,7 +23,8 @@ export function mentionsStandIn(
   newSecrets: readonly string[] = [],
 ): boolean {
   if (unknownSetting.test(line)) return false
-  if (hasMadeUpWord(line) || noNetwork.test(line) || otherKey.test(line)) return true
+  if (hasMadeUpWord(line) || [noNetwork, noSyslog, otherKey].some((one) => one.test(line)))
+    return true
   // A host's name alone is no excuse: `invalid port in "db:99999"` is a real mistake.
   if (hosts.length > 0 && noAnswer.test(line)) return true
   const words = new Set(line.split(/[\s"'`,;:=()<>[\]\\]+/).map((word) => word.replace(/\.$/, '')))

@@ -29,8 +29,9 @@ export function hostsIn(
   const activeTexts = new Set(activeWords.map(({ text }) => text))
   const hosts = new Set<string>()
   const certain = new Set<string>()
+  const meantBlocks = new Map<string, boolean>()
   for (const word of words) {
-    if (hosts.size === hostsMax) break
+    if (hosts.size === hostsMax || meantBlocks.size === hostsMax) break
     const { host, hasPort, isUrl } = placeIn(word.text)
     if (
       !isHostName(host) ||
@@ -40,12 +41,13 @@ export function hostsIn(
     )
       continue
     // `http://orders` may mean a block of that name. If that is misspelt or gone, a host must not hide the mistake.
-    if (
-      isUrl &&
-      !hasPort &&
-      blocks.some((name) => name === host || (!activeTexts.has(word.text) && isTypoOf(host, name)))
-    )
-      continue
+    if (isUrl && !hasPort) {
+      const isMeant = (name: string): boolean =>
+        name === host || (!activeTexts.has(word.text) && isTypoOf(host, name))
+      const meansBlock = meantBlocks.get(host) ?? blocks.some(isMeant)
+      meantBlocks.set(host, meansBlock)
+      if (meansBlock) continue
+    }
     if (!hasPort && !isUrl && !isBareHost(word, host)) continue
     hosts.add(host)
     const isNamed =
