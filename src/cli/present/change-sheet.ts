@@ -212,6 +212,7 @@ export function wholeChangeLines(
           ...rollbackLines(change.wayBack, { ...options, isStaged }),
         ]
   const sections = [
+    trialLines(change, options),
     revokedKeyLines(change, style),
     previousLines(found),
     promotionLines(found, options),
@@ -231,10 +232,7 @@ export function wholeChangeLines(
     explanationSection(found, options),
   ]
   const review = reviewLines(reviewed, { style, detail, stage: change.state, approvers, notes })
-  return joinSections(
-    [review, trialLines(change, options), stateLines(found, approvers, options), ...sections],
-    detail,
-  )
+  return joinSections([review, stateLines(found, approvers, options), ...sections], detail)
 }
 
 /** `approvers` are the people whom the heading has named already. */

@@ -27,6 +27,9 @@ const colours = {
   untried: 'yellow',
 } as const satisfies Record<ShownTrial['state'], keyof Style>
 
+/** One service must not push the difference off an approver's screen. */
+const rowLinesMax = 8
+
 export function trialLines(
   change: ChangeView,
   { style, detail }: Options,
@@ -35,9 +38,16 @@ export function trialLines(
   const unfoldedMax = detail === 'whole' ? Infinity : trialsUnfoldedMax
   const isFolded = trials.filter(({ results }) => results.length > 0).length > unfoldedMax
   const show = `countersign show ${shortId(change.changeId)}`
+  const shortened = (lines: readonly string[]): readonly string[] =>
+    detail === 'whole' || lines.length <= rowLinesMax + 1
+      ? lines
+      : [
+          ...lines.slice(0, rowLinesMax),
+          `  ... ${lines.length - rowLinesMax} more lines: ${show} --verbose`,
+        ]
   return flatLines([
     foldTrials(trials, unfoldedMax).flatMap((row) => [
-      ...rowLines(row, style),
+      ...shortened(rowLines(row, style)),
       ...(row.state === 'running' ? [`  To see its verdict later: ${show}`] : []),
     ]),
     isFolded && style.dim(`To see every trial: ${show} --verbose`),

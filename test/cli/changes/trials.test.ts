@@ -73,7 +73,7 @@ await t.test(
     t.notMatch(first.stderr, 'countersign approve')
     t.match(
       await show(/change (\w+)/.exec(first.stdout)?.[1] ?? ''),
-      /PORT=x\n +! trial of web, error: "not a number"/,
+      /"x"\n +! trial of web, error: "not a number"/,
     )
     answerNext('web', 'pass', passed)
     const second = await importFile('PORT=80\nSIZE=2\n')
@@ -90,6 +90,7 @@ await t.test('a model gets the verdict with its proposal', async (t) => {
     title: 'A change',
     reason: 'Why not',
     prompt: 'Do it',
+    model: 'a-model',
     set: { '/prod/web/port': 3 },
   }
   const call = {
@@ -147,7 +148,7 @@ await t.test(
     for (const list of ['inbox', 'changes'])
       t.match((await cs(list, '--as', 'bob')).stdout, `${id.slice(0, 8)} trial of web failed`)
     await approve(id)
-    t.match(await show(id), /Trial of web failed.*ACTIVE/s, 'it only advises, and stays on record')
+    t.match(await show(id), /ACTIVE.*Trial of web failed/s, 'it only advises, and stays on record')
   },
 )
 
@@ -181,6 +182,9 @@ await t.test('many services are folded, and a failure comes first', async (t) =>
   for (const name of many) await answer(id, name, name === 'a5' ? 'fail' : 'pass', `By ${name}`)
   t.match(await show(id), /a5 failed.*By a2"\nTrial of a3, a4 passed\.\n.*--verbose/s)
   t.match(await show(id, '--verbose'), 'By a4')
+  await answer(id, 'a5', 'fail', `No.${'\nerror: again'.repeat(20)}`)
+  t.match(await show(id), '... 13 more lines', 'one service cannot fill the screen')
+  t.notMatch(await show(id, '--verbose'), 'more lines')
 })
 
 await t.test('a node can neither improve a result, nor move it', async (t) => {
@@ -245,7 +249,6 @@ await t.test('a required trial is shown once in each state, with its own advice'
   t.match(await show(id), /Required trial of web failed.*CHECK_FAILED.*countersign revise/s)
   t.notMatch(await show(id), '!! trial')
   t.notMatch((await cs('changes')).stdout, 'checks:')
-  t.comment(await show(id))
   await answer(id, 'web', 'pass', passed, ['/prod/web'])
   await approve(await propose('--set', '/prod/web/other=1'))
   t.match(await show(id), 'Required trial of web is outdated. Other values have changed')
