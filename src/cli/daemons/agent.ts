@@ -18,7 +18,13 @@ import { escapeLine } from '../terminal-text.js'
 import { runChecks } from './agent-check.js'
 import { findMemoryFile } from './service-state.js'
 import { failureText } from './failure-line.js'
-import { actAsService, claimUnitName, type JoinedService } from './as-service.js'
+import {
+  actAsService,
+  claimUnitName,
+  findService,
+  requireJoinedForTrials,
+  type JoinedService,
+} from './as-service.js'
 import { readTextFile } from '../../formats/index.js'
 
 interface Options extends ReaderOptions {
@@ -33,14 +39,21 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<file>', 'the plan: files, templates and reload command, or a release (YAML)')
     .option('--once', 'update the files or the release, or check the changes that wait, and exit')
     .option('--no-reload', 'write the files, but do not reload the service')
-    .addOption(checkOption('--check', "write nothing: run the plan's check on open changes"))
-    .addOption(checkOption('--recheck <change>', "run the plan's check on this change again"))
+    .addOption(
+      // A check tries the latest values, and not those of one unit.
+      new Option(
+        '--check',
+        "write nothing: run the plan's trial or check on open changes",
+      ).conflicts(['unit', 'label']),
+    )
+    .option('--recheck <change>', "run the plan's trial or check on this change again")
     .addHelpText('after', remarks)
     .action(async (file: string, options: Options) => {
       const { reload } = options
       const session = open()
-      const { reload: planned, ...writing } = await readPlan(session.resolve(file))
-      if (options.check === true || options.recheck !== undefined) {
+      const forTrials = options.check === true || options.recheck !== undefined
+      const { reload: planned, ...writing } = await readPlan(session.resolve(file), { forTrials })
+      if (forTrials && writing.trial === undefined) {
         await runChecks(session, writing, options)
         return
       }
@@ -49,21 +62,28 @@ export function define(command: Command, open: OpenSession): void {
         throw usage('--no-reload is for files, and this plan applies a release.', 'Leave it out.')
       }
       const reads = plan.files.flatMap(({ template }) => template.reads)
-      const { joined, startWithinMs } = await actAsService(session, {
+      const { joined, startWithinMs } = await (forTrials ? findService : actAsService)(session, {
         reads: reads.length > 0 ? reads : [plan.prefix],
         name: plan.service,
         nodeFile: nodeFileOf(plan),
       })
-      const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
+      // A check runner can share the plan of a service that has a trial.
+      if (forTrials && joined === undefined && plan.check !== undefined)
+        return runChecks(session, await readPlan(session.resolve(file)), options)
       const isUsual = plan.memory === `${session.resolve(file)}.memory`
       const memory =
         joined && isUsual ? await findMemoryFile(session, joined.id, plan.memory) : plan.memory
-      await install(
-        session,
-        await withIdentity({ ...plan, memory }, joined),
-        { ...options, ...unit },
-        startWithinMs,
-      )
+      const live = async (): Promise<void> => {
+        const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
+        const opened = await withIdentity({ ...plan, memory }, joined)
+        await install(session, opened, { ...options, ...unit }, startWithinMs)
+      }
+      if (plan.trial === undefined || (options.once === true && !forTrials)) return live()
+      const { programOfPlan, tryAlone, tryBeside } = await import('./trials.js')
+      const tried = { ...plan, memory, service: requireJoinedForTrials(joined).id }
+      const program = programOfPlan(tried, plan.trial, session.environment.variables)
+      const trials = { session, program, nodeFile: nodeFileOf(tried) }
+      return forTrials ? tryAlone(trials, options) : tryBeside(trials, live)
     })
 }
 
@@ -123,11 +143,6 @@ async function install(
   }
 }
 
-/** A check tries the latest values, and not those of one unit. */
-function checkOption(flags: string, meaning: string): Option {
-  return new Option(flags, meaning).conflicts(['unit', 'label'])
-}
-
 const remarks = `
 It writes only verified values. If the plan's check or the service rejects them,
 the previous files stay. With --json each event is one line; result.event is placed,
@@ -137,6 +152,8 @@ Plan and templates: docs/file-agent.md
 A plan with release applies a target's release with kubectl; result.event is
 applying, deleted, applied, refused, failing, idle, resuming or fresh.
 See docs/releases.md#apply-it
+
+A plan with trial also tries proposed changes, isolated. See docs/trials.md
 
 With --check it signs pass or fail for each open change whose rule requires the
 check; result.event is checked, unchecked, idle or resuming. See docs/checks.md`

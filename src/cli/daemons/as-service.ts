@@ -43,6 +43,24 @@ interface Acting {
 
 /** Makes the session act as the service that fits. */
 export async function actAsService(session: Session, wanted: Wanted): Promise<Acting> {
+  const acting = await findService(session, wanted)
+  if (acting.joined === undefined) return acting
+  session.actAs(acting.joined.id)
+  // Without its key it would read anonymously, and a stage would wait for its reports in vain.
+  await session.signer()
+  return acting
+}
+
+export function requireJoinedForTrials(joined: JoinedService | undefined): JoinedService {
+  if (joined !== undefined) return joined
+  throw usage(
+    'Only a service that has joined can try changes, and none in this cluster folder reads these values.',
+    'Ask a member for the line of `countersign invite NAME --reads PREFIX`, and run it here.',
+  )
+}
+
+/** Opens none of the service's keys. */
+export async function findService(session: Session, wanted: Wanted): Promise<Acting> {
   const beganAtMs = performance.now()
   const ids = (await listJoinedServices(session.directory)).filter(
     (id) => (session.person() ?? id) === id,
@@ -64,9 +82,6 @@ export async function actAsService(session: Session, wanted: Wanted): Promise<Ac
       `${escapeLine(outside)} is outside the approved scope of ${id}, so the cluster refuses its reports. Its scope is ${scopeText(joined)}`,
     )
   }
-  session.actAs(id)
-  // Without its key it would read anonymously, and a stage would wait for its reports in vain.
-  await session.signer()
   return { joined, startWithinMs }
 }
 

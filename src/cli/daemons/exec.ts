@@ -20,8 +20,16 @@ import type { Session } from '../session.js'
 import { addReaderOptions, gather, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { failureText } from './failure-line.js'
-import { actAsService, claimUnitName, nodeFileIn, type JoinedService } from './as-service.js'
+import {
+  actAsService,
+  claimUnitName,
+  findService,
+  nodeFileIn,
+  requireJoinedForTrials,
+  type JoinedService,
+} from './as-service.js'
 import { openDefaultCache } from './service-state.js'
+import { cacheFolderOf } from '../../client/joined-folder.js'
 
 interface Options extends ReaderOptions {
   readonly service?: string
@@ -33,6 +41,10 @@ interface Options extends ReaderOptions {
   readonly startTimeout?: string
   readonly spread?: string
   readonly once?: boolean
+  readonly trial?: true
+  readonly trialRequest?: readonly string[]
+  readonly check?: true
+  readonly recheck?: string
   readonly cache?: string | undefined
 }
 
@@ -67,12 +79,23 @@ export function define(command: Command, open: OpenSession): void {
         'onChange',
         'health',
         'spread',
+        'trial',
+        'check',
+        'recheck',
       ]),
     )
     .option(
       '--cache <dir>',
       'keep the last values here, to start while the cluster is down (default: in the folder of `join`)',
     )
+    .option('--trial', 'also try proposed changes with an isolated copy of the program')
+    .option(
+      '--trial-request <check>',
+      'URL or shell command whose answer a trial compares; repeatable',
+      gather,
+    )
+    .option('--check', 'only try proposed changes, and run no live program')
+    .option('--recheck <change>', 'only try this change, and replace its result')
     .addHelpText('after', remarks)
     .action(async (first: string | undefined, rest: readonly string[], options: Options) => {
       const descriptors = findInheritedDescriptors()
@@ -84,7 +107,11 @@ export function define(command: Command, open: OpenSession): void {
       }
       if (output.json) throw usage('exec has no --json, because stdout belongs to the program.')
       const given = rest.length === program.length ? first : undefined
-      const { joined, startWithinMs } = await actAsService(session, {
+      const onlyTries = options.check === true || options.recheck !== undefined
+      const tries = onlyTries || options.trial === true
+      if (!tries && options.trialRequest !== undefined)
+        throw usage('--trial-request needs --trial.', 'Add --trial.')
+      const { joined, startWithinMs } = await (onlyTries ? findService : actAsService)(session, {
         reads: given === undefined ? [] : [given],
         name: options.service,
         nodeFile:
@@ -93,36 +120,65 @@ export function define(command: Command, open: OpenSession): void {
       const prefix = given ?? joined?.prefix ?? (await refuseWithoutPrefix(session, joined))
       const { COUNTERSIGN_IDENTITY: named = '' } = environment.variables
       const file = options.identity ?? (named === '' ? (joined?.identityFile ?? '') : named)
-      const usual = joined && {
-        service: joined.id,
-        cache: options.cache ?? (await openDefaultCache(session, joined.id)),
-        unit: options.unit ?? (await claimUnitName(session, joined)),
-      }
-      environment.runAs('daemon')
-      const ending = await runProgram({
+      const described = {
         prefix,
         command: program,
-        descriptors,
         allowed: options.allow ?? [],
-        onChange: actionOf(options.onChange),
-        stopMs: parseTime(options.stopTimeout),
         startMs: parseTimer(options.startTimeout),
-        spreadMs: parseTimer(options.spread),
         health: parseHealth(options, environment),
-        isJob: options.once === true,
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
-        identity: file === '' ? undefined : await readIdentities(session, file),
-        identityOption: identityOption(session),
-        reading: { ...(await readingOf(session, { ...usual, ...options })), startWithinMs },
-        note: (line) => {
-          output.note(`countersign: ${escapeLine(line)}`)
-        },
-        problem: (error) => {
-          output.note(`countersign: ${failureText(error)}`)
-        },
-      }).catch(throwWithNextStep)
-      session.exitCode = endLike(ending)
+      }
+      const cache =
+        options.cache ??
+        (joined &&
+          (onlyTries
+            ? cacheFolderOf(session.directory, joined.id)
+            : await openDefaultCache(session, joined.id)))
+      const live = async (): Promise<void> => {
+        const usual = joined && {
+          service: joined.id,
+          unit: options.unit ?? (await claimUnitName(session, joined)),
+        }
+        environment.runAs('daemon')
+        const ending = await runProgram({
+          ...described,
+          descriptors,
+          onChange: actionOf(options.onChange),
+          stopMs: parseTime(options.stopTimeout),
+          spreadMs: parseTimer(options.spread),
+          isJob: options.once === true,
+          identity: file === '' ? undefined : await readIdentities(session, file),
+          identityOption: identityOption(session),
+          reading: {
+            ...(await readingOf(session, { ...usual, ...options, cache })),
+            startWithinMs,
+          },
+          note: (line) => {
+            output.note(`countersign: ${escapeLine(line)}`)
+          },
+          problem: (error) => {
+            output.note(`countersign: ${failureText(error)}`)
+          },
+        }).catch(throwWithNextStep)
+        session.exitCode = endLike(ending)
+      }
+      if (!tries) return live()
+      const { programOfExec, tryAlone, tryBeside } = await import('./trials.js')
+      const tried = programOfExec({
+        ...described,
+        service: requireJoinedForTrials(joined).id,
+        requests: (options.trialRequest ?? []).map((one) =>
+          parseCheck('--trial-request', one, environment),
+        ),
+        hidden: [file, cache ?? ''].filter((place) => place !== '').map(session.resolve),
+      })
+      const trials = {
+        session,
+        program: tried,
+        nodeFile: cache && nodeFileIn(session.resolve(cache)),
+      }
+      return onlyTries ? tryAlone(trials, options) : tryBeside(trials, live)
     })
 }
 
@@ -133,7 +189,7 @@ The program gets only verified values: db/host becomes db_host. Signals and the
 exit status are passed on. A change that cannot become an environment is refused,
 and the program keeps running. After \`invite NAME --reads PREFIX\` and \`join\`, it
 needs no options to open secrets and to report what it has applied or refused.
-See docs/exec.md`
+See docs/exec.md and docs/trials.md`
 
 async function refuseWithoutPrefix(
   session: Session,
@@ -177,20 +233,30 @@ function parseTimer(text: string | undefined): number | undefined {
   return text === '0' ? 0 : Math.min(parseTime(text), 2 ** 31 - 1)
 }
 
+const checkAdvice = (option: string): string =>
+  `Give a command or a URL, such as ${option} http://127.0.0.1:8080/healthz.`
+
 function parseHealth(
   { health, startTimeout }: Options,
-  { workingDirectory: folder, variables }: Session['environment'],
+  environment: Session['environment'],
 ): RunOptions['health'] {
-  const next = 'Give a command or a URL, such as --health http://127.0.0.1:8080/healthz.'
-  if (health === undefined) {
-    if (startTimeout !== undefined) throw usage('--start-timeout needs --health.', next)
-    return undefined
-  }
-  const url = parseHealthUrl(health)
+  if (health !== undefined) return parseCheck('--health', health, environment)
+  if (startTimeout !== undefined)
+    throw usage('--start-timeout needs --health.', checkAdvice('--health'))
+  return undefined
+}
+
+function parseCheck(
+  option: string,
+  text: string,
+  { workingDirectory: folder, variables }: Session['environment'],
+): NonNullable<RunOptions['health']> {
+  const url = parseHealthUrl(text)
   if (url !== undefined) return url
   // As a command, an empty text would always succeed, and `localhost:8080` never.
-  if (/^\s*$|^[\w.-]*:[\d/]/.test(health)) throw usage('--health is no command or HTTP URL.', next)
-  const [program = '', ...parameters] = shellWords(health, variables)
+  if (/^\s*$|^[\w.-]*:[\d/]/.test(text))
+    throw usage(`${option} is no command or HTTP URL.`, checkAdvice(option))
+  const [program = '', ...parameters] = shellWords(text, variables)
   return { program, parameters, folder, timeoutMs: checkMsMax }
 }
 

@@ -35,3 +35,4 @@ export {
   type Reload,
 } from './read-plan.js'
 export { contentOf, emptyRefusal, isEmptyByMistake, renderFiles } from './render-files.js'
+export type { TrialPlan } from './read-trial.js'

@@ -1,6 +1,5 @@
 /** The plan: which files a service reads, and the command that reloads it. Or which release to apply, and where. */
 import { stat } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import path from 'node:path'
 import { isPath, validateCheckReport, type ReadMode } from '../../approval/index.js'
 import { releasePath } from '../../kubernetes/index.js'
@@ -23,6 +22,8 @@ import type { TimedCommand } from '../run-command.js'
 import { escapeNames } from './escape-names.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
+import { notAList, programIn, resolvePath, wordsOf } from './plan-fields.js'
+import { readTrial, type TrialPlan } from './read-trial.js'
 
 /** Default of `release.wait`. Exceeded: the unit is `failing`. See docs/limits.md#applying-releases. */
 const usualRolloutWaitMs = 600_000
@@ -39,6 +40,7 @@ export interface Plan {
   /** How long after a change the loss of the cluster makes the agent restore the values before it. */
   readonly revertAfterMs?: number
   readonly check?: Check
+  readonly trial?: TrialPlan
   /** If set, there are no files. */
   readonly release?: ReleasePlan
   /** The content of the service's identity file. If absent, sealed values stay sealed. */
@@ -108,7 +110,8 @@ export interface Check extends Omit<TimedCommand, 'folder'> {
 
 export type CheckPlan = Plan & { readonly check: Check }
 
-export async function readPlan(file: string): Promise<Plan> {
+/** With `forTrials`, a plan that has a trial is read without its identity, which the machine need not even have. */
+export async function readPlan(file: string, { forTrials = false } = {}): Promise<Plan> {
   const folder = path.dirname(file)
   const fields = new Fields(await readDocument(file), '')
   const service = fields.text('service')
@@ -136,10 +139,14 @@ export async function readPlan(file: string): Promise<Plan> {
     .map((item, index) => entryOf(new Fields(item, `files[${index}]`), folder))
   for (const { source } of planned) if ('file' in source) taken.set(source.file, 'a template')
   const checkGiven = fields.any('check')
+  const trialGiven = fields.any('trial')
   fields.end()
   if (planned.length === 0)
     throw badInput('files must name at least one template, or one prefix with from.')
   const targets = planned.map(({ to }) => to)
+  const hasCheck = checkGiven !== undefined
+  const trial = readTrial(trialGiven, { planFolder: folder, targets, hasCheck, timeoutMs })
+  const opensSecrets = identityFile !== undefined && !(forTrials && trial !== undefined)
   for (const { to, place } of planned) {
     const owner = taken.get(to)
     if (owner !== undefined) throw badInput(`${place}: ${to} is ${owner}.`, 'Choose another file.')
@@ -161,10 +168,8 @@ export async function readPlan(file: string): Promise<Plan> {
     files,
     memory,
     prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
-    ...(identityFile !== undefined && {
-      identityFile,
-      identities: await readTextFile(identityFile),
-    }),
+    ...definedFields({ identityFile, trial }),
+    ...(opensSecrets && { identities: await readTextFile(identityFile) }),
     ...running,
     ...(checkGiven !== undefined && {
       check: checkOf(new Fields(checkGiven, 'check'), folder, targets),
@@ -223,7 +228,7 @@ function fromOf(fields: Fields, to: string): FileEntry['source'] {
 }
 
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */
-const fieldsForFiles = ['files', 'identity', 'check', 'revertAfter', 'startTimeout']
+const fieldsForFiles = ['files', 'identity', 'check', 'trial', 'revertAfter', 'startTimeout']
 
 function releaseOf(
   plan: Fields,
@@ -343,15 +348,6 @@ function runningOf(
   return definedFields({ reload, health, startMs, revertAfterMs })
 }
 
-function wordsOf(fields: Fields, name: string): readonly string[] {
-  return typeof fields.any(name) === 'string' ? [] : fields.texts(name).map(fromHome)
-}
-
-function notAList(fields: Fields, name: string, example: string): Error {
-  const message = `${fields.place(name)} must be a list, because it does not run in a shell.`
-  return badInput(message, `Write ${name}: ${example}.`)
-}
-
 const parallelMax = 64
 
 function checkOf(fields: Fields, folder: string, targets: readonly string[]): Check {
@@ -375,8 +371,7 @@ function checkOf(fields: Fields, folder: string, targets: readonly string[]): Ch
   }
   return {
     name,
-    // The command runs in the temporary folder, where a relative path would name a file with proposed content.
-    program: path.basename(program) === program ? program : path.resolve(folder, program),
+    program: programIn(folder, program),
     parameters,
     timeoutMs,
     names: namesBelowCommonFolder(targets),
@@ -420,40 +415,6 @@ async function readTemplate(file: string): Promise<string> {
   // A failed copy can leave an empty template. Many services would accept an empty file and lose their configuration.
   if (decoded.text.trim() === '') throw badInput(`${file} is empty.`, 'Write the template into it.')
   return decoded.text
-}
-
-/**
- * Resolves a path in the plan. No shell expands it, so `~user` and variables are refused instead of taken literally.
- */
-function resolvePath(folder: string, field: string, text: string): string {
-  const given = fromHome(text)
-  const [first = ''] = given.split(/[\\/]/, 1)
-  if (/^~|^\$\w|^\$\{|^%\w+%$/.test(first)) {
-    throw badInput(
-      `${field}: ${first} is not expanded here.`,
-      `Write the full path, or ~/ for the home folder. If the file really has this name, write ./${text}`,
-    )
-  }
-  return path.resolve(folder, given)
-}
-
-function fromHome(text: string): string {
-  return text === '~' || text.startsWith('~/') ? path.join(homeFolder(), text.slice(1)) : text
-}
-
-/** With an empty HOME, `~/etc` would become `/etc`. */
-function homeFolder(): string {
-  let home = ''
-  try {
-    home = homedir()
-  } catch {
-    // HOME is not set, and the system does not know this user, as in some containers.
-  }
-  if (path.isAbsolute(home)) return home
-  throw badInput(
-    'The plan uses ~, and this user has no home folder.',
-    'Write the full path, or set HOME to an absolute path.',
-  )
 }
 
 /** Requires a quoted mode, because YAML reads 0o640 as the number 416, which also looks like a mode. */

@@ -3,6 +3,7 @@ import {
   overlapsSome,
   restrictionsAgainst,
   type Group,
+  type Person,
   type Readers,
 } from '../../../approval/index.js'
 import { failure } from '../../../base/failures.js'
@@ -29,13 +30,18 @@ async function refuseHidden(
   person: string,
 ): Promise<void> {
   const globs = reads.map((from) => (from.endsWith('/') ? `${from}**` : from))
+  const { value: restrictions } = await client.list('/sys/readers/')
+  if (restrictions.length === 0) return
+  const own = valueOf(
+    (await client.get(`/sys/people/${person}`)).value.content,
+  ) as unknown as Person
   const groups = (await client.list('/sys/groups/')).value.map(
     ({ content }) => valueOf(content) as unknown as Group,
   )
   const group = (name: string): Group | undefined => groups.find((one) => one.name === name)
-  for (const { path, content } of (await client.list('/sys/readers/')).value) {
+  for (const { path, content } of restrictions) {
     const readers = [valueOf(content) as unknown as Readers]
-    const against = restrictionsAgainst({ readers, group }, person)
+    const against = restrictionsAgainst({ readers, group, person: () => own }, person)
     if (!globs.some((glob) => overlapsSome(against, glob))) continue
     throw failure(
       'NOT_A_READER',

@@ -1,0 +1,40 @@
+/** The trial of a program under `exec`. */
+import { badInput } from '../../base/failures.js'
+import { isUnset } from '../../client/unit/index.js'
+import { deliver } from '../../formats/settings/deliver.js'
+import { programIdOf, trialMemoryBytes, trialStartMs, type TriedProgram } from './program.js'
+import { inheritedStandIns } from './stand-ins/index.js'
+
+interface ExecTrial extends Pick<TriedProgram, 'service' | 'health' | 'requests'> {
+  readonly prefix: string
+  readonly command: readonly string[]
+  readonly allowed: readonly string[]
+  readonly inherited: Readonly<NodeJS.ProcessEnv>
+  readonly workingDirectory: string
+  readonly startMs: number | undefined
+  /** The identity file and the cache, if options name them. */
+  readonly hidden: readonly string[]
+}
+
+export function programOfExec(exec: ExecTrial): TriedProgram {
+  const { service, health, requests, prefix, command, allowed, hidden } = exec
+  const { workingDirectory: folder, startMs: timeoutMs = trialStartMs } = exec
+  const [program = '', ...parameters] = command
+  return {
+    service,
+    id: programIdOf('exec', prefix, command),
+    reading: { prefix, reads: [prefix] },
+    render: ({ values, secrets }) => {
+      if (isUnset([...values])) throw badInput(`Nothing is set under ${prefix}.`)
+      const inherited = new Map(Object.entries(inheritedStandIns(exec.inherited)))
+      const reading = { from: prefix, as: 'environment', allowed, inherited, command } as const
+      return { files: [], variables: Object.fromEntries(deliver(reading, values, secrets)) }
+    },
+    validator: undefined,
+    start: { program, parameters, folder, timeoutMs },
+    health,
+    requests,
+    view: { folders: [folder], hidden, copies: [] },
+    memoryBytes: trialMemoryBytes,
+  }
+}

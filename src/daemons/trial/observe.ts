@@ -1,0 +1,63 @@
+/** Runs a program once, isolated, with one rendering of its values and the stand-ins that this needs. */
+import type { HealthCheck } from '../health.js'
+import type { Observation, StepName } from './observation.js'
+import type { Rendering, TriedProgram } from './program.js'
+import { isVisible, openSandbox, type ReadyIsolation } from './sandbox/index.js'
+import { findStandIns, type StandIns } from './stand-ins/index.js'
+import { Steps } from './steps.js'
+import { hostViewOf } from './host-view.js'
+
+export interface Run extends Observation {
+  readonly standIns: Pick<StandIns, 'unseen' | 'hosts' | 'assumed' | 'counts'>
+}
+
+export interface RunRequest {
+  readonly tried: Rendering
+  readonly active: Rendering | undefined
+  readonly last: StepName
+  readonly signal: AbortSignal
+  readonly waiting: (clause: string) => void
+}
+
+export type Observe = (request: RunRequest) => Promise<Run>
+
+export function observerOf(isolation: ReadyIsolation, program: TriedProgram): Observe {
+  const { validator, start, health, requests, memoryBytes } = program
+  const steps = [validator, start, health, ...requests].filter((step) => step !== undefined)
+  const commands = steps.flatMap((step) => (step instanceof URL ? [] : [step]))
+  const view = hostViewOf(program.view, commands)
+  const folders = [...new Set(commands.map(({ folder }) => folder))]
+  return async ({ tried, active, last, signal, waiting }) => {
+    const standIns = await findStandIns({
+      texts: textsOf(tried, steps),
+      activeTexts: textsOf(active ?? { files: [], variables: {} }, steps),
+      folders,
+      programs: view.programs,
+      given: [...tried.files.map(({ path }) => path), ...view.copies.map(({ to }) => to)],
+      isVisible: (path) => isVisible(view, path),
+    })
+    const { scratch, hosts, addresses, logs } = standIns
+    const files = [...standIns.files, ...tried.files]
+    const spec = { ...view, files, scratch, hosts, addresses, memoryBytes, signal }
+    const sandbox = await openSandbox(isolation, spec)
+    try {
+      const variables = { ...tried.variables, HOME: '/tmp', TMPDIR: '/tmp' }
+      const seen = await new Steps(sandbox, { program, variables, logs, signal, waiting }).run(last)
+      signal.throwIfAborted()
+      return { ...seen, standIns }
+    } finally {
+      await sandbox.close()
+    }
+  }
+}
+
+function textsOf(
+  { files, variables }: Rendering,
+  steps: readonly HealthCheck[],
+): readonly string[] {
+  return [
+    ...files.map(({ content }) => content.toString()),
+    ...Object.entries(variables).map(([name, value]) => `${name}=${value}`),
+    ...steps.flatMap((step) => (step instanceof URL ? [step.href] : step.parameters)),
+  ]
+}

@@ -1,0 +1,56 @@
+/** The trial of a file agent's plan. The files lie at their live paths, so that they can include each other as usual. */
+import path from 'node:path'
+import {
+  contentOf,
+  emptyRefusal,
+  isEmptyByMistake,
+  readingOf,
+  renderFiles,
+  type Plan,
+  type TrialPlan,
+} from '../file-agent/index.js'
+import { programIdOf, trialMemoryBytes, trialStartMs, type TriedProgram } from './program.js'
+import { inheritedStandIns } from './stand-ins/index.js'
+
+export function programOfPlan(
+  plan: Plan,
+  trial: TrialPlan,
+  inherited: Readonly<NodeJS.ProcessEnv>,
+): TriedProgram {
+  const { service, files, check, health, prefix, memory, startMs = trialStartMs } = plan
+  const { start, requests, folder, planFolder } = trial
+  const targets = files.map(({ to }) => to)
+  return {
+    service,
+    id: programIdOf('files', prefix, targets),
+    reading: readingOf(plan),
+    render: (opened) => ({
+      variables: inheritedStandIns(inherited),
+      files: renderFiles(plan, opened).map((file) => {
+        if (isEmptyByMistake(file)) throw emptyRefusal(path.basename(file.to))
+        return {
+          path: file.to,
+          content: contentOf(file),
+          mode: file.mode ?? (file.hasSecret ? 0o600 : 0o644),
+          places: () => file.template.locateLines?.(opened.values) ?? [],
+        }
+      }),
+    }),
+    validator: check && { ...check, folder },
+    start: start && { ...start, folder, timeoutMs: startMs },
+    health,
+    requests,
+    view: {
+      folders: [...new Set([...targets.map((to) => path.dirname(to)), planFolder])],
+      hidden: [...targets, memory, ...(plan.identityFile === undefined ? [] : [plan.identityFile])],
+      copies: [
+        ...(check?.copies ?? []).map((from) => ({
+          from,
+          to: path.join(folder, path.basename(from)),
+        })),
+        ...trial.copies.map((from) => ({ from, to: from })),
+      ],
+    },
+    memoryBytes: trial.memoryBytes ?? trialMemoryBytes,
+  }
+}

@@ -1,0 +1,167 @@
+/** Tries values against the active ones. The runs follow each other, so that the machine carries only one at a time. */
+import { isDeepStrictEqual } from 'node:util'
+import { isAtOrBelow, isLayoutPath, listOfPart } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { sealedSetting } from '../../client/held-sealed.js'
+import type { Json } from '../../signing/index.js'
+import { failedStep, type StepName } from './observation.js'
+import type { Observe, Run } from './observe.js'
+import type { Rendering, TriedProgram } from './program.js'
+import { withSecretStandIns } from './stand-ins/index.js'
+import { triedLines } from './tried-lines.js'
+import { cannotTell, verdictOn, type Comparison, type Verdict } from './verdict.js'
+
+export type Values = ReadonlyMap<string, Json>
+
+export interface TrialResult extends Verdict {
+  /** Sentences on what was tried, and what was not. */
+  readonly remarks: readonly string[]
+}
+
+export interface TrialOptions {
+  readonly program: TriedProgram
+  readonly observe: Observe
+  readonly signal: AbortSignal
+  /** True if a rule holds the change back until a pass. */
+  readonly isRequired: boolean
+  /** Hears what is known so far, as a clause. */
+  readonly progress: (clause: string, findings?: Verdict['findings']) => void
+}
+
+export class Trial {
+  readonly #options: TrialOptions
+  readonly #values: Values
+  readonly #rendering: Rendering | undefined
+  /** The runs with the active values through all steps. The choices of a standing approval share them. */
+  readonly #usual: Run[] = []
+
+  constructor(options: TrialOptions, active: Values) {
+    this.#options = options
+    this.#values = this.#readOf(active)
+    const rendering = this.#render(this.#values)
+    this.#rendering = typeof rendering === 'string' ? undefined : rendering
+  }
+
+  /** `subject` completes "starts with ...". */
+  async with(subject: string, all: Values): Promise<TrialResult> {
+    const { program, progress } = this.#options
+    const values = this.#readOf(all)
+    const written = [...new Set([...values.keys(), ...this.#values.keys()])].filter(
+      (at) => !isDeepStrictEqual(values.get(at), this.#values.get(at)),
+    )
+    const secrets = written.filter((at) => isSecretIn(values, at))
+    const { count, opaque } = withSecretStandIns(values)
+    const rendering = this.#render(values)
+    if (typeof rendering === 'string') return this.#undeliverable(subject, rendering)
+    if (isSameRendering(rendering, this.#rendering)) return this.#unchanged(subject, secrets)
+
+    const proposed = await this.#run(rendering, 'start', (clause) => {
+      progress(`${program.service} is not healthy yet with ${subject}: ${clause}`)
+    })
+    const verdict = await this.#compare({
+      program,
+      subject,
+      rendering,
+      written,
+      proposed,
+      values: [this.#values, values],
+      newSecrets: secrets.filter((at) => !isSecretIn(this.#values, at)),
+    })
+    const remarks = triedLines(program, proposed, { count, untried: secrets })
+    const hidden = opaque.find((at) => written.includes(at))
+    if (hidden === undefined) return { ...verdict, remarks }
+    const why = `${hidden} is sealed whole, and a trial opens no secret`
+    return {
+      ...(verdict.outcome === 'pass' ? this.#unseen(why) : cannotTell(why, verdict.findings)),
+      remarks,
+    }
+  }
+
+  async #compare(comparison: Omit<Comparison, 'active'>): Promise<Verdict> {
+    const { subject, proposed } = comparison
+    const alone = verdictOn({ ...comparison, active: [] })
+    if (this.#rendering === undefined) return alone
+    const failed = failedStep(proposed)
+    this.#options.progress(
+      `with ${subject}, ${failed?.failure.clause ?? 'nothing has failed'}. The active values are being tried`,
+      alone.findings,
+    )
+    if (failed?.name === 'validator')
+      return verdictOn({ ...comparison, active: [await this.#run(this.#rendering, 'validator')] })
+    if (this.#usual.length === 0) this.#usual.push(await this.#run(this.#rendering, 'start'))
+    const first = verdictOn({ ...comparison, active: this.#usual })
+    if (failed !== undefined || first.findings.length === 0 || this.#usual.length > 1) return first
+    // A second run shows which answers differ at every start.
+    this.#usual.push(await this.#run(this.#rendering, 'start'))
+    return verdictOn({ ...comparison, active: this.#usual })
+  }
+
+  #run(
+    tried: Rendering,
+    last: StepName,
+    waiting: (clause: string) => void = () => undefined,
+  ): Promise<Run> {
+    const { observe, signal } = this.#options
+    return observe({ tried, active: this.#rendering, last, signal, waiting })
+  }
+
+  #undeliverable(subject: string, message: string): TrialResult {
+    const refusal = `${this.#options.program.service} cannot take ${subject}`
+    const findings = [{ level: 'error', message }] as const
+    if (this.#rendering === undefined)
+      return { ...cannotTell(`${refusal}, nor the active values`, findings), remarks: [] }
+    return { outcome: 'fail', sentence: `${refusal}.`, findings, remarks: [] }
+  }
+
+  #unchanged(subject: string, secrets: readonly string[]): TrialResult {
+    const { service } = this.#options.program
+    if (secrets.length > 0)
+      return {
+        ...this.#unseen('only sealed values change, and a trial opens no secret'),
+        remarks: [],
+      }
+    const sentence = `${service} gets the same with ${subject} as today, so nothing was run.`
+    return { outcome: 'pass', sentence, findings: [], remarks: [] }
+  }
+
+  /** No trial can ever tell more about a secret, so a rule must not keep a leaked one from being replaced. */
+  #unseen(why: string): Verdict {
+    if (!this.#options.isRequired) return cannotTell(why)
+    const message = 'The trial passes without having seen the new content.'
+    return {
+      outcome: 'pass',
+      sentence: `Not tried: ${why}.`,
+      findings: [{ level: 'warning', message }],
+    }
+  }
+
+  #readOf(values: Values): Values {
+    const { reads, usesLayouts = false } = this.#options.program.reading
+    const isRead = (at: string): boolean =>
+      (usesLayouts && isLayoutPath(at)) ||
+      reads.some((from) => isAtOrBelow(listOfPart(at) ?? at, from))
+    return new Map([...values].filter(([at]) => isRead(at)))
+  }
+
+  /** Returns the reason if the live service could not take the values either. It names paths, and never a value. */
+  #render(values: Values): Rendering | string {
+    try {
+      return this.#options.program.render(withSecretStandIns(values))
+    } catch (thrown) {
+      // Loops can multiply a value beyond the longest string.
+      if (thrown instanceof RangeError) return 'A file would be too large.'
+      if (thrown instanceof CountersignError) return thrown.message
+      throw thrown
+    }
+  }
+}
+
+const isSecretIn = (values: Values, at: string): boolean =>
+  sealedSetting(at, values.get(at) ?? null) !== null
+
+function isSameRendering(one: Rendering, other: Rendering | undefined): boolean {
+  return (
+    isDeepStrictEqual(one.variables, other?.variables) &&
+    one.files.every(({ content }, at) => other?.files[at]?.content.equals(content) === true)
+  )
+}

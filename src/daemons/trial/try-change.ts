@@ -1,0 +1,146 @@
+/** Reads an open change and the active values, tries them, and signs the result. */
+import { isOpen, limits, standingWrittenBy, trialName } from '../../approval/index.js'
+import { pause } from '../../base/backoff.js'
+import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import type { Author } from '../../client/changes/index.js'
+import {
+  composeCheck,
+  signAsync,
+  type CountersignClient,
+  type OpenedRevision,
+} from '../../client/index.js'
+import { checkFindingsMax } from '../../client/review/index.js'
+import type { ChangeView, TrialView } from '../../queries/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
+import {
+  appendFindings,
+  coveringPaths,
+  openWithAwaited,
+  plainText,
+  readLatestValues,
+  shortened,
+} from '../file-agent/index.js'
+import type { Observe } from './observe.js'
+import type { TriedProgram } from './program.js'
+import type { TrialOptions, TrialResult } from './trial.js'
+import { tryRevision } from './try-revision.js'
+import { cannotTell } from './verdict.js'
+
+/** Time for all runs of one trial. Exceeded: the trial cannot tell. See docs/limits.md#trials. */
+export const trialMsMax = 600_000
+/** A slow trial says after this time what it knows so far. */
+const interimMs = 6000
+const lineBytesMax = 400
+
+interface TryOptions {
+  readonly client: CountersignClient
+  readonly program: TriedProgram
+  readonly observe: Observe
+  readonly author: Author
+  readonly signer: AsyncSigner
+  readonly signal: AbortSignal
+}
+
+export interface SignedTrial extends Pick<TrialResult, 'outcome'> {
+  readonly changeId: string
+  readonly revision: number
+  readonly text: string
+}
+
+export async function tryChange(options: TryOptions, changeId: string): Promise<SignedTrial> {
+  const { client, program, observe, author } = options
+  // The index is from before the reading, so a write that the values lack outdates the result.
+  const { revision: basedOn } = await client.getChange(changeId)
+  const { change, opened, earlier } = await openWithAwaited(client, { ...author, changeId })
+  const { required: isRequired, results } = requireTrial(change, author.person)
+  const active = await readLatestValues(client, program.reading, author.person)
+  const sign = (result: TrialResult): Promise<SignedTrial> =>
+    signResult(options, { opened, basedOn }, result)
+
+  let soFar: TrialResult | undefined
+  const progress: TrialOptions['progress'] = (clause, findings) => {
+    soFar = { ...cannotTell(`${clause}. The trial is still waiting`, findings), remarks: [] }
+  }
+  const done = new AbortController()
+  // An earlier verdict says more than an interim one.
+  const isFirst = !results.some((one) => one.program === program.id)
+  const interim = pause(interimMs, done.signal)
+    .then(() => (isFirst && !done.signal.aborted && soFar !== undefined ? sign(soFar) : undefined))
+    .catch(() => undefined)
+  const timeUp = AbortSignal.timeout(trialMsMax)
+  const signal = AbortSignal.any([options.signal, timeUp])
+  const result = await tryRevision(
+    { program, observe, signal, isRequired, progress },
+    opened,
+    active,
+    earlier,
+  )
+    .catch((thrown: unknown): TrialResult => {
+      if (options.signal.aborted)
+        throw new CountersignError('CANCELLED', 'The trial was interrupted.')
+      if (!timeUp.aborted) throw thrown
+      return {
+        ...cannotTell(`the trial takes more than ${trialMsMax / 60_000} minutes`),
+        remarks: [],
+      }
+    })
+    .finally(() => {
+      done.abort()
+    })
+  await interim
+  return sign(result)
+}
+
+function requireTrial(change: ChangeView, service: string): TrialView {
+  const id = shortId(change.changeId)
+  if (!isOpen(change))
+    throw new CountersignError('NOT_OPEN', `Change ${id} is ${change.state}, and takes no trial.`)
+  const trial = change.trials?.find((one) => one.service === service)
+  if (trial !== undefined) return trial
+  throw failure(
+    'NOT_A_CHECKER',
+    `Change ${id} writes nothing in the scope of ${service}.`,
+    'Name another change.',
+  )
+}
+
+async function signResult(
+  { client, program, author, signer, signal }: TryOptions,
+  {
+    opened: { body, contentDigest },
+    basedOn,
+  }: { readonly opened: OpenedRevision; readonly basedOn: number },
+  result: TrialResult,
+): Promise<SignedTrial> {
+  const { changeId, revision, ops, rollback } = body
+  const { outcome } = result
+  const text = textOf(result)
+  const message = composeCheck({
+    ...author,
+    notAfter: await client.notAfter(),
+    change: (await client.getChange(changeId, { signal })).value,
+    contentDigest,
+    basedOn,
+    name: trialName,
+    program: program.id,
+    outcome,
+    text,
+    reads: coveringPaths(program.reading.reads, limits.checkReadsMax),
+    rollbackPlanChecked: outcome === 'pass' && rollback?.ops !== undefined,
+    choicesChecked: outcome === 'pass' && standingWrittenBy(ops) !== undefined,
+  })
+  await client.reportCheck(await signAsync(message, signer), { signal })
+  return { changeId, revision, outcome, text }
+}
+
+/** Each part stays one line, so that a value cannot pose as a finding. */
+function textOf({ sentence, remarks, findings }: TrialResult): string {
+  const oneLine = (text: string): string => plainText(text).replaceAll('\n', ' ')
+  const head = [sentence, ...remarks].map((line) => shortened(oneLine(line), lineBytesMax))
+  const shown = findings
+    .slice(0, checkFindingsMax)
+    .map((one) => ({ ...one, message: oneLine(one.message) }))
+  return appendFindings(head.join('\n'), shown, findings.length)
+}

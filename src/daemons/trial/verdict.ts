@@ -1,0 +1,150 @@
+/** Says what a run with proposed values means, beside the runs with the active ones. It does no I/O. */
+import path from 'node:path'
+import type { CheckOutcome } from '../../approval/index.js'
+import type { ReportedFinding } from '../../client/review/index.js'
+import type { Json } from '../../signing/index.js'
+import { cleanLines, shortened } from '../file-agent/index.js'
+import { locate } from './locate.js'
+import { explainingLines, isWarning, newLines, withoutPreamble } from './messages.js'
+import { failedStep, type Failure, type Observation, type Step } from './observation.js'
+import type { Run } from './observe.js'
+import type { Rendering, TriedProgram } from './program.js'
+import { compareReplies } from './replies.js'
+import { mentionsStandIn } from './stand-ins/index.js'
+
+export interface Verdict {
+  readonly outcome: CheckOutcome
+  /** It quotes nothing that the program has written. */
+  readonly sentence: string
+  readonly findings: readonly ReportedFinding[]
+}
+
+export interface Comparison {
+  readonly program: Pick<TriedProgram, 'service' | 'start' | 'validator'>
+  /** Names the tried values: "this", or for example "its rollback plan". */
+  readonly subject: string
+  readonly rendering: Rendering
+  /** The active and the proposed values. Plain secrets among them are masked. */
+  readonly values: readonly ReadonlyMap<string, Json>[]
+  readonly written: readonly string[]
+  /** The secrets that the active values lack, so that nothing shows whether their stand-ins serve. */
+  readonly newSecrets: readonly string[]
+  readonly proposed: Run
+  /** Empty if the active values cannot be delivered, as before a service's first values. */
+  readonly active: readonly Observation[]
+}
+
+const messageBytesMax = 500
+
+export function verdictOn(comparison: Comparison): Verdict {
+  const failed = failedStep(comparison.proposed)
+  return failed === undefined ? verdictOnStart(comparison) : verdictOnFailure(comparison, failed)
+}
+
+function verdictOnStart(comparison: Comparison): Verdict {
+  const { program, subject, proposed, active } = comparison
+  const changed = compareReplies(
+    proposed.replies,
+    active.map(({ replies }) => replies),
+    (text) => linesOf(comparison, text),
+  )
+  // A run that has failed never came to its usual warnings.
+  const canCompare = active.length > 0 && active.every((run) => failedStep(run) === undefined)
+  const warnings = (canCompare ? newOutput(comparison, proposed.steps) : [])
+    .filter((line) => isWarning(line) && !isAboutStandIn(comparison, line))
+    .map((line) => findingOf(comparison, 'warning', [line]))
+  const findings = [...changed, ...warnings]
+  const passed =
+    program.start === undefined
+      ? `The validator of ${program.service} accepts ${subject}`
+      : `${program.service} starts with ${subject}`
+  const broken = changed.filter(({ level }) => level === 'error')
+  if (broken.length === 0) return { outcome: 'pass', sentence: `${passed}.`, findings }
+  // A gateway's error means that the request now needs another server, which no trial has.
+  const needsMore = ({ message }: ReportedFinding): boolean =>
+    /^GET \S+ answers 50[24]/.test(message) || isAboutStandIn(comparison, message)
+  return broken.every(needsMore)
+    ? cannotTell(`${passed}, but a request needs something that the trial lacks`, findings)
+    : { outcome: 'fail', sentence: `${passed}, but a request fails.`, findings }
+}
+
+function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failure }): Verdict {
+  const { program, subject, active } = comparison
+  const { kind, clause } = step.failure
+  const fresh = newOutput(comparison, [step])
+  // A program that keeps running has not said why it fails, so its last lines explain nothing.
+  const lines = explainingLines(kind === 'ended' ? fresh : fresh.filter(isWarning))
+  const findings = lines.length === 0 ? [] : [findingOf(comparison, 'error', lines)]
+  const happened = `with ${subject}, ${clause}`
+  const [usual] = active
+  if (usual === undefined)
+    return cannotTell(`${happened}, and there are no active values to compare`, findings)
+  const usualFailure = failedStep(usual)
+  if (usualFailure !== undefined && (usualFailure.name === 'validator' || step.name === 'start')) {
+    const isSame = usualFailure.failure.clause === clause
+    const why = `${program.service} fails the trial with the active values too (${usualFailure.failure.clause})`
+    const { message } = findingOf(
+      comparison,
+      'note',
+      explainingLines(linesOf(comparison, usualFailure.output)),
+    )
+    const notes =
+      message === ''
+        ? []
+        : [{ level: 'note', message: `With the active values: ${message}` } as const]
+    return cannotTell(isSame ? why : `${happened}, but ${why}`, [...findings, ...notes])
+  }
+  if (kind === 'limited') return cannotTell(happened, findings)
+  const usualMs = usual.steps.find(({ name }) => name === step.name)?.tookMs ?? 0
+  if (kind === 'late' && usualMs > step.tookMs / 2)
+    return cannotTell(`${happened}, and the active values need nearly as long`, findings)
+  const mayBeStandIn =
+    lines.length === 0
+      ? comparison.newSecrets.length > 0
+      : isAboutStandIn(comparison, lines.join(' '))
+  if (mayBeStandIn)
+    return cannotTell(`${happened}, perhaps only for lack of a real secret, host or file`, findings)
+  const sentence =
+    step.name === 'validator'
+      ? `The validator of ${program.service} refuses ${subject}: ${clause}.`
+      : `${program.service} does not start with ${subject}: ${clause}.`
+  return { outcome: 'fail', sentence, findings }
+}
+
+export function cannotTell(why: string, findings: readonly ReportedFinding[] = []): Verdict {
+  return {
+    outcome: 'inconclusive',
+    sentence: `Cannot tell: ${why}.`,
+    findings: findings.map((one) => (one.level === 'error' ? { ...one, level: 'warning' } : one)),
+  }
+}
+
+function newOutput(comparison: Comparison, steps: readonly Step[]): readonly string[] {
+  const said = (all: readonly Step[]): readonly string[] =>
+    all.flatMap(({ output }) => linesOf(comparison, output))
+  return newLines(said(steps), said(comparison.active.flatMap((run) => run.steps)))
+}
+
+function linesOf({ values }: Comparison, output: string): readonly string[] {
+  return values.reduce<readonly string[]>(
+    (lines, each) => cleanLines(lines.join('\n'), each),
+    [output],
+  )
+}
+
+function isAboutStandIn({ proposed, newSecrets }: Comparison, line: string): boolean {
+  return mentionsStandIn(line, proposed.standIns, newSecrets)
+}
+
+function findingOf(
+  { rendering: { files }, written }: Comparison,
+  level: ReportedFinding['level'],
+  lines: readonly string[],
+): ReportedFinding {
+  const said = lines.map(withoutPreamble).join(' | ')
+  const text = files.reduce(
+    (now, file) => now.replaceAll(file.path, path.basename(file.path)),
+    said,
+  )
+  return { level, ...locate(text, files, written), message: shortened(text, messageBytesMax) }
+}
