@@ -76,7 +76,7 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   readonly analyserKey?: Signer | null
   readonly assess: (subject: Subject) => Promise<RiskReport>
   /** Delivers many values off the event loop. Without it, only the new values of a large service are checked. */
-  readonly runTrial?: CheckOptions['runAside']
+  readonly performDryRun?: CheckOptions['runAside']
   readonly ticks: {
     readonly tickMs: number
     readonly heartbeatTicks: number

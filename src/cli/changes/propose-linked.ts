@@ -80,7 +80,7 @@ export async function proposeLinked(
       }
       result(json, () => [`change ${changeId}  ${state}  (proposed before)`])
     }
-    // Of two changes to one path only one can take effect, so even an approved one gives way.
+    // Only one of two changes to a path can take effect, so even an approved one gives way.
     output.note((await versions.replaceOlder(own, openStates)).map(escapeLine))
     return changeId
   }

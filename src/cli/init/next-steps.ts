@@ -47,7 +47,7 @@ export function nextSteps(
 ): string[] {
   const { directory, dirOption, resolve, environment } = session
   const folder = shellWord(path.relative(environment.workingDirectory, directory) || '.')
-  // Keys created in the working directory: the founder's own, or all keys of a trial.
+  // Keys created in the working directory: the founder's own, or all keys of an example cluster.
   const keys = genesis.people
     .map(({ id }) => `${id}.key.pem`)
     .filter((name) => existsSync(resolve(name)))

@@ -14,7 +14,7 @@ import {
 import type { Json } from '../../signing/index.js'
 import type { AnalysisRequest } from './analysis-worker.js'
 import type { Cause } from './services/faults.js'
-import type { Trial } from './services/trial.js'
+import type { DryRun } from './services/dry-run.js'
 import { headOf, SubjectSender } from './subject-data.js'
 
 /** An analysis that takes longer is abandoned, and its thread is terminated. */
@@ -52,8 +52,8 @@ export class AnalysisThread {
   }
 
   /** Shares the thread and its queue with the analyses. Rejects with INTERNAL. */
-  runTrial(trial: Trial): Promise<readonly Cause[]> {
-    return this.#inOrder(() => this.#request<readonly Cause[]>(trial))
+  performDryRun(dryRun: DryRun): Promise<readonly Cause[]> {
+    return this.#inOrder(() => this.#request<readonly Cause[]>(dryRun))
   }
 
   #inOrder<Result>(ask: () => Promise<Reply<Result>>): Promise<Result> {
@@ -76,7 +76,7 @@ export class AnalysisThread {
   }
 
   async #request<Result>(
-    request: AnalysisRequest | Trial,
+    request: AnalysisRequest | DryRun,
     subject?: Subject,
   ): Promise<Reply<Result>> {
     this.#thread ??= await this.#open()

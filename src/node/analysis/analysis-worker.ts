@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { atOnce } from '../../base/steps.js'
 import { assess, type KnownSecret } from '../../risk/index.js'
 import { analysesWith } from './analyses.js'
-import { runTrial, type Trial } from './services/trial.js'
+import { performDryRun, type DryRun } from './services/dry-run.js'
 import { SubjectReceiver, type Portion, type SubjectHead } from './subject-data.js'
 
 export interface AnalysisRequest {
@@ -14,14 +14,14 @@ export interface AnalysisRequest {
 const version = workerData as string
 const receiver = new SubjectReceiver()
 
-parentPort?.on('message', (message: Portion | AnalysisRequest | Trial) => {
+parentPort?.on('message', (message: Portion | AnalysisRequest | DryRun) => {
   if ('list' in message) {
     receiver.receive(message)
     return
   }
   try {
     if ('input' in message) {
-      parentPort?.postMessage({ result: atOnce(runTrial(message)) })
+      parentPort?.postMessage({ result: atOnce(performDryRun(message)) })
       return
     }
     const { subject, secrets, secretsOfPlan } = message

@@ -24,7 +24,7 @@ export function firstValuesIn(state: State, body: ProposeBody): FirstValues | un
   const folder = findNewFolder(state, paths)
   if (folder === undefined) return undefined
   const { changes, changeIndex } = state
-  // Of two changes with a common path, one goes stale anyway.
+  // If two changes have a common path, one goes stale anyway.
   const overlapping = changeIndex.openOn(paths)
   const hasRival = [...changeIndex.open].some(
     (id) =>

@@ -16,6 +16,7 @@ import {
 import type { Command } from '../../state-machine/commands.js'
 import type { CommandResult, EntryContent } from '../../state-machine/events.js'
 import { findReplaced } from '../../state-machine/stages/replacement.js'
+import { isChoice } from '../../state-machine/standing/use.js'
 import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
 import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
@@ -89,7 +90,7 @@ function dependsOnClock(signed: SignedBody | undefined): boolean {
 export function proposalIn(context: ReadContext, command: Command): Proposal | undefined {
   const signed = signedBodyOf(context, command)
   if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
-  if (context.state.governance.standing.get(signed.body.standing ?? '')?.choices) return undefined
+  if (isChoice(context.state, signed.body)) return undefined
   const { changeId, title, person: author, ops, rollback, dependsOn = [] } = signed.body
   const planOps = rollback?.ops ?? []
   const parts = decodeParts(command.detached)

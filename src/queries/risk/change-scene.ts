@@ -25,6 +25,7 @@ import { sha256Hex } from '../../signing/index.js'
 import { decodeParts, type ReadContext } from '../../state-machine/apply-context.js'
 import type { Command } from '../../state-machine/commands.js'
 import type { EntryContent } from '../../state-machine/events.js'
+import { isChoice } from '../../state-machine/standing/use.js'
 import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
@@ -88,12 +89,14 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
     new Map(ops.map((op) => [op.path, contentAfter(op, parts)]))
   const before = rightsNow(state)
   const choices = choicesToTry(body.ops)
-  const isChoice = state.governance.standing.get(body.standing ?? '')?.choices !== undefined
   return {
     digest,
     stateMark: state.writeIndex.latestActivations(1)[0] ?? '',
     isUrgent:
-      isChoice || body.kind === 'emergency' || body.kind === 'rollback' || body.ops.some(locksOut),
+      isChoice(state, body) ||
+      body.kind === 'emergency' ||
+      body.kind === 'rollback' ||
+      body.ops.some(locksOut),
     writes: writesOf(choices?.tried.flat() ?? body.ops),
     choices,
     checkFiles(ops) {

@@ -10,7 +10,7 @@ export function frozenPaths(freeze: Freeze, effect: Effect, at: Ms): readonly Pa
   return stopsKind(freeze, 'config', at) ? effect.pathsReaching(freeze.paths) : []
 }
 
-/** Of several freezes, it names the one that ends last. */
+/** The text names the freeze that ends last, if several apply. */
 export function whyFrozen({ governance }: State, effect: Effect, at: Ms): string | undefined {
   for (const [name, freeze] of [...governance.freezes].sort(([, a], [, b]) => b.until - a.until)) {
     const paths = frozenPaths(freeze, effect, at)

@@ -107,7 +107,7 @@ export async function startEngine(
     log,
     verify: verifyStrict,
     assess: (subject) => analysis.assess(subject),
-    runTrial: (trial) => analysis.runTrial(trial),
+    performDryRun: (dryRun) => analysis.performDryRun(dryRun),
     clientAddress: config.advertise.client,
     snapshots: config.raft,
     ticks: config.raft,

@@ -18,7 +18,7 @@ import {
   readModesPerServiceMax,
 } from '../../../src/node/analysis/services/limits.js'
 import { ServiceReview } from '../../../src/node/analysis/services/service-review.js'
-import { runTrial, type Trial } from '../../../src/node/analysis/services/trial.js'
+import { performDryRun, type DryRun } from '../../../src/node/analysis/services/dry-run.js'
 import type { WatchMode } from '../../../src/node/ports/index.js'
 import { assess } from '../../../src/risk/index.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -85,16 +85,16 @@ function cluster(mode?: ReadMode, prod: Partial<Rule> = {}, level = 15) {
   carry(put({ db_host: 'a' }))
   const clock = new ManualClock()
   const watching: WatchMode[] = []
-  const aside: Trial[] = []
+  const aside: DryRun[] = []
   const review = new ServiceReview({
     machine: harness.machine,
     clock,
     turns: noPauses,
     log: { warn: (fields: unknown) => void t.fail('the review failed', { fields }) },
     watchModes: () => watching,
-    runTrial: (trial) => {
-      aside.push(trial)
-      return Promise.resolve(atOnce(runTrial(structuredClone(trial))))
+    performDryRun: (dryRun) => {
+      aside.push(dryRun)
+      return Promise.resolve(atOnce(performDryRun(structuredClone(dryRun))))
     },
   })
   const hear = (

@@ -28,7 +28,7 @@ import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
 import { untrustedShare, weightMax } from './limits.js'
 import { StoredValues, type Contents } from './stored-values.js'
-import { prepareTrials, runTrial, type Trial } from './trial.js'
+import { prepareDryRuns, performDryRun, type DryRun } from './dry-run.js'
 import { choiceName } from '../../../risk/index.js'
 
 export interface CheckOptions {
@@ -37,8 +37,8 @@ export interface CheckOptions {
   /** False for readers that anybody could have made up. No restricted value is looked at for them. */
   readonly isTrusted: boolean
   readonly turns: Turns
-  /** Runs a large trial off the event loop. Without it, such a trial has only the new values. */
-  readonly runAside: ((trial: Trial) => Promise<readonly Cause[]>) | undefined
+  /** Runs a large dry run off the event loop. Without it, such a dry run has only the new values. */
+  readonly runAside: ((dryRun: DryRun) => Promise<readonly Cause[]>) | undefined
 }
 
 export interface Checked {
@@ -54,7 +54,7 @@ interface View {
   readonly secrets: readonly (readonly [Path, Sealed])[]
   readonly lost: readonly Path[]
   readonly isEmptied: boolean
-  readonly trials: Map<string, readonly Cause[]>
+  readonly dryRuns: Map<string, readonly Cause[]>
 }
 
 /** The change, the change followed by its rollback plan, or one choice of a standing approval. */
@@ -259,7 +259,7 @@ class InputCheck {
       ),
       lost,
       isEmptied: lost.length > 0 && settings.length === 0 && isWhollyKnown,
-      trials: new Map(),
+      dryRuns: new Map(),
     }
     views.set(key, view)
     return view
@@ -319,7 +319,7 @@ class InputCheck {
     return faults
   }
 
-  /** A reason may name any value of its trial. So restricted values are tried apart, and their reason is not given. */
+  /** A reason may name any value of its dry run. So restricted values are tried apart, and their reason is not given. */
   async #deliver(
     input: FileInput,
     allowed: readonly string[],
@@ -327,26 +327,26 @@ class InputCheck {
   ): Promise<readonly Cause[]> {
     if (input.as === 'any') return []
     const key = [input.as, input.isOptional, ...allowed].join(' ')
-    const known = view.trials.get(key)
+    const known = view.dryRuns.get(key)
     if (known !== undefined) return known
     const attempt = (filter: ReadFilter) =>
-      this.#try(prepareTrials({ input, allowed }, view, filter))
+      this.#try(prepareDryRuns({ input, allowed }, view, filter))
     let causes = await attempt(this.#shown)
     const hasMore = this.#usable !== this.#shown && !this.#shown.seesAllOf(input.from)
     if (causes.length === 0 && hasMore && (await attempt(this.#usable)).length > 0)
       causes = [restrictedCause]
-    view.trials.set(key, causes)
+    view.dryRuns.set(key, causes)
     return causes
   }
 
-  /** Runs the first of the trials that the limits allow. */
-  async #try(prepare: Steps<readonly Trial[]>): Promise<readonly Cause[]> {
+  /** Runs the first of the dry runs that the limits allow. */
+  async #try(prepare: Steps<readonly DryRun[]>): Promise<readonly Cause[]> {
     const { turns, runAside } = this.#options
     if (!this.#spend(0)) return []
-    for (const trial of await turns.run(prepare)) {
-      this.#weightLeft -= Math.min(trial.weight, weightMax.thread)
-      if (trial.weight <= weightMax.inline) return turns.run(runTrial(trial))
-      if (trial.weight <= weightMax.thread && runAside !== undefined) return runAside(trial)
+    for (const dryRun of await turns.run(prepare)) {
+      this.#weightLeft -= Math.min(dryRun.weight, weightMax.thread)
+      if (dryRun.weight <= weightMax.inline) return turns.run(performDryRun(dryRun))
+      if (dryRun.weight <= weightMax.thread && runAside !== undefined) return runAside(dryRun)
       this.isPartial = true
     }
     return []

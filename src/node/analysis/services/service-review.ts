@@ -23,7 +23,7 @@ interface ServiceReviewOptions {
   readonly turns: Turns
   readonly log: Pick<Logger, 'warn'>
   readonly watchModes: () => readonly WatchMode[]
-  readonly runTrial?: CheckOptions['runAside']
+  readonly performDryRun?: CheckOptions['runAside']
 }
 
 interface Review {
@@ -100,7 +100,7 @@ export class ServiceReview implements ServiceReviewPort {
     whose: 'trusted' | 'others',
     { isNeeded = false } = {},
   ): Promise<Review> {
-    const { clock, turns, log, watchModes, runTrial } = this.#options
+    const { clock, turns, log, watchModes, performDryRun } = this.#options
     const isTrusted = whose === 'trusted'
     const heard = this.#readers
       .list(clock.monotonicMs())
@@ -117,7 +117,7 @@ export class ServiceReview implements ServiceReviewPort {
       ...heard,
       ...(isTrusted ? unheardScopes(heard, scene) : watching.map(readerOf)),
     ]
-    const runAside = isTrusted && !scene.isUrgent ? runTrial : undefined
+    const runAside = isTrusted && !scene.isUrgent ? performDryRun : undefined
     this.#running[whose] += 1
     const review = checkServices({ scene, readers, isTrusted, turns, runAside })
       .then(async ({ faults, isPartial }): Promise<Review> => ({

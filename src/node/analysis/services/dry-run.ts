@@ -25,7 +25,7 @@ interface Demand {
 }
 
 /** Plain data, because it may go to another thread. */
-export interface Trial extends Demand {
+export interface DryRun extends Demand {
   /** The values that the change leaves alone, those that it replaces or deletes, and those that it writes. */
   readonly kept: Values
   readonly replaced: Values
@@ -33,12 +33,12 @@ export interface Trial extends Demand {
   readonly weight: number
 }
 
-/** Returns the whole trial, and a smaller one with only the written values. */
-export function* prepareTrials(
+/** Returns the whole dry run, and a smaller one with only the written values. */
+export function* prepareDryRuns(
   demand: Demand,
   { before, after }: { readonly before: Contents; readonly after: Contents },
   filter: ReadFilter,
-): Steps<readonly Trial[]> {
+): Steps<readonly DryRun[]> {
   const parts = {
     kept: new Map<Path, Json>(),
     replaced: new Map<Path, Json>(),
@@ -84,15 +84,15 @@ function standInFor(path: Path, content: EntryContent, { from }: FileInput): Jso
 const oldFaultsMax = 8
 const causesMax = 3
 
-export function* runTrial(trial: Trial): Steps<readonly Cause[]> {
-  const { kept, replaced, written, weight } = trial
-  if (findFault(trial, new Map([...kept, ...written])) === undefined) return []
+export function* performDryRun(dryRun: DryRun): Steps<readonly Cause[]> {
+  const { kept, replaced, written, weight } = dryRun
+  if (findFault(dryRun, new Map([...kept, ...written])) === undefined) return []
 
   // A delivery ends at its first fault, so those that are there already are taken out.
   const sound = new Map([...kept, ...replaced])
   for (let found = 0; ; found++) {
     yield weight
-    const old = findFault(trial, sound)
+    const old = findFault(dryRun, sound)
     if (old === undefined) break
     if (found < oldFaultsMax && removeSettings(sound, old.paths).length > 0) continue
     removeSettings(sound, ['/'])
@@ -103,7 +103,7 @@ export function* runTrial(trial: Trial): Steps<readonly Cause[]> {
   const causes: Cause[] = []
   while (causes.length < causesMax) {
     yield weight
-    const fault = findFault(trial, values)
+    const fault = findFault(dryRun, values)
     if (fault === undefined) break
     const blamed = removeSettings(values, fault.paths)
     const path = [...blamed, ...fault.paths].find((each) => written.has(each))
@@ -154,7 +154,7 @@ function findFault(
   }
 }
 
-/** A trial may lack some parts. Those that are really missing are found in check-parts.ts. */
+/** A dry run may lack some parts. Those that are really missing are found in check-parts.ts. */
 const withStandIns = (values: Values): Values =>
   new Map(
     Array.from(values, ([list, value]) => {
