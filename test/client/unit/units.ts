@@ -104,6 +104,8 @@ export async function shopCluster(t: Test, level = 15) {
         validate: (candidate) => environments.of(candidate.stored()),
         ...options,
       })
+      // This node calls a receipt late after 50 ms. Without a listener, that would be among the unit's problems.
+      unit.config.on('stale', () => undefined)
       t.teardown(() => unit.close({ hasLeft: true }))
       return unit
     },
