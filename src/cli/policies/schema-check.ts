@@ -110,6 +110,9 @@ export function define(command: Command, open: OpenSession): void {
       output.result({ ...result, findings }, () => [
         `schema ${escapeLine(file)}: valid format; ${passing(checked.length)}`,
         sealed !== 0 && `${counted(sealed, 'sealed value')} cannot be checked`,
+        unchecked.length > 0 &&
+          `not checked: ${counted(unchecked.length, 'keyword')} of the schema`,
+        isOffline && 'not checked: the values in the cluster',
       ])
       for (const line of lines(deprecated)) output.warn(line)
       // A node spends one more step on reading each value, and one on each glob.
@@ -125,7 +128,7 @@ export function define(command: Command, open: OpenSession): void {
 
 const passing = (count: number): string =>
   count === 0
-    ? 'no values to check'
+    ? 'no value was checked'
     : count === 1
       ? 'the one value passes'
       : `all ${count} values pass`

@@ -16,6 +16,7 @@ import { warnOfIdleParts } from '../../describe/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
 import type { Session } from '../session.js'
+import { warnOfUnreadable } from '../values/unreadable.js'
 
 /** A value and its origin: a path in the cluster, or a file. */
 export interface CheckedValue {
@@ -88,6 +89,7 @@ async function readUnder(session: Session, globs: readonly Glob[]): Promise<Valu
       if (folders.has(path) || !isRestricted) throw error
     }
   }
+  for (const folder of folders) await warnOfUnreadable(session, folder)
   return found
 }
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
-import { firstFew } from '../../base/wording.js'
+import { counted, firstFew } from '../../base/wording.js'
 import { checkSettings, type Finding, type Severity } from '../../risk/index.js'
 import {
   readConfiguration,
@@ -12,6 +12,7 @@ import {
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
+import { coverageLines, coverageOf } from './check-coverage.js'
 
 interface Options {
   readonly valid?: string
@@ -39,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
       if (file.settings.length === 0) {
         const [odd] = file.odd
         throw badInput(
-          `${name} contains no settings.${odd === undefined ? '' : ` Line ${odd.line}: ${odd.why}.`}`,
+          `${name} contains no settings that this command can read.${odd === undefined ? '' : ` Line ${odd.line}: ${odd.why}.`}`,
           'See docs/risk.md for the supported formats.',
         )
       }
@@ -53,36 +54,44 @@ export function define(command: Command, open: OpenSession): void {
       const found = checkSettings(file.settings, known.files)
       const findings = locateFindings(file, [...found, ...excusedFindings(file, known, found)])
       const doubtful = findings.filter(({ severity }) => severity !== 'low')
+      const coverage = coverageOf(file, known)
+      const covered = coverageLines(coverage, known.files.length)
       const result = {
         file: name,
         system: options.system ?? null,
         settings: file.settings.length,
         knownGood: known.files.length,
-        compared: comparedCount(file, known),
+        compared: coverage.same.length + coverage.differing.length,
         findings,
       }
       const title = `${escapeLine(name)}${options.system === undefined ? '' : ` (${escapeLine(options.system)})`}`
       if (doubtful.length === 0) {
+        const outcome = findings.length === 0 ? 'nothing found' : 'notes only'
         output.result(result, () => [
-          `${result.compared === 0 ? 'nothing found' : output.style.green('sound')}  ${title}: ${basisText(result)}`,
+          coverage.unread.length > 0
+            ? `${output.style.yellow('partly read')}  ${title}: ${outcome} in the part that was read`
+            : `${outcome}  ${title}: ${counted(result.settings, 'setting')}`,
           ...findings.flatMap((finding) => linesOf(finding, output.style)),
+          ...covered,
         ])
         return
       }
-      output.note(findings.flatMap((finding) => linesOf(finding, output.remarkStyle)))
-      throw new CountersignError(
-        'VALUES_DOUBTFUL',
-        `${title}: ${new Set(doubtful.map(({ path: key }) => key)).size} of ${file.settings.length} settings look wrong.`,
-        { details: result },
+      output.note(
+        findings.flatMap((finding) => linesOf(finding, output.remarkStyle)),
+        covered,
       )
+      throw new CountersignError('VALUES_DOUBTFUL', `${title}: ${doubtText(file, doubtful)}.`, {
+        details: result,
+      })
     })
 }
 
 const remarks = `
 Learns the usual values of each key from the files in --valid. Also applies general rules for ports, addresses,
-units and file modes. Works offline.
+units and file modes. Works offline. It names the lines that it does not read, such as blocks in braces.
+Only the program itself can tell whether it starts with a file.
 
-Exit codes: 0 no problems, 1 some values look wrong, 2 invalid command line or file.`
+Exit codes: 0 nothing found in what was read, 1 some values look wrong, 2 invalid command line or file.`
 
 /** Findings of the general rules that a known-good file overrules. They are shown, because that file may be wrong. */
 function excusedFindings(
@@ -105,27 +114,13 @@ function excusedFindings(
   })
 }
 
-/** Counts the settings that also appear in a known-good file. The others get only the general rules. */
-function comparedCount(file: ConfigurationFile, known: KnownGood): number {
-  const names = new Set(known.files.flat().map(({ name }) => name))
-  return file.settings.filter(({ name }) => names.has(name)).length
-}
-
-function basisText(result: {
-  readonly settings: number
-  readonly knownGood: number
-  readonly compared: number
-}): string {
-  const { settings, knownGood, compared } = result
-  const all = `${settings} settings`
-  if (knownGood === 0) {
-    return `${all}, checked with general rules only; add --valid <dir> to compare with known-good files`
-  }
-  const files = knownGood === 1 ? 'one known-good file' : `${knownGood} known-good files`
-  if (compared === 0) return `${all}, none found in ${files}; checked with general rules only`
-  return compared === settings
-    ? `${all}, all compared with ${files}`
-    : `${all}, ${compared} compared with ${files}; the rest checked with general rules only`
+function doubtText({ settings, odd }: ConfigurationFile, doubtful: readonly Finding[]): string {
+  const keys = new Set(doubtful.flatMap(({ path: key }) => key ?? [])).size
+  const lines = new Set(odd.map(({ line }) => line)).size
+  return [
+    ...(keys > 0 ? [`${keys} of ${settings.length} settings look wrong`] : []),
+    ...(lines > 0 ? [`${counted(lines, 'line')} could not be read`] : []),
+  ].join(', and ')
 }
 
 function locateFindings(
@@ -136,7 +131,8 @@ function locateFindings(
     ruleId: 'values.syntax',
     severity: 'medium',
     message: why,
-    advice: 'Correct the line, or make it a comment.',
+    advice:
+      "Correct the line. If the program allows it, use the program's own validator for this file.",
     lines: [line],
   }))
   const places = findings.map((finding) => {

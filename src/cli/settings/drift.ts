@@ -25,11 +25,13 @@ import { deliveredEdits, withEffects, withSurroundings } from '../../client/revi
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
 import {
   addPlacingOptions,
+  leftOutText,
   orderOf,
   placingOf,
   readPlace,
   type PlacingOptions,
 } from './placing-options.js'
+import { warnOfUnreadable } from '../values/unreadable.js'
 import { openCopy } from './working-copy.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -46,6 +48,7 @@ export function define(command: Command, open: OpenSession): void {
       const copy = await openCopy(session, place, options)
       const comparison = await compareFiles(client, copy, read)
       await refuseUnreadable(client, comparison)
+      await warnOfUnreadable(session, placing.below)
       const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
       const certain = divergences.filter(({ isUncertain, willAgree }) => !isUncertain && !willAgree)
       const returning = new Set(
@@ -111,7 +114,9 @@ export function define(command: Command, open: OpenSession): void {
         output.note(text)
       }
       if (differences.length === 0) {
-        output.result(result, () => [`no drift: ${where} agree on ${counted(agreeing, 'path')}`])
+        output.result(result, () => [
+          `no drift: ${where} agree on ${counted(agreeing, 'path')}${leftOutText(leftOut)}`,
+        ])
         return
       }
       output.note(diffLines(shown, output.remarkStyle), originLines(certain))

@@ -31,6 +31,7 @@ import {
 } from './import-report.js'
 import { rotationLines } from '../changes/rotation-hint.js'
 import type { ImportTask } from './import-task.js'
+import { leftOutText } from './placing-options.js'
 import type { PreparedChange } from './prepare-changes.js'
 import { prepareImport } from './prepare-import.js'
 import { addTrials } from './import-trials.js'
@@ -49,7 +50,7 @@ export async function proposeImport(
   const { result, sheet } = await reportOf(session, request, ready, done)
   const nothing =
     plan.waiting === 0
-      ? `nothing to propose: ${counted(plan.same, 'path already matches', 'paths already match')} the files`
+      ? `nothing to propose: ${counted(plan.same, 'path already matches', 'paths already match')} the files${leftOutText(request.leftOut)}`
       : `nothing to propose: ${counted(plan.waiting, 'path waits', 'paths wait')} for approval already`
 
   output.note(planLines(plan, output.detail))

@@ -22,6 +22,7 @@ import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { retryingConflicts } from './import-conflicts.js'
 import { readTask, type ImportOptions } from './import-task.js'
+import { leftOutText } from './placing-options.js'
 import type { PullRequestStatus } from './pull-request-status.js'
 import {
   accountOfAuthor,
@@ -181,7 +182,9 @@ async function follow(
   if (found === 'late') return late
   if (found !== 'nothing') return { change: await status.showTried(found.changeId) }
   await status.unchanged()
-  return { text: 'nothing to propose: the files match the active values' }
+  return {
+    text: `nothing to propose: the files match the active values${leftOutText(task.request.leftOut)}`,
+  }
 }
 
 const pauseMs = { first: 50, most: 2000 }

@@ -20,6 +20,7 @@ import {
   flattenYaml,
   type ConfigurationFile,
   type FileSetting,
+  type Unread,
 } from './flat-settings.js'
 import { readLooseLines } from './read-loose-lines.js'
 import { readHadoopXml } from './read-hadoop-xml.js'
@@ -31,7 +32,17 @@ export function readConfiguration(file: string, text: string): ConfigurationFile
     if (odd !== undefined) throw badInput(odd.why)
   }
   const fault = read.odd.length === 0 ? findOpeningFence(text) : findPasteFault(text, readWhole)
-  return fault === undefined ? read : { ...read, odd: [fault] }
+  const unread = [...(read.unread ?? []), ...findIncludes(text)]
+  return { ...read, unread, ...(fault !== undefined && { odd: [fault] }) }
+}
+
+/** MySQL's `!include` and sudo's `#include` look like comments to the readers. */
+function findIncludes(text: string): readonly Unread[] {
+  return text
+    .split('\n')
+    .flatMap((line, at) =>
+      /^(\s*!|#)include(dir)?\s+[^\s=]/.test(line) ? { line: at + 1, what: 'included files' } : [],
+    )
 }
 
 /** Picks the reader by the file's extension, or by its content if the extension does not decide. */

@@ -3,7 +3,7 @@ import { pushAll } from '../../base/lists.js'
 import type { Setting } from '../../risk/index.js'
 import type { OddLine } from './line-setting.js'
 import type { ValueNode } from '@humanwhocodes/momoa'
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type YAMLMap } from 'yaml'
+import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, type Node, type YAMLMap } from 'yaml'
 import { definedFields } from '../../base/defined-fields.js'
 import { parseErrorOf, parseJsonTree } from './read-json.js'
 import { inPlainWords, isMergeKey, parseYamlDocuments } from './read-yaml.js'
@@ -11,11 +11,21 @@ import { inPlainWords, isMergeKey, parseYamlDocuments } from './read-yaml.js'
 export interface FileSetting extends Setting {
   /** The line number, from 1. */
   readonly line: number
+  /** Set if a reader has joined several lines into the text without knowing their format. */
+  readonly lastLine?: number
+}
+
+/** Lines that a reader has passed over, although they may matter to the program. */
+export interface Unread {
+  readonly line: number
+  readonly lastLine?: number
+  readonly what: string
 }
 
 export interface ConfigurationFile {
   readonly settings: readonly FileSetting[]
   readonly odd: readonly OddLine[]
+  readonly unread?: readonly Unread[]
 }
 
 /** Allows comments and trailing commas. If the text is not JSON, returns the first bad line. */
@@ -56,6 +66,7 @@ export function flattenYaml(text: string): ConfigurationFile {
   const counter = new LineCounter()
   const settings: FileSetting[] = []
   const odd: OddLine[] = []
+  const unread = new Map<number, Unread>()
   const lineOf = (offset: number): number => counter.linePos(offset).line
   const documents = parseYamlDocuments(text, counter)
   // An alias refers to the latest anchor before it. Aliases of aliases multiply, so `visited` limits the work.
@@ -66,7 +77,18 @@ export function flattenYaml(text: string): ConfigurationFile {
     anchors.clear()
     collect(contents, '', undefined, 0)
   }
-  return { settings, odd: odd.sort((a, b) => a.line - b.line) }
+  return { settings, odd: odd.sort((a, b) => a.line - b.line), unread: [...unread.values()] }
+
+  function skip(node: unknown, what: string): void {
+    const line = lineOf(isNode(node) ? (node.range?.[0] ?? 0) : 0)
+    unread.set(line, { line, what })
+  }
+
+  function resolve(given: unknown): unknown {
+    if (!isAlias(given)) return given
+    if (!anchors.has(given.source)) skip(given, 'aliases whose anchor was not found')
+    return anchors.get(given.source)
+  }
 
   function isAllowed(): boolean {
     visited += 1
@@ -77,7 +99,9 @@ export function flattenYaml(text: string): ConfigurationFile {
   }
 
   function collect(given: unknown, name: string, note: string | undefined, depth: number): void {
-    const node = isAlias(given) ? anchors.get(given.source) : given
+    const node = resolve(given)
+    if (depth > depthMax) skip(given, 'values that are nested too deeply')
+    if (isNode(node) && node.tag?.startsWith('!') === true) skip(node, 'the meaning of tags')
     if (depth > depthMax || !isAllowed()) return
     const [from = 0, to = 0] = isMap(node) ? (node.range ?? []) : []
     if (isMap(node) && text.startsWith('{{', from)) {
@@ -127,7 +151,8 @@ export function flattenYaml(text: string): ConfigurationFile {
     // The mapping's own keys win, then those of the first merged mapping.
     for (const part of seen) taken.add(part)
     for (const each of merged) {
-      const other = isAlias(each) ? anchors.get(each.source) : each
+      const other = resolve(each)
+      if (other !== undefined && (!isMap(other) || depth >= depthMax)) skip(each, 'merged values')
       if (isMap(other) && depth < depthMax && isAllowed()) {
         collectNames(other, name, depth + 1, taken)
       }

@@ -1,6 +1,6 @@
 import { definedFields } from '../../base/defined-fields.js'
 import type { OddLine } from './line-setting.js'
-import type { ConfigurationFile, FileSetting } from './flat-settings.js'
+import type { ConfigurationFile, FileSetting, Unread } from './flat-settings.js'
 
 /** Reads `<property>` elements only. There is no support for a DTD, or for entities beyond the predefined five. */
 export function readHadoopXml(text: string): ConfigurationFile {
@@ -10,6 +10,7 @@ export function readHadoopXml(text: string): ConfigurationFile {
   // Replace comments with spaces, so that positions stay the same.
   const bare = text.replace(/<!--[\s\S]*?(-->|$)/g, (comment) => comment.replace(/[^\n]/g, ' '))
   const starts = [...bare.matchAll(startTags)]
+  const between: (readonly [from: number, to: number])[] = [[0, starts[0]?.index ?? bare.length]]
   for (const [at, { index, 0: tag, 1: attributes = '' }] of starts.entries()) {
     const rest = bare.slice(index + tag.length, starts[at + 1]?.index)
     const end = attributes.endsWith('/') ? 0 : rest.indexOf('</property>')
@@ -17,6 +18,7 @@ export function readHadoopXml(text: string): ConfigurationFile {
       odd.push({ line: lineAt(index), why: 'a property that is not closed' })
       continue
     }
+    between.push([index + tag.length + end, index + tag.length + rest.length])
     const inside = rest.slice(0, end)
     const partOf = (part: string) => elementOf(inside, part) ?? attributeOf(attributes, part)
     const name = partOf('name')
@@ -32,8 +34,22 @@ export function readHadoopXml(text: string): ConfigurationFile {
       ...definedFields({ note: partOf('description')?.text }),
     })
   }
-  return { settings, odd }
+  return { settings, odd, unread: unreadIn(bare, between) }
 }
+
+/** Finds what stands between the properties, apart from the frame that every such file has. */
+function unreadIn(text: string, ranges: readonly (readonly [number, number])[]): readonly Unread[] {
+  const lineAt = lineCounter(text)
+  return ranges.flatMap(([from, to]) => {
+    const rest = text.slice(from, to).replace(frame, (tag) => ' '.repeat(tag.length))
+    const first = rest.search(/\S/)
+    if (first === -1) return []
+    const line = lineAt(from + first)
+    return { line, lastLine: lineAt(from + rest.trimEnd().length), what: 'XML outside <property>' }
+  })
+}
+
+const frame = /^<\/property>|<(\?xml|\/?configuration\b)[^<>]*>/g
 
 /** No part can cross a `<`, so a search that fails ends at the next tag. */
 const startTags = /<property(?=[\s/>])((?:[^<>"']|"[^<"]*"|'[^<']*')*)>/g

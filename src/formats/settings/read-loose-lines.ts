@@ -31,7 +31,13 @@ export function readLooseLines(text: string): ConfigurationFile {
         const value = valueOf(rest)
         if (value.comment !== '') comment.push(value.comment)
         const note = comment.length === 0 ? {} : { note: comment.join(' ') }
-        settings.push({ name: section + name, text: value.text, line: first, ...note })
+        settings.push({
+          name: section + name,
+          text: value.text,
+          line: first,
+          ...note,
+          ...(more > 0 && { lastLine: first + more }),
+        })
       }
       comment = []
     }

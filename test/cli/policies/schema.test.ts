@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { readRepositoryFile } from '../../support/repository.js'
+import { CountersignError } from '../../../src/base/errors.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
@@ -61,7 +62,7 @@ async function carry(what: string, value: string): Promise<void> {
 
 await t.test('a schema file, and files beside it', async (t) => {
   const good = await cs('schema', 'check', 'limits.yaml', '--offline', '--value', 'good.json')
-  t.match(good.stdout, /valid format; the one value passes/)
+  t.match(good.stdout, /valid format; the one value passes\nnot checked: the values in the cluster/)
   t.match(good.stderr, /good.json: timeout is deprecated: use timeout_ms/)
   const bad = await cs('schema', 'check', 'limits.yaml', '--offline', '--value', 'bad.yaml')
   t.equal(bad.exit, 4)
@@ -100,7 +101,7 @@ await t.test('the schema of a Helm chart, as it is', async (t) => {
   const check = (file: string, ...words: readonly string[]) =>
     cs('schema', 'check', `chart/${file}`, ...words)
   const good = await check('values.schema.json', '--value', 'chart/values.yaml')
-  t.match(good.stdout, /the one value passes/)
+  t.match(good.stdout, /the one value passes\nnot checked: 1 keyword/)
   const warning = /"format: int32" is not checked \(in schema.properties.port\)/
   t.match(good.stderr, warning)
   t.match(good.stderr, /shortened from \d{5} to \d{4} bytes/)
@@ -166,4 +167,29 @@ await t.test('the command and the cluster agree about an imported values file', 
   await carry('--set', '/prod/shop/debug=true')
   await write('other.yaml', '{paths: [/prod/shop], schema: {required: [port]}}')
   t.match((await cs('schema', 'check', 'other.yaml')).stderr, '/prod/shop/: port is missing')
+})
+
+await t.test('schema check and drift name the values that they may not read', async (t) => {
+  const readers = { paths: ['/prod/till/own/**'], people: [], groups: ['operators'] }
+  await carry('--set', '/prod/till/port=80')
+  await carry('--set', `/sys/readers/till=${JSON.stringify(readers)}`)
+  await writeFile(path.join(workingDirectory, 'till.yaml'), 'port: 80')
+  await writeFile(
+    path.join(workingDirectory, 'rule.yaml'),
+    '{paths: [/prod/till/**], schema: {type: integer}}',
+  )
+  const outsider: typeof client = {
+    ...client,
+    get: (at, options) =>
+      at.startsWith('/prod/till/own/')
+        ? Promise.reject(new CountersignError('NOT_A_READER', 'No.'))
+        : client.get(at, options),
+  }
+  for (const line of ['schema check rule.yaml', 'drift till.yaml --below /prod/till/']) {
+    const ran = await run([...line.split(' '), '--dir', 'c'], {
+      workingDirectory,
+      client: outsider,
+    })
+    t.match(ran, { exit: 0, stderr: 'values at /prod/till/own/** are left out' }, line)
+  }
 })

@@ -141,16 +141,16 @@ const configurations = (t: Test): string =>
       'one.conf': 'port 6379\nsync everysec\ntimeout 30\n',
       'two.conf': 'port 6380\nsync always\ntimeout 60\n',
     },
-    'sound.conf': 'port 6381\nsync always\ntimeout 45\n',
+    'usual.conf': 'port 6381\nsync always\ntimeout 45\n',
     'doubtful.conf': 'port 6381\nsync evrysec\ntimeout 45parsecs\n',
     'empty.conf': '# nothing\n',
   })
 
 await t.test('a file is judged beside those that are known to be good', async (t) => {
   const workingDirectory = configurations(t)
-  const sound = await run(['check', 'sound.conf', '--valid', 'good'], { workingDirectory })
-  t.equal(sound.exit, 0, sound.stderr)
-  t.match(sound.stdout, 'sound  sound.conf: 3 settings')
+  const usual = await run(['check', 'usual.conf', '--valid', 'good'], { workingDirectory })
+  t.equal(usual.exit, 0, usual.stderr)
+  t.match(usual.stdout, 'nothing found  usual.conf: 3 settings')
 
   const doubtful = ['check', 'doubtful.conf', '--system', 'queue', '--valid', 'good']
   const said = await run(doubtful, { workingDirectory })
@@ -189,10 +189,63 @@ await t.test('it says what it could compare, and what a known-good file excuses'
       return stdout
     })
   const excused = await of('next.properties --valid good')
-  t.match(excused, 'sound  next.properties: 2 settings, all compared with one known-good file')
+  t.match(excused, /^notes only {2}next.properties[^]*compared with 1 known-good file: 2 settings/)
+  t.match(excused, 'new values, checked only for common mistakes: line 1 (server.port)\n')
   t.match(excused, /server\.port: 70001 is outside the port range\n +Accepted, because/)
-  t.match(await of('other.properties --valid good'), /^nothing found .*none found in one/)
-  t.match(await of('other.properties'), /^nothing found .*checked with general rules only/)
+  t.match(
+    await of('other.properties --valid good'),
+    /^nothing found [^]*in no known-good file.*line 1 \(colour\)/,
+  )
+  t.match(await of('other.properties'), /^nothing found [^]*checked with general rules only/)
+})
+
+const partlyRead: readonly (readonly [file: string, text: string, unread: string])[] = [
+  ['a.conf', 'user web;\nmail {\n  listen 25;\n}\n', 'the inside of blocks, at lines 2-4 (mail)'],
+  ['b.conf', 'zone "a" { type master; };\n', 'the inside of blocks, at line 1 (zone)'],
+  ['c.conf', 'port 80\ninclude more.conf\n', 'included files, at line 2 (include)'],
+  ['a.toml', 'db = { port = 1 }\n', 'the inside of blocks, at line 1 (db)'],
+  ['b.toml', 'a = [\n  1,\n]\n', 'values of several lines, at lines 1-3 (a)'],
+  ['a.cnf', '[db]\nport = 1\n!includedir /etc/db\n', 'included files, at line 3'],
+  ['a.env', 'A=\'{"port": 1}\'\n', 'the inside of blocks, at line 1 (A)'],
+  ['a.json', '{"a": "b 1\\nc 2"}', 'values of several lines, at line 1 (a)'],
+  ['a.yaml', 'a: |\n  b 1\n  c 2\n', 'values of several lines, at line 1 (a)'],
+  ['b.yaml', 'a: 1\nb: *lost\n', 'aliases whose anchor was not found, at line 2'],
+  ['c.yaml', 'a: {{ size }}\n', 'placeholders, at line 1 (a)'],
+  ['d.yaml', 'a: !include b.yaml\n', 'the meaning of tags, at line 1'],
+  ['e.yaml', 'a: 1\n<<: 2\n', 'merged values, at line 2'],
+  [
+    'a.xml',
+    '<configuration>\n<property><name>a</name></property>\n<pool>\n</pool>\n</configuration>',
+    'XML outside <property>, at lines 3-4',
+  ],
+]
+
+await t.test('what was not read is named in every format, and is no failure', async (t) => {
+  const files = Object.fromEntries(partlyRead.map(([file, text]) => [file, text]))
+  const workingDirectory = t.testdir({ ...files, good: files })
+  const check = (...words: string[]) =>
+    run(['check', ...words, '--valid', 'good'], { workingDirectory })
+  for (const [file, , unread] of partlyRead) {
+    const { exit, stdout } = await check(file)
+    t.equal(exit, 0, file)
+    t.match(stdout, /^partly read [^]*Only the program itself can tell whether it starts/)
+    t.same(stdout.match(/(?<=not read: ).*/g), [unread])
+  }
+  t.strictSame((await check('a.conf', '--json')).json.result, {
+    file: 'a.conf',
+    system: null,
+    settings: 2,
+    knownGood: partlyRead.length,
+    compared: 1,
+    findings: [],
+  })
+})
+
+await t.test('a failure also says what was not read, and blames no setting for that', async (t) => {
+  const workingDirectory = t.testdir({ 'a.conf': 'mail {\n  listen 25;\n}\n}\n' })
+  const { exit, stderr } = await run(['check', 'a.conf'], { workingDirectory })
+  t.equal(exit, 1)
+  t.match(stderr, /not read: .* lines 1-3 [^]*a\.conf: 1 line could not be read\./)
 })
 
 await t.test('the label of the system changes no verdict', async (t) => {
@@ -217,8 +270,8 @@ await t.test('what cannot be judged is an input error', async (t) => {
     ['check'],
     ['check', 'absent.conf'],
     ['check', 'empty.conf'],
-    ['check', 'sound.conf', '--valid', 'absent'],
-    ['check', 'sound.conf', '--valid', 'good/one.conf'],
+    ['check', 'usual.conf', '--valid', 'absent'],
+    ['check', 'usual.conf', '--valid', 'good/one.conf'],
   ]) {
     const ran = await run(argv, { workingDirectory })
     t.equal(ran.exit, 2, argv.join(' '))

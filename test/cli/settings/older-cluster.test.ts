@@ -45,7 +45,10 @@ const newer = await foundedAt(13)
 await t.test('TOML, .cnf and .cfg files of a folder stay left out', async (t) => {
   const line = 'mixed --below /prod/mixed/'
   t.strictSame(await older.imported(line), ['/prod/mixed/a/x'])
-  const { exit, stderr } = await older.cli(`drift ${line}`)
+  const { exit, stdout, stderr } = await older.cli(`drift ${line}`)
+  const again = await older.cli(`import ${line} --as alice --dry-run`)
+  for (const text of [stdout, again.stdout])
+    t.match(text, '3 files were left out, and not compared')
   t.equal(exit, 0)
   t.match(stderr, /left out: b\.toml, c\.CNF, d\.cfg \(.*import each on its own\)/)
   t.strictSame(await older.imported('mixed/b.toml --below /prod/mixed/b/'), ['/prod/mixed/b/x'])

@@ -159,6 +159,7 @@ void t.test('a Hadoop property may be written with attributes', (t) => {
       { line: 5, why: 'a property without a name' },
       { line: 5, why: 'a property that is not closed' },
     ],
+    unread: [],
   })
   t.end()
 })
