@@ -30,7 +30,7 @@ const validity = [
 ]
 
 function signed(label: string, fields: readonly Buffer[]): string {
-  const body = sequence(...fields)
+  const body = sequence(Buffer.concat(fields))
   const signature = element(tags.bits, hex('00'), sign('sha256', body, keys().privateKey))
   return pemOf(label, sequence(body, sha256WithRsa, signature))
 }
@@ -54,7 +54,7 @@ function makeCertificate(): string {
     element(tags.integer, hex('01')),
     sha256WithRsa,
     name,
-    sequence(...validity),
+    sequence(Buffer.concat(validity)),
     name,
     publicDer(),
     element(tags.extensions, extensions),

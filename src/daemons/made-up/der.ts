@@ -25,7 +25,7 @@ export function element(tag: number, ...parts: readonly Uint8Array[]): Buffer {
 }
 
 export const sequence = (...parts: readonly Uint8Array[]): Buffer =>
-  element(tags.sequence, ...parts)
+  element(tags.sequence, Buffer.concat(parts))
 
 /** Splits a valid sequence into its elements. */
 export function elementsIn(whole: Buffer): Buffer[] {

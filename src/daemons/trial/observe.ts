@@ -26,7 +26,7 @@ export function observerOf(isolation: ReadyIsolation, program: TriedProgram): Ob
   const steps = [validator, start, health, ...requests].filter((step) => step !== undefined)
   const commands = steps.flatMap((step) => (step instanceof URL ? [] : [step]))
   const view = hostViewOf(program.view, commands)
-  const folders = [...new Set(commands.map(({ folder }) => folder))]
+  const folders = [...new Set([...commands.map(({ folder }) => folder), ...program.view.folders])]
   return async ({ tried, active, last, signal, waiting }) => {
     const standIns = await findStandIns({
       texts: textsOf(tried, steps),

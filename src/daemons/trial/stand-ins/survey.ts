@@ -1,5 +1,6 @@
 /** Collects the words and the absolute paths of a configuration, with those of the files that it includes. */
 import path from 'node:path'
+import { pushAll } from '../../../base/lists.js'
 import type { HostFiles } from './host-files.js'
 import { configurationFile, credentialAt, pathIn, type NamedPath } from './path-roles.js'
 import { readWords, textLengthMax, type Word } from './read-words.js'
@@ -94,9 +95,9 @@ async function locate(
 
   for (const file of candidates) {
     const presence = file.includes('*') ? 'unknown' : await host.publicPresenceOf(file)
-    if (file.includes('*')) found.push(...(await matchesOf(file, host)))
+    if (file.includes('*')) pushAll(found, await matchesOf(file, host))
     else if (presence === 'folder' && named.role === 'include')
-      found.push(file, ...(await host.list(file)).filter((one) => !one.includes('/README')))
+      pushAll(found, [file, ...(await host.list(file)).filter((one) => !one.includes('/README'))])
     else if (presence === 'file' || presence === 'folder' || (await host.isGiven(file)))
       found.push(file)
   }
