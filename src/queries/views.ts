@@ -431,6 +431,8 @@ export interface Milestones {
   readonly expiresAt?: Ms
   /** Set while a failed check blocks it: the time of the latest such result. */
   readonly checkFailedAt?: Ms
+  /** The time of the latest failed trial that no rule requires, while the change is open or active. */
+  readonly trialFailedAt?: Ms
   /** Set while it is approved, no check has failed, and one has no current result. */
   readonly waitsForCheckSince?: Ms
 }

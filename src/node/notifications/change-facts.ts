@@ -1,9 +1,11 @@
 /** What every notice says about its change: the difference, the risk, and who is still needed. */
 import type { Id } from '../../approval/index.js'
+import { membersOf, textOf } from '../../base/unknown-json.js'
 import {
   channelsOf,
   type ChangeSummary,
   type ChangeView,
+  type TrialSummary,
   type WaitingChange,
 } from '../../queries/index.js'
 import { coverageText, ratingOf, readReport, riskLabel, type Rating } from '../../risk/index.js'
@@ -17,6 +19,8 @@ export interface NoticeSources {
   readonly escape: (text: string) => string
   /** Returns the difference in one escaped line, or null if that could show a secret. */
   readonly difference: (reads: ConfigReads, change: ChangeSummary) => string | null
+  /** Reports whether the text of a check's result has a warning or an error. */
+  readonly warns: (text: string) => boolean
 }
 
 export interface ChangeFacts {
@@ -30,6 +34,8 @@ export interface ChangeFacts {
   readonly difference: string | null
   /** Null without a report. */
   readonly risk: RiskFacts | null
+  /** The trials that have a result. Their texts are left out, because a program may quote any value. */
+  readonly trials: readonly TrialFacts[]
   /** Null if the change waits for nothing. */
   readonly needed: Needed | null
   /** The channels that its rules name. */
@@ -40,6 +46,11 @@ interface RiskFacts {
   readonly rating: Rating
   /** People read this in place of the rating. */
   readonly text: string
+}
+
+export interface TrialFacts extends TrialSummary {
+  readonly required: boolean
+  readonly hasWarnings: boolean
 }
 
 export interface Needed {
@@ -77,6 +88,7 @@ export function factsOf(
     pathCount: paths.length,
     difference: isRestricted || hasSecret ? null : sources.difference(reads, view),
     risk: isRestricted ? null : risk,
+    trials: isRestricted ? [] : trialsOf(reads, sources, view),
     needed: neededFor(reads, view),
     channels: channelsOf(view.rules),
   }
@@ -105,6 +117,18 @@ function riskOf({ reports, revision }: ChangeView): {
   const isWarning = rating === 'medium' || rating === 'high'
   const text = isWarning || report === null ? label : `${label}; ${coverageText(report)}`
   return { risk: { rating, text }, hasSecret }
+}
+
+function trialsOf(reads: ConfigReads, sources: NoticeSources, { trials = [] }: ChangeView): readonly TrialFacts[] {
+  const { seesAllBelow } = reads.filterFor(null)
+  return trials
+    .filter(({ state }) => state !== 'missing')
+    .map(({ service, state, required, results }) => {
+      const texts = results
+        .filter((result) => result.counts && result.reads.every(seesAllBelow))
+        .map((result) => textOf(membersOf(detachedIn(result))['text']))
+      return { service, state, required, hasWarnings: texts.some(sources.warns) }
+    })
 }
 
 function neededFor(reads: ConfigReads, view: ChangeView): Needed | null {

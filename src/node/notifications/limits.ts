@@ -11,6 +11,8 @@ export const patienceMs = 60_000
 export const unwellPatienceMs = 20_000
 /** Time that a change waits for approvals. Programs approve sooner, and need no notice. Exceeded: `approval.wanted`. */
 export const approvalPatienceMs = 5000
+/** Time that `approval.wanted` waits for a trial that is under way. Exceeded: it is sent without the result. */
+export const trialPatienceMs = 10_000
 /** Time that an approved change waits for a check. Exceeded: `check.overdue`. */
 export const checkPatienceMs = 5 * 60 * 1000
 /** Newest incidents, changes and open changes that are scanned for events. Exceeded: older ones send nothing. */

@@ -43,6 +43,8 @@ export interface NoticeScan {
   readonly adoptions?: ReadonlyMap<string, Adoption | undefined>
   /** The changes whose units have been unwell for long enough to tell people. */
   readonly unwell?: readonly OngoingIncident[]
+  /** True while the request for approval of a change should wait for its trial. */
+  readonly awaitsTrial?: (changeId: string) => boolean
   /** True if the notice still has to be sent. Other notices are not built. */
   readonly isNew: (id: string, type: NoticeType) => boolean
 }

@@ -3,6 +3,7 @@
  * outbox: a new leader sends those of the last hour that no node knows to be delivered, with the same ids.
  */
 import type { Logger } from 'pino'
+import { trialName } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import type { Turns } from '../../base/turns.js'
@@ -26,11 +27,14 @@ import { overdueChanges, untoldOf } from './events/units.js'
 import { expiryNoticeMsMax, noticesWaitingMax, touchedMax, unwellPatienceMs } from './limits.js'
 import type { Notice, NoticeType } from './notice.js'
 import { noticesIn } from './notices.js'
+import { TrialWaits } from './trial-waits.js'
 
 /** Polling interval. Some notices become due without any entry. */
 const scanEveryMs = 5000
 /** Delay after an event, so that its immediate consequences are sent with it. */
 const gatherMs = 200
+/** Polling interval while a notice waits for a trial. */
+const heldScanEveryMs = 1000
 const changesOfOneRead = 16
 
 export interface NotifierOptions {
@@ -46,6 +50,7 @@ export interface NotifierOptions {
     readonly ongoing: readonly OngoingIncident[]
     unwellForMs(changeId: string): number
   }
+  readonly isBeingTried: (changeId: string) => boolean
   readonly turns: Turns
   readonly clock: Clock
   readonly random: Random
@@ -65,6 +70,7 @@ export class Notifier {
   readonly #deliveries: readonly Delivery[]
   readonly #marks: DeliveredMarks
   readonly #conversations = new Conversations()
+  readonly #trialWaits: TrialWaits
   /** Where the round through the unfinished changes continues. */
   #waitingAfter = 0
   #applied: Subscription | null = null
@@ -81,6 +87,7 @@ export class Notifier {
     const marks = new DeliveredMarks(options.peers, options.clock, options.disk.saved)
     const leads = (): boolean => options.node.status().raft.role === 'leader'
     this.#marks = marks
+    this.#trialWaits = new TrialWaits(options.clock, options.isBeingTried)
     this.#deliveries = options.webhooks.map(
       (webhook) => new Delivery({ ...options, ...webhook, marks, leads }),
     )
@@ -92,6 +99,7 @@ export class Notifier {
     this.#applied = this.#options.node.onApplied(({ events }) => {
       for (const event of events) {
         if (isOfChange(event)) this.#touch(event.changeId)
+        if (event.kind === 'proposed') this.#trialWaits.proposed(event.changeId)
       }
       if (this.#isGathering || !events.some(isUrgent)) return
       this.#isGathering = true
@@ -168,7 +176,7 @@ export class Notifier {
         'could not read the events for webhooks',
       )
     }
-    return scanEveryMs
+    return this.#trialWaits.takeHeld() ? heldScanEveryMs : scanEveryMs
   }
 
   /** Goes round all unfinished changes, a few in each scan, so that the oldest get their reminders too. */
@@ -212,6 +220,7 @@ export class Notifier {
       unwell,
       others: new Set(changeIds),
       conversations: this.#conversations,
+      awaitsTrial: (changeId: string) => this.#trialWaits.holds(changeId),
     }
     let read = 0
     for (;;) {
@@ -253,6 +262,7 @@ function isOfChange(
 function isUrgent(event: MachineEvent): boolean {
   if (event.kind === 'staged' || event.kind === 'paused') return true
   if (event.kind === 'ended' || event.kind === 'suspended') return true
+  if (event.kind === 'checked') return event.name === trialName && event.outcome === 'fail'
   if (event.kind !== 'activated') return false
   const { mode, node, standing } = event.activation
   return (node ?? standing) !== undefined || mode === 'rollback' || mode === 'freeze'

@@ -39,7 +39,7 @@ import type {
   RiskReportView,
   WaitingReview,
 } from '../views.js'
-import { checkMilestones, checkViews, skippedChecks } from './checks-view.js'
+import { checkMilestones, trialMilestones, checkViews, skippedChecks } from './checks-view.js'
 import { commentViews } from './conversation.js'
 import { explain, requiredApprovalViews } from './explain.js'
 import { rollbackView } from './rollback-view.js'
@@ -91,6 +91,7 @@ export function milestonesOf(context: ReadContext, change: ChangeRow): Milestone
     ...(closed && { closedAt: closed.at }),
     ...(expiresAt !== undefined && { expiresAt }),
     ...checkMilestones(context, change),
+    ...trialMilestones(context, change),
   }
 }
 

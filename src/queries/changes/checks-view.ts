@@ -12,6 +12,7 @@ import {
 import type { BlockedByChecks, Milestones } from '../views.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
 import { activationRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import { trialSummaries, trialViews } from './trials-view.js'
 
 /**
  * Returns the checks that an open change needs, or that an activated one passed. The results of trials are only in
@@ -66,11 +67,22 @@ export function checkMilestones(
   if (approvedAt === undefined || pending.length === 0) return {}
   const outdated = pending
     .flatMap(({ results }) => results)
+    // A trial that cannot tell is repeated, and its repeats do not end the wait.
+    .filter(({ outcome }) => outcome !== 'inconclusive')
     .map(({ at, outdatedIndex }) => {
       if (outdatedIndex === undefined) return at
       return Math.max(at, context.state.activations.get(activationRowId(outdatedIndex, 0))?.at ?? 0)
     })
   return { waitsForCheckSince: maxOf([approvedAt, ...outdated]) }
+}
+
+export function trialMilestones(context: ReadContext, change: ChangeRow): Pick<Milestones, 'trialFailedAt'> {
+  const matters = isOpen(change) || change.state === 'ACTIVE'
+  if (!matters || trialSummaries(context, change).every(({ state }) => state !== 'failed')) return {}
+  const fails = trialViews(context, change)
+    .flatMap(({ required, results }) => (required ? [] : results))
+    .filter(({ counts, outcome }) => counts && outcome === 'fail')
+  return fails.length === 0 ? {} : { trialFailedAt: maxOf(fails.map(({ at }) => at)) }
 }
 
 /** Counts the approved changes that a check blocks. A change with a failed check counts only as `failed`. */

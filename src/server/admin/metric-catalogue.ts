@@ -472,7 +472,7 @@ export const metricCatalogue = {
     ),
   ),
   countersign_changes_blocked_by_checks: gauge(
-    'Approved changes that a check blocks. `pending`: it has no current result. If that lasts, its service may be away.',
+    'Approved changes that a check blocks. `pending`: it has no current result, or its trial cannot tell. If that lasts, its service may be away.',
     by(['state'], ({ blocked }) => checkStates.map((state) => [blocked?.[state], state])),
   ),
   countersign_units: gauge(
@@ -551,7 +551,7 @@ export const metricCatalogue = {
     events('decided', { decision: ({ decision }) => decision }),
   ),
   countersign_check_results_total: counter(
-    'Results of checks since the process started.',
+    'Results of checks and trials since the process started. Only a trial can be `inconclusive`.',
     events('checked', { outcome: ({ outcome }) => outcome }),
   ),
   countersign_activations_total: counter(

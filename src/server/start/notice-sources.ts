@@ -1,5 +1,5 @@
 import { turns } from '../../base/turns.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine, readFindings } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { NoticeSources } from '../../node/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
@@ -12,6 +12,7 @@ import { adoptionsOf, type Fleet } from '../reports/index.js'
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
 export const noticeSources: NoticeSources = {
   escape: escapeLine,
+  warns: (text) => readFindings('', text).findings.some(({ level }) => level !== 'note'),
   difference: (reads, change) =>
     hasPlainSecret(reads.firstWrites(change.changeId))
       ? null

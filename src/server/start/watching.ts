@@ -69,6 +69,7 @@ export async function startWatching(
     sources: noticeSources,
     adoption: (changeId) => publicAdoption(machine.reads, units, changeId),
     incidents: units.incidents,
+    isBeingTried: (changeId) => units.trials?.isUnderWay(changeId) === true,
   })
   stopOrder.set('notifier', notifier)
   notifier.start()

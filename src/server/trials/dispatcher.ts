@@ -17,7 +17,7 @@ import type { ChangeView, MachineReads } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import type { LeaseAnswer, LeaseRequest, TrialProgram } from '../../wire/index.js'
 import type { Caller } from '../reading/index.js'
-import { dueTrials, isReadyFor, programsFor, resultOf, runnerOf } from './due.js'
+import { dueTrials, isUnderWay, runnerOf } from './due.js'
 import { Leases } from './leases.js'
 import { gatherProgramsMs, heldMs } from './limits.js'
 import { OpenTrials, openTrialsOf, type TrialReads } from './open-trials.js'
@@ -121,12 +121,10 @@ export class TrialDispatcher {
     }
   }
 
-  /** Reports whether a unit is about to sign its first result for the current revision. */
+  /** Reports whether a unit is about to sign its verdict for the current revision. */
   isUnderWay(changeId: Hex16): boolean {
     return atOnce(openTrialsOf(this.#options.reads, changeId)).some((trial) =>
-      programsFor(trial, this.#leases.present(trial.service)).some(
-        (one) => isReadyFor(trial, one) && resultOf(trial, one.program) === undefined,
-      ),
+      isUnderWay(trial, this.#leases.present(trial.service)),
     )
   }
 

@@ -10,7 +10,7 @@ import type { OpenTrial } from './open-trials.js'
 
 type Asker = Pick<Program, 'program' | 'reads' | 'holder' | 'abandoned'>
 
-export function resultOf({ results }: OpenTrial, program: Id): CheckResultView | undefined {
+function resultOf({ results }: OpenTrial, program: Id): CheckResultView | undefined {
   return results.find((result) => result.program === program)
 }
 
@@ -24,11 +24,11 @@ function isUnclaimed(trial: OpenTrial, present: readonly Asker[]): boolean {
   return trial.required && trial.state === 'missing' && !present.some((one) => concerns(trial, one))
 }
 
-export function programsFor(trial: OpenTrial, present: readonly Program[]): readonly Program[] {
+function programsFor(trial: OpenTrial, present: readonly Program[]): readonly Program[] {
   return isUnclaimed(trial, present) ? present : present.filter((one) => concerns(trial, one))
 }
 
-export function isReadyFor({ changeId }: OpenTrial, { holder }: Program): boolean {
+function isReadyFor({ changeId }: OpenTrial, { holder }: Program): boolean {
   return holder !== undefined && holder.troubled?.includes(changeId) !== true
 }
 
@@ -36,6 +36,15 @@ export function runnerOf(trial: OpenTrial, present: readonly Program[]): TrialVi
   const programs = programsFor(trial, present)
   if (programs.some((one) => isReadyFor(trial, one))) return 'ready'
   return programs.find(({ holder }) => holder === undefined)?.obstacle?.kind
+}
+
+/** A result that cannot tell is provisional while its unit goes on trying. */
+export function isUnderWay(trial: OpenTrial, present: readonly Program[]): boolean {
+  return programsFor(trial, present).some((one) => {
+    const result = resultOf(trial, one.program)
+    if (result === undefined) return isReadyFor(trial, one)
+    return result.outcome === 'inconclusive' && one.holder?.trying === trial.changeId
+  })
 }
 
 /** `present` is null while other programs of the service may still appear. */

@@ -27,6 +27,7 @@ import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { selecting, stages, tally, withDetectors } from '../../support/state-machine/tallies.js'
 import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
+import type { Applied } from '../../../src/state-machine/index.js'
 import { straggler } from '../../support/adoptions.js'
 import { json, minute, second } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
@@ -100,6 +101,7 @@ class Told {
     this.notifier = new Notifier({
       turns,
       incidents,
+      isBeingTried: () => true,
       adoption: () =>
         Promise.resolve(adoption(0, [], { waitsFor: 'the watched signal lag has no data' })),
       node: node as unknown as NotifierOptions['node'],
@@ -120,6 +122,10 @@ class Told {
       log: pino({ enabled: false }),
     })
     this.notifier.start()
+  }
+
+  hears({ events }: Applied): void {
+    this.#listener({ index: this.harness.index, events })
   }
 
   applied(): void {
@@ -623,6 +629,18 @@ await t.test('a check that fails or stays away is announced, without its text', 
     ],
   )
   t.notMatch(JSON.stringify(hook.received), 'secret value')
+  await told.notifier.stop()
+  hook.close()
+})
+
+await t.test('a request for approval waits ten seconds for a trial that does not end', async (t) => {
+  const [harness, hook] = [watchedHarness(), await receiver((response) => ok(response))]
+  const told = new Told(harness, hook, ['approval.wanted'])
+  // Log time lags, and must not shorten the wait.
+  told.clock.skewMs += 9 * second
+  told.hears(harness.propose({ by: 'alice', set: { '/prod/tried': 1 } }))
+  await told.until(() => hook.received.length > 0)
+  t.ok(told.clock.nowMs >= 10 * second && told.clock.nowMs < 13 * second)
   await told.notifier.stop()
   hook.close()
 })

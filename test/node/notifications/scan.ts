@@ -15,6 +15,7 @@ export function scanOf(
   { machine }: Pick<StateMachineHarness, 'machine'>,
   wanted: NoticeType,
   nowMs = machine.logTime + 10_000,
+  awaitsTrial = (): boolean => false,
 ): Steps<readonly Notice[]> {
   // Like the notifier, this takes each notice only once.
   const taken = new Set<string>()
@@ -22,6 +23,7 @@ export function scanOf(
     reads: machine.reads,
     sources: noticeSources,
     nowMs,
+    awaitsTrial,
     others: new Set<string>(),
     conversations: new Conversations(),
     mayRead: () => true,

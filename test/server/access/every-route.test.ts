@@ -393,6 +393,7 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Config/Adoption': [{ paths }, ...changeIds.map((id) => ({ changeIds: [id] }))],
       'Changes/ProposeStream': submits,
       'Changes/ListStanding': [{}],
+      'Trials/Lease': [{ program: 'web', reads: ['/'] }],
       ...Object.fromEntries(
         ['Propose', 'Decide', 'Comment', 'Stage', 'Withdraw', 'Activate', 'Rollback'].map(
           (name, at) => [`Changes/${name}`, submits.slice(at, at + 1)],

@@ -1,5 +1,5 @@
 /** The steps in the life of a change: approved, active, rejected, closed, and the reminders before its deadlines. */
-import { durationText, type ChangeState, type Id } from '../../../approval/index.js'
+import { durationText, trialName, type ChangeState, type Id } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Json } from '../../../signing/index.js'
 import {
@@ -33,6 +33,8 @@ interface Step {
   /** Undefined if the step has not happened. */
   readonly at: number | undefined
   readonly word: Word
+  /** Tells two steps of one type apart. */
+  readonly variant?: string
 }
 
 type Times = Milestones & { readonly nowMs: number }
@@ -45,13 +47,14 @@ export function ofChange(scan: NoticeScan, change: ChangeSummary): readonly Noti
     expiryOf(change, times),
     endOf(change),
     ...checkStepsOf(change, times),
+    trialFailureOf(change, times),
     ...ratificationStepsOf(change, times),
   ]
   const key = `${changeId}-${revision}`
-  return steps.flatMap(({ type, at, word }) =>
+  return steps.flatMap(({ type, at, word, variant = '' }) =>
     at === undefined
       ? []
-      : changeNotice(scan, { type, at, key, index, changeId }, withOrigin(word)),
+      : changeNotice(scan, { type, at, key: key + variant, index, changeId }, withOrigin(word)),
   )
 }
 
@@ -177,13 +180,33 @@ function checkStepsOf(
     {
       type: 'check.overdue',
       at: overdueAt <= nowMs ? overdueAt : undefined,
-      word: (name, { authors }) => ({
-        sentence: say`${name} is approved, and still waits for these checks: ${pending.join(', ')}. See whether their services are running.`,
+      word: (name, { view, authors }) => ({
+        sentence: say`${name} is approved, and still waits for these checks: ${pending.join(', ')}. ${overdueAdvice(view)}`,
         data: { checks: pending },
         to: authors,
       }),
     },
   ]
+}
+
+function overdueAdvice({ changeId, trials = [] }: ChangeView): string {
+  return trials.some(({ required, state }) => required && state !== 'passed')
+    ? `Run "countersign show ${shortId(changeId)}" to see why its trial has not passed.`
+    : 'See whether their services are running.'
+}
+
+/** A trial that a rule requires is one of the checks. The author hears of any other too. */
+function trialFailureOf({ changeId }: ChangeSummary, { trialFailedAt }: Times): Step {
+  return {
+    type: 'check.failed',
+    variant: '-trial',
+    at: trialFailedAt,
+    word: (name, { authors }) => ({
+      sentence: say`${name} has failed a trial, which does not block it. Run "countersign show ${shortId(changeId)}" to see why.`,
+      data: { checks: [trialName] },
+      to: authors,
+    }),
+  }
 }
 
 function expiryOf({ openedAt }: ChangeSummary, { approvedAt, expiresAt, nowMs }: Times): Step {

@@ -78,12 +78,12 @@ function firstOfEach<One extends Remark>(
 
 export function ofConversation(
   scan: NoticeScan,
-  { changeId, state, revision, openedIndex }: ChangeSummary,
+  { changeId, kind, state, revision, openedIndex }: ChangeSummary,
   conversation: Conversation | undefined,
 ): readonly Notice[] {
   if (conversation === undefined) return []
   const { revisedAt, objections, comments } = conversation
-  const isWanted = state === 'OPEN' && scan.nowMs >= revisedAt + approvalPatienceMs
+  const isWanted = state === 'OPEN' && scan.nowMs >= revisedAt + approvalPatienceMs && (kind === 'emergency' || scan.awaitsTrial?.(changeId) !== true)
   const wanted = { changeId, index: openedIndex, key: `${changeId}-${revision}`, at: revisedAt }
   const eventOf = ({ index, at }: Remark) => ({ changeId, index, at, key: changeId })
   return [

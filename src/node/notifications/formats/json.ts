@@ -1,14 +1,15 @@
 /** The format for programs. */
 import { plainText, say, spelled, unquoted, withUsersText, type Phrase } from '../phrase.js'
-import { neededText, type Message } from './message.js'
+import { neededText, trialLines, type Message } from './message.js'
 
 export function jsonBody({ notice, link, command, difference, quote }: Message): object {
   const { type, at, sentence, data, change, to } = notice
-  const { risk = null, needed = null } = change ?? {}
+  const { risk = null, needed = null, trials = [] } = change ?? {}
   const sentences = [
     sentence,
     quote !== null && say`Comment: ${unquoted(quote)}`,
     difference !== null && say`Difference: ${unquoted(difference)}.`,
+    ...trialLines(trials).map((line) => say`${line}.`),
     risk !== null && say`Risk: ${risk.text}.`,
     needed !== null && say`Needs: ${neededText(needed)}.`,
     link !== null && [link],
@@ -29,6 +30,7 @@ export function jsonBody({ notice, link, command, difference, quote }: Message):
         needed,
         to,
         channels: change.channels,
+        ...(trials.length > 0 && { trials }),
       }),
     },
   }

@@ -1,7 +1,8 @@
 /** A notice as one webhook may show it. The formats differ only in how they lay it out and escape it. */
+import { groupedBy } from '../../../base/grouped-by.js'
 import { shortId } from '../../../base/short-id.js'
 import { counted, truncate } from '../../../base/wording.js'
-import type { ChangeFacts, Needed } from '../change-facts.js'
+import type { ChangeFacts, Needed, TrialFacts } from '../change-facts.js'
 import { pathsShownMax, peopleNamedMax, usersTextLengthMax } from '../limits.js'
 import type { Notice } from '../notice.js'
 import { say, unquoted, type Phrase } from '../phrase.js'
@@ -52,11 +53,29 @@ export function linesOf({ notice, link, command, difference, quote }: Message): 
   const lines = [
     quote !== null && say`Comment: ${unquoted(quote)}`,
     difference !== null && say`Difference: ${unquoted(difference)}`,
+    ...trialLines(change?.trials ?? []),
     ...(change === undefined ? [] : changeLines(change)),
     say`Cluster: ${unquoted(clusterName)}`,
     link === null && say`Run: ${unquoted(command)}`,
   ]
   return lines.filter((line) => line !== false)
+}
+
+const trialWords = {
+  failed: 'failed',
+  warned: 'passed with warnings',
+  inconclusive: 'cannot tell',
+  outdated: 'is outdated',
+  passed: 'passed',
+}
+
+/** Returns one line for each outcome, the worst first. */
+export function trialLines(trials: readonly TrialFacts[]): readonly Phrase[] {
+  const groups = groupedBy(trials, ({ state, hasWarnings }): string => (state === 'passed' && hasWarnings ? 'warned' : state))
+  return Object.entries(trialWords).flatMap(([state, words]) => {
+    const services = groups.get(state)?.map(({ service }) => service)
+    return services === undefined ? [] : [say`Trial of ${namesOf(services)} ${words}`]
+  })
 }
 
 function changeLines({ isRestricted, paths, pathCount, risk, needed }: ChangeFacts): Phrase[] {
