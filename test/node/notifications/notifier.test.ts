@@ -634,7 +634,7 @@ await t.test('a check that fails or stays away is announced, without its text', 
 })
 
 await t.test('a request for approval waits ten seconds for a trial that does not end', async (t) => {
-  const [harness, hook] = [watchedHarness(), await receiver((response) => ok(response))]
+  const [harness, hook] = [watchedHarness(), await receiver((_, response) => ok(response))]
   const told = new Told(harness, hook, ['approval.wanted'])
   // Log time lags, and must not shorten the wait.
   told.clock.skewMs += 9 * second

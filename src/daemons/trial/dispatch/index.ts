@@ -1,2 +1,1 @@
 export { followTrials, listDueTrials } from './follow.js'
-export type { FollowOptions } from './follow.js'
