@@ -119,7 +119,11 @@ function riskOf({ reports, revision }: ChangeView): {
   return { risk: { rating, text }, hasSecret }
 }
 
-function trialsOf(reads: ConfigReads, sources: NoticeSources, { trials = [] }: ChangeView): readonly TrialFacts[] {
+function trialsOf(
+  reads: ConfigReads,
+  sources: NoticeSources,
+  { trials = [] }: ChangeView,
+): readonly TrialFacts[] {
   const { seesAllBelow } = reads.filterFor(null)
   return trials
     .filter(({ state }) => state !== 'missing')

@@ -76,9 +76,13 @@ export function checkMilestones(
   return { waitsForCheckSince: maxOf([approvedAt, ...outdated]) }
 }
 
-export function trialMilestones(context: ReadContext, change: ChangeRow): Pick<Milestones, 'trialFailedAt'> {
+export function trialMilestones(
+  context: ReadContext,
+  change: ChangeRow,
+): Pick<Milestones, 'trialFailedAt'> {
   const matters = isOpen(change) || change.state === 'ACTIVE'
-  if (!matters || trialSummaries(context, change).every(({ state }) => state !== 'failed')) return {}
+  if (!matters || trialSummaries(context, change).every(({ state }) => state !== 'failed'))
+    return {}
   const fails = trialViews(context, change)
     .flatMap(({ required, results }) => (required ? [] : results))
     .filter(({ counts, outcome }) => counts && outcome === 'fail')

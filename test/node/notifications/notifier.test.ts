@@ -633,17 +633,20 @@ await t.test('a check that fails or stays away is announced, without its text', 
   hook.close()
 })
 
-await t.test('a request for approval waits ten seconds for a trial that does not end', async (t) => {
-  const [harness, hook] = [watchedHarness(), await receiver((_, response) => ok(response))]
-  const told = new Told(harness, hook, ['approval.wanted'])
-  // Log time lags, and must not shorten the wait.
-  told.clock.skewMs += 9 * second
-  told.hears(harness.propose({ by: 'alice', set: { '/prod/tried': 1 } }))
-  await told.until(() => hook.received.length > 0)
-  t.ok(told.clock.nowMs >= 10 * second && told.clock.nowMs < 13 * second)
-  await told.notifier.stop()
-  hook.close()
-})
+await t.test(
+  'a request for approval waits ten seconds for a trial that does not end',
+  async (t) => {
+    const [harness, hook] = [watchedHarness(), await receiver((_, response) => ok(response))]
+    const told = new Told(harness, hook, ['approval.wanted'])
+    // Log time lags, and must not shorten the wait.
+    told.clock.skewMs += 9 * second
+    told.hears(harness.propose({ by: 'alice', set: { '/prod/tried': 1 } }))
+    await told.until(() => hook.received.length > 0)
+    t.ok(told.clock.nowMs >= 10 * second && told.clock.nowMs < 13 * second)
+    await told.notifier.stop()
+    hook.close()
+  },
+)
 
 await t.test('the manual has an example of each event, with the fields that it has', (t) => {
   const [, examples = ''] =

@@ -3,7 +3,14 @@ import t from 'tap'
 import { limits } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { Leases } from '../../../src/server/trials/leases.js'
-import { duePerAuthorMax, gatherProgramsMs, hangUpMs, heldMs, leaseMs, retellMs } from '../../../src/server/trials/limits.js'
+import {
+  duePerAuthorMax,
+  gatherProgramsMs,
+  hangUpMs,
+  heldMs,
+  leaseMs,
+  retellMs,
+} from '../../../src/server/trials/limits.js'
 import type { LeaseAnswer, LeaseRequest } from '../../../src/wire/index.js'
 import { ManualClock } from '../../support/manual-clock.js'
 import { routineHarness } from '../../support/state-machine/routine-scene.js'
@@ -26,8 +33,10 @@ function startNode(scene = newScene(), leads?: () => boolean) {
     dispatcher,
     ask,
     holds: async (...given: Parameters<typeof ask>) => (await ask(...given)).holds,
-    reasons: async (...given: Parameters<typeof ask>) => (await ask(...given)).due.map(({ reason }) => reason),
-    runner: (changeId: string) => atOnce(dispatcher.withRunners(scene.harness.change(changeId))).trials?.at(-1)?.runner,
+    reasons: async (...given: Parameters<typeof ask>) =>
+      (await ask(...given)).due.map(({ reason }) => reason),
+    runner: (changeId: string) =>
+      atOnce(dispatcher.withRunners(scene.harness.change(changeId))).trials?.at(-1)?.runner,
     /** Resolves once the call waits for news. */
     async waiting(unit: string): Promise<{ answer: Promise<LeaseAnswer>; hangUp: () => void }> {
       const answer = ask(unit, { known: (await ask(unit)).version })
@@ -45,69 +54,79 @@ await t.test('one unit of each program gets the changes of its own service', asy
   t.same(await reasons('b'), [])
   t.same(await reasons('b', { program: 'proxy' }), ['missing'])
   t.same(await reasons('c', {}, 'site-cart'), [])
-  for (const other of ['alice', 'runner']) await t.rejects(ask('a', {}, other), { code: 'NOT_A_CHECKER' })
+  for (const other of ['alice', 'runner'])
+    await t.rejects(ask('a', {}, other), { code: 'NOT_A_CHECKER' })
   for (let at = 2; at < limits.trialProgramsMax; at += 1) await ask('a', { program: `p${at}` })
   await t.rejects(ask('a', { program: 'one-more' }), { code: 'QUOTA_EXCEEDED' })
   const older = new TrialScene(routineHarness({ allowsForms: false, level: 15 }), 'site')
   await t.rejects(startNode(older).ask('a'), { code: 'FEATURE_LEVEL' })
 })
 
-await t.test('the holder hears of a proposal at the next tick, and an idle call reads no change', async (t) => {
-  const node = startNode()
-  const { scene, dispatcher, clock } = node
-  scene.open({ 'cart/a': 1 })
-  const idle = await node.waiting('a')
-  const { reads } = scene.harness.machine
-  const calls = t.capture(reads, 'trialSubject', reads.trialSubject.bind(reads))
-  clock.pass(heldMs)
-  t.same((await idle.answer).due, [])
-  const { answer } = await node.waiting('a')
-  const changeId = scene.open({ 'shop/a': 1 })
-  dispatcher.tick()
-  t.match((await answer).due, [{ changeId }])
-  t.same(calls.args(), [[changeId]])
-  const trying = { changeId, revision: 1 }
-  t.equal((await node.ask('a', { trying })).isObsolete, false)
-  scene.harness.revise(changeId, { by: 'alice', set: scene.under({ 'shop/a': 2 }) })
-  t.match(await node.ask('a', { trying }), { isObsolete: true, due: [{ revision: 2 }] })
-})
+await t.test(
+  'the holder hears of a proposal at the next tick, and an idle call reads no change',
+  async (t) => {
+    const node = startNode()
+    const { scene, dispatcher, clock } = node
+    scene.open({ 'cart/a': 1 })
+    const idle = await node.waiting('a')
+    const { reads } = scene.harness.machine
+    const calls = t.capture(reads, 'trialSubject', reads.trialSubject.bind(reads))
+    clock.pass(heldMs)
+    t.same((await idle.answer).due, [])
+    const { answer } = await node.waiting('a')
+    const changeId = scene.open({ 'shop/a': 1 })
+    dispatcher.tick()
+    t.match((await answer).due, [{ changeId }])
+    t.same(calls.args(), [[changeId]])
+    const trying = { changeId, revision: 1 }
+    t.equal((await node.ask('a', { trying })).isObsolete, false)
+    scene.harness.revise(changeId, { by: 'alice', set: scene.under({ 'shop/a': 2 }) })
+    t.match(await node.ask('a', { trying }), { isObsolete: true, due: [{ revision: 2 }] })
+  },
+)
 
-await t.test('the lease passes on after silence, a closed connection, trouble or an obstacle', async (t) => {
-  const node = startNode()
-  const { holds, clock } = node
-  t.equal(await holds('a', { obstacle: 'no-isolation' }), false)
-  t.equal(await holds('a', { yields: true }), true, 'a lone unit keeps it')
-  clock.pass(leaseMs - 1)
-  t.equal(await holds('b'), false)
-  clock.pass(1)
-  t.same([await holds('a'), await holds('b')], [false, true])
-  t.same([await holds('b', { yields: true }), await holds('a')], [false, true])
-  t.same([await holds('a', { obstacle: 'no-key' }), await holds('b')], [false, true])
-  const { hangUp } = await node.waiting('b')
-  hangUp()
-  clock.pass(hangUpMs)
-  t.equal(await holds('c'), true)
-})
+await t.test(
+  'the lease passes on after silence, a closed connection, trouble or an obstacle',
+  async (t) => {
+    const node = startNode()
+    const { holds, clock } = node
+    t.equal(await holds('a', { obstacle: 'no-isolation' }), false)
+    t.equal(await holds('a', { yields: true }), true, 'a lone unit keeps it')
+    clock.pass(leaseMs - 1)
+    t.equal(await holds('b'), false)
+    clock.pass(1)
+    t.same([await holds('a'), await holds('b')], [false, true])
+    t.same([await holds('b', { yields: true }), await holds('a')], [false, true])
+    t.same([await holds('a', { obstacle: 'no-key' }), await holds('b')], [false, true])
+    const { hangUp } = await node.waiting('b')
+    hangUp()
+    clock.pass(hangUpMs)
+    t.equal(await holds('c'), true)
+  },
+)
 
-await t.test('a result is repeated if it is outdated, provisional, or required and inconclusive', async (t) => {
-  const { scene, reasons, clock, dispatcher } = startNode()
-  const changeId = scene.open({ 'shop/a': 1 })
-  const trying = { changeId, revision: 1 }
-  scene.tried('shop', changeId, 'fail')
-  t.same(await reasons('a'), [])
-  scene.set({ 'shop/b': 1 })
-  t.same(await reasons('a'), ['outdated'])
-  scene.tried('shop', changeId, 'inconclusive')
-  t.same(await reasons('a', { trying }), [])
-  t.equal(dispatcher.isUnderWay(changeId), true)
-  clock.pass(leaseMs)
-  t.same(await reasons('b'), ['missing'], 'its unit has died meanwhile')
-  await reasons('b', { trying })
-  t.same(await reasons('b'), [])
-  t.equal(dispatcher.isUnderWay(changeId), false)
-  scene.requireTrials()
-  t.same(await reasons('b'), ['inconclusive'])
-})
+await t.test(
+  'a result is repeated if it is outdated, provisional, or required and inconclusive',
+  async (t) => {
+    const { scene, reasons, clock, dispatcher } = startNode()
+    const changeId = scene.open({ 'shop/a': 1 })
+    const trying = { changeId, revision: 1 }
+    scene.tried('shop', changeId, 'fail')
+    t.same(await reasons('a'), [])
+    scene.set({ 'shop/b': 1 })
+    t.same(await reasons('a'), ['outdated'])
+    scene.tried('shop', changeId, 'inconclusive')
+    t.same(await reasons('a', { trying }), [])
+    t.equal(dispatcher.isUnderWay(changeId), true)
+    clock.pass(leaseMs)
+    t.same(await reasons('b'), ['missing'], 'its unit has died meanwhile')
+    await reasons('b', { trying })
+    t.same(await reasons('b'), [])
+    t.equal(dispatcher.isUnderWay(changeId), false)
+    scene.requireTrials()
+    t.same(await reasons('b'), ['inconclusive'])
+  },
+)
 
 await t.test('a runner is ready only if a present program will get the change', async (t) => {
   const { scene, ask, reasons, runner, clock } = startNode()
@@ -143,22 +162,28 @@ await t.test('the many changes of one author hide nobody else', async (t) => {
   t.same([due.length, due.at(-1)?.author], [duePerAuthorMax + 1, 'bob'])
 })
 
-await t.test('a follower knows the runners, and keeps the holder when it begins to lead', async (t) => {
-  const leader = startNode()
-  let leads = false
-  const [next, other] = [startNode(leader.scene, () => leads), startNode(leader.scene, () => false)]
-  const changeId = leader.scene.open({ 'shop/a': 1 })
-  await leader.ask('a')
-  const news = leader.dispatcher.tick()
-  for (const { dispatcher } of [next, other]) dispatcher.hear(news)
-  t.same([leader.dispatcher.tick(), next.dispatcher.tick()], [[], []])
-  t.equal(other.runner(changeId), 'ready')
-  await t.rejects(next.ask('a', { known: 'any' }), { code: 'NOT_LEADER' })
-  leads = true
-  t.same([await next.holds('b'), await next.holds('a')], [false, true])
-  other.clock.pass(3 * retellMs)
-  t.equal(other.runner(changeId), undefined)
-})
+await t.test(
+  'a follower knows the runners, and keeps the holder when it begins to lead',
+  async (t) => {
+    const leader = startNode()
+    let leads = false
+    const [next, other] = [
+      startNode(leader.scene, () => leads),
+      startNode(leader.scene, () => false),
+    ]
+    const changeId = leader.scene.open({ 'shop/a': 1 })
+    await leader.ask('a')
+    const news = leader.dispatcher.tick()
+    for (const { dispatcher } of [next, other]) dispatcher.hear(news)
+    t.same([leader.dispatcher.tick(), next.dispatcher.tick()], [[], []])
+    t.equal(other.runner(changeId), 'ready')
+    await t.rejects(next.ask('a', { known: 'any' }), { code: 'NOT_LEADER' })
+    leads = true
+    t.same([await next.holds('b'), await next.holds('a')], [false, true])
+    other.clock.pass(3 * retellMs)
+    t.equal(other.runner(changeId), undefined)
+  },
+)
 
 await t.test('10,000 units of 500 services ask fewer than 300 times a second', async (t) => {
   let nowMs = 0

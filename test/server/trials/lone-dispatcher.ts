@@ -7,7 +7,11 @@ import { TrialScene } from '../../support/state-machine/trial-stories.js'
 
 export const newScene = (): TrialScene => new TrialScene(routineHarness(), 'site').withServices()
 
-export function dispatcherOn({ harness }: TrialScene, clock: DispatcherOptions['clock'], leads = (): boolean => true): TrialDispatcher {
+export function dispatcherOn(
+  { harness }: TrialScene,
+  clock: DispatcherOptions['clock'],
+  leads = (): boolean => true,
+): TrialDispatcher {
   const { reads } = harness.machine
   const node: DispatcherOptions['node'] = {
     read: (_consistency, query) =>

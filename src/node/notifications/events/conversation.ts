@@ -83,7 +83,10 @@ export function ofConversation(
 ): readonly Notice[] {
   if (conversation === undefined) return []
   const { revisedAt, objections, comments } = conversation
-  const isWanted = state === 'OPEN' && scan.nowMs >= revisedAt + approvalPatienceMs && (kind === 'emergency' || scan.awaitsTrial?.(changeId) !== true)
+  const isWanted =
+    state === 'OPEN' &&
+    scan.nowMs >= revisedAt + approvalPatienceMs &&
+    (kind === 'emergency' || scan.awaitsTrial?.(changeId) !== true)
   const wanted = { changeId, index: openedIndex, key: `${changeId}-${revision}`, at: revisedAt }
   const eventOf = ({ index, at }: Remark) => ({ changeId, index, at, key: changeId })
   return [

@@ -71,7 +71,9 @@ const trialWords = {
 
 /** Returns one line for each outcome, the worst first. */
 export function trialLines(trials: readonly TrialFacts[]): readonly Phrase[] {
-  const groups = groupedBy(trials, ({ state, hasWarnings }): string => (state === 'passed' && hasWarnings ? 'warned' : state))
+  const groups = groupedBy(trials, ({ state, hasWarnings }): string =>
+    state === 'passed' && hasWarnings ? 'warned' : state,
+  )
   return Object.entries(trialWords).flatMap(([state, words]) => {
     const services = groups.get(state)?.map(({ service }) => service)
     return services === undefined ? [] : [say`Trial of ${namesOf(services)} ${words}`]

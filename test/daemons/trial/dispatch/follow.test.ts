@@ -26,10 +26,21 @@ function startLeader(t: Test) {
 }
 
 /** Returns its notes. */
-function startUnit(t: Test, client: FollowOptions['client'], tryChange: FollowOptions['tryChange']): readonly string[] {
+function startUnit(
+  t: Test,
+  client: FollowOptions['client'],
+  tryChange: FollowOptions['tryChange'],
+): readonly string[] {
   const notes: string[] = []
   const stop = new AbortController()
-  const ended = followTrials({ ...web, client, tryChange, obstacle: () => Promise.resolve(undefined), note: (text) => notes.push(text), signal: stop.signal })
+  const ended = followTrials({
+    ...web,
+    client,
+    tryChange,
+    obstacle: () => Promise.resolve(undefined),
+    note: (text) => notes.push(text),
+    signal: stop.signal,
+  })
   t.teardown(() => {
     stop.abort()
     return ended
