@@ -23,8 +23,8 @@ export function nameFilesOf(hosts: readonly string[]): SandboxFile[] {
     (name) => /^[\w.-]{1,254}$/.test(name) && isIP(name) === 0,
   )
   return Object.entries({
-    '/etc/passwd': accountsWith('/etc/passwd', uid, `trial:x:${uid}:${gid}::/tmp:/bin/sh`),
-    '/etc/group': accountsWith('/etc/group', gid, `trial:x:${gid}:`),
+    '/etc/passwd': accountsOf('/etc/passwd', [uid, gid], `trial:x:${uid}:${gid}::/tmp:/bin/sh`),
+    '/etc/group': accountsOf('/etc/group', [gid], `trial:x:${gid}:`),
     '/etc/hosts': names.map((name) => `127.0.0.1 ${name}`),
     '/etc/nsswitch.conf': ['passwd', 'group', 'hosts', 'services', 'protocols'].map(
       (table) => `${table}: files`,
@@ -33,11 +33,17 @@ export function nameFilesOf(hosts: readonly string[]): SandboxFile[] {
   }).map(([path, lines]) => ({ path, content: Buffer.from(`${lines.join('\n')}\n`) }))
 }
 
-/** The host's accounts stay, without passwords, so that a mistyped user fails as it would live. */
-function accountsWith(file: string, id: number, added: string): string[] {
-  const lines = readText(file)
+/**
+ * The host's names stay, so that a mistyped user fails as it would live. All but root get the sandbox's ids, because
+ * some programs check that they have become the user in their settings. The first row gives those ids their name.
+ */
+function accountsOf(file: string, ids: readonly number[], fallback: string): string[] {
+  const rows = readText(file)
     .split('\n')
     .filter((line) => line !== '')
-    .map((line) => line.replace(/:[^:]*/, ':x'))
-  return lines.some((line) => line.split(':')[2] === String(id)) ? lines : [...lines, added]
+    .map((line) => line.split(':'))
+  const own = rows.find((row) => row[2] === String(ids[0])) ?? fallback.split(':')
+  return [own, ...rows.filter((row) => row !== own)].map(([name, , ...rest]) =>
+    [name, 'x', ...(rest[0] === '0' ? rest : [...ids, ...rest.slice(ids.length)])].join(':'),
+  )
 }
