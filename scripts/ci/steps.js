@@ -98,6 +98,8 @@ export const steps = [
     tools: ['nginx', 'haproxy'], paths: under('src', 'daemons/file-agent/ client/unit/') }),
   slowTests('services', cost.medium, processes('service-record service-keys services-review stopped-readers turns routine-units'), {
     paths: under('src', 'cli/daemons/ cli/join/ node/analysis/services/ server/reports/') }),
+  slowTests('units that share trials', cost.medium, processes('trial-units'), {
+    tools: ['bubblewrap'], paths: under('src', 'server/trials/ daemons/trial/ daemons/exec/ cli/daemons/') }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),

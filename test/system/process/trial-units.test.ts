@@ -1,0 +1,231 @@
+// @slow
+/** Three real units of `exec --trial` share the trials of one service with a restricted scope. */
+import { mkdirSync } from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { startServer } from '../../../cluster/harness/server-process.js'
+import { invite } from '../../../cluster/outages/debian/operators.js'
+import { connect } from '../../../src/client/index.js'
+import { readParents, readProc } from '../../../src/daemons/exec/processes.js'
+import { skipWithoutBubblewrap as skip } from '../../support/bubblewrap.js'
+import { startProgram, type StartedProgram } from '../../support/started-program.js'
+
+/** With `hang`, the program never gets healthy, so its trial lasts for as long as a test needs. */
+const program = [
+  '--health=test $MODE != hang -a $MODE != bad',
+  '--start-timeout=5m',
+  '--',
+  'sh',
+  '-c',
+  'test $MODE != bad || exit 3; echo "live with $COLOUR"; exec sleep 900',
+]
+
+function descendantsOf(root: number | undefined, parents = readParents()): readonly number[] {
+  return [...parents].flatMap(([pid, parent]) =>
+    parent === root ? [pid, ...descendantsOf(pid, parents)] : [],
+  )
+}
+
+const workerOf = ({ child }: StartedProgram, changeId: string): number | undefined =>
+  descendantsOf(child.pid).find((pid) => readProc(`${pid}/cmdline`).includes(changeId))
+
+const startsOf = (unit: StartedProgram): number => unit.output().split('live with').length - 1
+
+/** Ends a unit with all that it has started, as the end of its container would. */
+function kill({ child }: StartedProgram): void {
+  if (child.exitCode !== null || child.signalCode !== null) return
+  const started = descendantsOf(child.pid)
+  child.kill('SIGKILL')
+  for (const pid of started) {
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch {
+      // The process has ended with its parent.
+    }
+  }
+}
+
+await t.test('three units share the trials of their service', { skip }, async (suite) => {
+  const stage = await ProcessCluster.open()
+  suite.teardown(() => stage.close())
+  const { directory, cluster } = stage
+  const { nodes, ca, clusterId } = cluster.file
+  const beside = (name: string): string => path.join(directory, '..', name)
+  await stage.carry('Values', { '/prod/shop/MODE': 'good', '/prod/shop/COLOUR': 'red' })
+  await invite(stage, 'shop', '/prod/shop/', beside('joined'))
+  mkdirSync(beside('work'))
+
+  const readAs = { clusterId, person: 'alice', signer: await stage.signerOf('alice') }
+  const clients = nodes.map(({ client }) => connect({ addresses: [client], ca, readAs }))
+  suite.teardown(() => {
+    for (const client of clients) client.close()
+  })
+  const untilAllSay = (changeId: string, expected: string) =>
+    stage.until(
+      `the trial to be ${expected}`,
+      () =>
+        Promise.all(
+          clients.map((one) => one.getChange(changeId, { local: true }).catch(() => null)),
+        ),
+      (reads) =>
+        reads.every((read) =>
+          read?.value.trials?.some(({ state, runner }) =>
+            `${state} ${runner ?? ''}`.includes(expected),
+          ),
+        ),
+    )
+
+  async function run(...words: readonly string[]): Promise<string> {
+    const outcome = await stage.countersign(...words)
+    if (!outcome.ok) throw new Error(outcome.error.message)
+    return String(outcome.result['changeId'])
+  }
+  const propose = (mode: string): Promise<string> =>
+    run('propose', `--set=/prod/shop/MODE=${mode}`, '--title=Mode', '--as=alice')
+  const withdraw = (changeId: string): Promise<string> => run('withdraw', changeId, '--as=alice')
+
+  async function startUnit(name: string, ...more: readonly string[]): Promise<StartedProgram> {
+    const own = [
+      `--dir=${beside('joined')}`,
+      `--unit=${name}`,
+      `--cache=${beside(name)}`,
+      '--timeout=2m',
+    ]
+    const unit = startProgram(suite, ['exec', '--trial', ...own, ...more, ...program], {
+      cwd: beside('work'),
+    })
+    suite.teardown(() => kill(unit))
+    await unit.printed('live with')
+    return unit
+  }
+
+  await suite.test(
+    'a unit that reads from an edge tries changes, and the page hears of it',
+    async (t) => {
+      const { client: address = '', status = '' } = nodes[1] ?? {}
+      const certificate = path.join(directory, 'nodes', 'node-2', 'certificate')
+      const edge = await startServer<{ readonly grpc: string }>([
+        'edge',
+        `--dir=${directory}`,
+        '--http=127.0.0.1:0',
+        `--grpc=${address.replace(/\d+$/, '0')}`,
+        `--certificate=${certificate}.pem`,
+        `--certificate-key=${certificate}.key.pem`,
+      ])
+      t.teardown(() => edge.kill('SIGKILL'))
+      const changeId = await propose('fine')
+      const { body } = await fetch(`http://${status}/events`)
+      const unit = await startUnit('behind-edge', `--address=${edge.grpc}`)
+      let events = ''
+      for await (const part of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+        events += part
+        if (/"service":"shop","state":"passed"/.test(events)) break
+      }
+      t.match(events, '"state":"passed"')
+      await untilAllSay(changeId, 'passed ready')
+      for (const node of nodes) {
+        t.match(
+          await (await fetch(`http://${node.status}/changes/${changeId}`)).text(),
+          '"runner":"ready"',
+        )
+      }
+      await withdraw(changeId)
+      unit.child.kill('SIGTERM')
+      await unit.ended
+    },
+  )
+
+  const people = ['alice', 'bob', 'carol']
+  await stage.carry('Restrict', {
+    '/sys/readers/shop': { paths: ['/prod/shop/**'], people, groups: [] },
+  })
+  const units = await Promise.all(['a', 'b', 'c'].map((name) => startUnit(name)))
+  const signersOf = (changeId: string): readonly StartedProgram[] =>
+    units.filter((unit) => unit.output().includes(`trial of ${changeId.slice(0, 8)}`))
+
+  /** Waits until a unit has started the program in a sandbox. */
+  async function running(
+    changeId: string,
+  ): Promise<{ readonly unit: StartedProgram; readonly worker: number }> {
+    const find = () =>
+      units.flatMap((unit) => {
+        const worker = workerOf(unit, changeId)
+        const hasProgram = descendantsOf(worker).some(
+          (pid) => readProc(`${pid}/comm`) === 'sleep\n',
+        )
+        return worker !== undefined && hasProgram ? [{ unit, worker }] : []
+      })
+    const [found, other] = await stage.until(
+      'a trial',
+      async () => find(),
+      ({ length }) => length > 0,
+    )
+    if (found === undefined || other !== undefined) throw new Error('Two units try one change.')
+    return found
+  }
+  const untilGone = (pids: readonly number[]) =>
+    stage.until(
+      'the trial to end',
+      async () => readParents(),
+      (alive) => !pids.some((pid) => alive.has(pid)),
+    )
+
+  await suite.test('one unit tries each proposal, also after a change of leader', async (t) => {
+    const bad = await propose('bad')
+    await untilAllSay(bad, 'failed ready')
+    const leader = await stage.leader()
+    await run('transfer', `--to=${nodes.find(({ id }) => id !== leader)?.id ?? ''}`)
+    const fine = await propose('fine')
+    await untilAllSay(fine, 'passed ready')
+    await stage.until(
+      'its note',
+      async () => signersOf(fine),
+      ({ length }) => length > 0,
+    )
+    for (const changeId of [bad, fine]) await withdraw(changeId)
+    t.same([signersOf(bad).length, signersOf(fine).length], [1, 1])
+    t.same(units.map(startsOf), [1, 1, 1], 'no live program has restarted')
+    await t.rejects(stage.client.leaseTrials({ program: 'exec', reads: ['/'] }), {
+      code: 'TOKEN_NEEDED',
+    })
+    await t.rejects(async () => clients[0]?.leaseTrials({ program: 'exec', reads: ['/'] }), {
+      code: 'NOT_A_CHECKER',
+    })
+    await t.rejects(async () => clients[0]?.leaseTrials({ program: '', reads: ['/'] }), {
+      code: 'INPUT_INVALID',
+    })
+  })
+
+  await suite.test(
+    'a trial outlasts a restart, and passes on when its unit ends or dies',
+    async (t) => {
+      const changeId = await propose('hang')
+      const first = await running(changeId)
+      const colour = await run(
+        'propose',
+        '--set=/prod/shop/COLOUR=blue',
+        '--title=Blue',
+        '--as=alice',
+      )
+      for (const who of ['bob', 'carol']) await run('approve', colour, `--as=${who}`)
+      for (const unit of units) await unit.printed('live with blue')
+      t.equal(workerOf(first.unit, changeId), first.worker)
+
+      const started = descendantsOf(first.unit.child.pid)
+      first.unit.child.kill('SIGTERM')
+      await first.unit.ended
+      await untilGone(started)
+      const second = await running(changeId)
+      kill(second.unit)
+      await second.unit.ended
+      const third = await running(changeId)
+
+      await run('revise', changeId, '--set=/prod/shop/MODE=mended', '--as=alice')
+      await untilGone([third.worker])
+      await untilAllSay(changeId, 'passed ready')
+      t.same(units.map(startsOf), [2, 2, 2])
+      for (const unit of units) t.notMatch(unit.output(), 'broke off')
+    },
+  )
+})
