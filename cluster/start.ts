@@ -1,4 +1,4 @@
-/** `npm start`: runs three nodes on this machine. The first run creates the example cluster, with a change that waits. */
+/** `npm start`: runs three nodes and a service. The first run creates the example cluster, with a change that waits. */
 import path from 'node:path'
 import { crashWhenStalled, exitOnCrash } from '../src/base/crash.js'
 import { errorTable } from '../src/base/error-table.js'
@@ -11,7 +11,8 @@ import {
   runCluster,
   type ClusterFile,
 } from '../src/provisioning/launcher/index.js'
-import { proposeFirstChange } from './first-change.js'
+import { isExample, proposeFirstChange } from './example/first-change.js'
+import { startService } from './example/service.js'
 import { runProgram } from './harness/program.js'
 
 const streams = new StandardStreams()
@@ -58,14 +59,18 @@ async function start(): Promise<number> {
     print(made.stdout.trimEnd())
   }
   const lines = next.split('\n')
+  let stopService: (() => Promise<void>) | undefined
   const serving = async (file: ClusterFile): Promise<void> => {
+    if (!isExample(file)) return
     try {
       if (await proposeFirstChange(file)) lines.unshift('', ...invitationTo(file))
+      stopService = startService(file, print)
     } catch (error) {
       print(`The example change was not proposed. The next start tries again.\n${String(error)}`)
     }
   }
-  const code = await runCluster({ directory, next: lines, print, serving })
+  const stopping = async (): Promise<void> => stopService?.()
+  const code = await runCluster({ directory, next: lines, print, serving, stopping })
   return code === 0 ? 0 : errorTable.NODES_ENDED.exit
 }
 

@@ -101,6 +101,8 @@ export const steps = [
   slowTests('units that share trials', cost.medium, processes('trial-units'), {
     tools: ['bubblewrap'], paths: under('src', 'server/trials/ daemons/trial/ daemons/exec/ cli/daemons/') }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
+  slowTests('the example service', cost.medium, processes('example-service'), { tools: ['bubblewrap'],
+    paths: ['README.md', 'cluster/start.ts', 'cluster/example/', 'src/daemons/trial/'] }),
   slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
   slowTests('backups', cost.medium, processes('backup restore pruned-log downgrade snapshot-increments'), {
@@ -115,7 +117,7 @@ export const steps = [
     paths: under('cluster', 'chaos/ attack/ harness/') }),
 
   // A run reports only half of this step's time, because nobody waits for the browser's own processes.
-  { name: 'page', npm: 'run test:page', seconds: cost.longest, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
+  { name: 'page', npm: 'run test:page', seconds: cost.longest, ...wholeMachine, tools: ['chromium', 'nginx', 'bubblewrap'], always: true },
   { name: 'Python client', npm: 'run test:python', seconds: cost.medium, cores: 0.5, tools: ['python', 'protoc', 'ssh'],
     always: true },
   { name: 'Go client', npm: 'run test:go', seconds: cost.short, cores: 1, tools: ['go', 'protoc'], always: true },

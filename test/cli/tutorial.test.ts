@@ -1,35 +1,10 @@
 /** Runs the commands of the tutorial and of the README on one state machine, and finds each line that they show. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { patternOf, stepsOf, wordsOf } from '../support/console-steps.js'
 import { readRepositoryFile } from '../support/repository.js'
 import { loneMachine, tick } from './lone-machine.js'
 import { run } from './terminal.js'
-
-interface Step {
-  readonly command: string
-  readonly shown: readonly string[]
-}
-
-function stepsOf(page: string): Step[] {
-  return [...page.matchAll(/```console\n([^]*?)```/g)]
-    .flatMap(([, block = '']) => block.split(/^\$ /m).slice(1))
-    .map((step) => step.trimEnd().split('\n'))
-    .map(([command = '', ...shown]) => ({ command, shown }))
-    .filter(({ command }) => !command.startsWith('alias '))
-}
-
-const wordsOf = (command: string): string[] =>
-  [...command.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word)
-
-/** The widths of columns differ from run to run, and `...` stands for any text. */
-function patternOf(line: string): RegExp {
-  const source = line
-    .replace(/[.*+?^${}()|[\]\\]/g, '\\$&')
-    .replaceAll('\\.\\.\\.', '.*')
-
-    .replace(/ +/g, ' +')
-  return new RegExp(`^${source}$`, 'm')
-}
 
 async function follow(t: Test, page: string, files: Record<string, string>): Promise<void> {
   const workingDirectory = t.testdir(files)
@@ -64,7 +39,8 @@ await t.test('the tutorial works as it is written', async (t) => {
 })
 
 await t.test('the first change of the README works as it is written', async (t) => {
-  const page = readRepositoryFile('README.md')
+  // The trial needs real processes: test/system/process/example-service.test.ts types its commands.
+  const [page = ''] = readRepositoryFile('README.md').split('](docs/trials.md)')
   t.ok(stepsOf(page).length > 3)
   await follow(t, page, {})
 })

@@ -5,6 +5,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../cluster/harness/loopback.js'
 import { distPath, runProgram, withoutOwnClusters } from '../../cluster/harness/program.js'
+import { skipWithoutBubblewrap } from '../support/bubblewrap.js'
 import { faultsOf, pageHarness, picture, visit } from './browser.js'
 
 /** Resolves once the program has printed all that it prints at the start. */
@@ -49,6 +50,10 @@ await t.test('a change waits, and three clicks approve it', async (t) => {
   await picture(page, 'example-overview')
 
   await button('Review it as bob').click()
+  const trial = skipWithoutBubblewrap ? /not tried by checkout/i : 'checkout starts with this'
+  // The service first has to join and start.
+  await page.getByText(trial).first().waitFor({ timeout: 120_000 })
+  await picture(page, 'example-trial')
   await approve()
   await button('Continue as carol').waitFor()
   await picture(page, 'example-next')

@@ -203,6 +203,8 @@ export interface RunOptions extends LaunchOptions {
   readonly print: (line: string) => void
   /** Called once when the cluster is ready, and awaited before its addresses are printed. It must not reject. */
   readonly serving?: (file: ClusterFile, leader: string | undefined) => void | Promise<void>
+  /** Awaited before the nodes are stopped. It must not reject. */
+  readonly stopping?: () => Promise<void>
 }
 
 /**
@@ -238,6 +240,7 @@ export async function runCluster(options: RunOptions): Promise<number> {
   )
   const why = await Promise.race([stopAsked, allEnded])
   if (why === 'asked') print('\nStopping the nodes ...')
+  await options.stopping?.()
   await cluster.stop()
   print('All nodes have stopped; their data stays.')
   return why === 'asked' ? 0 : 1

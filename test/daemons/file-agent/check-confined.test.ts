@@ -1,3 +1,4 @@
+// @slow
 /** What the command of `agent --check` can reach, and what it gets in the place of secrets. */
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -6,11 +7,11 @@ import type { AddressInfo } from 'node:net'
 import { once } from 'node:events'
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
-import { whyNotConfined } from '../../../src/daemons/file-agent/index.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
+import { skipWithoutBubblewrap } from '../../support/bubblewrap.js'
 
 const { at, cs, csWith, signed, propose, approve, checkOf } = await checkedCluster(t)
-const withBubblewrap = { skip: (await whyNotConfined({ hidden: [] }, process.env)) ?? false }
+const withBubblewrap = { skip: skipWithoutBubblewrap }
 await mkdir(at('outside'))
 await cs('sealed', 'key', 'shop')
 await approve(await propose('--set-file', '/sys/services/shop=shop.service.json'))

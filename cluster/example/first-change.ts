@@ -1,10 +1,10 @@
 /** The change that waits in a new example cluster, so that there is something to approve at once. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { connect } from '../src/client/index.js'
-import { exampleKeys } from '../src/node/config/index.js'
-import type { ClusterFile } from '../src/provisioning/launcher/index.js'
-import { runProgram } from './harness/program.js'
+import { connect } from '../../src/client/index.js'
+import { exampleKeys } from '../../src/node/config/index.js'
+import type { ClusterFile } from '../../src/provisioning/launcher/index.js'
+import { runProgram } from '../harness/program.js'
 
 /** It leaves /prod/payments/ alone, which the README has its reader change. */
 const proposal = [
@@ -18,12 +18,12 @@ const proposal = [
   'An example. It takes effect once bob and carol have approved it.',
 ]
 
-/** Proposes the change if this is an example cluster that has never had one. Returns whether it did. */
+export function isExample({ nodes }: ClusterFile): boolean {
+  return nodes.some(({ config }) => existsSync(path.join(path.dirname(config), exampleKeys.folder)))
+}
+
+/** Proposes the change if the cluster has never had one. Returns whether it did. */
 export async function proposeFirstChange({ directory, nodes, ca }: ClusterFile): Promise<boolean> {
-  const isExample = nodes.some(({ config }) =>
-    existsSync(path.join(path.dirname(config), exampleKeys.folder)),
-  )
-  if (!isExample) return false
   const client = connect({ addresses: nodes.map((node) => node.client), ca })
   try {
     if ((await client.listChanges({ limit: 1 })).value.length > 0) return false

@@ -1,0 +1,115 @@
+// @slow
+/** The service that `npm start` runs, and the trial that the README shows with it. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import t, { type Test } from 'tap'
+import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { distPath, runProgram } from '../../../cluster/harness/program.js'
+import { skipWithoutBubblewrap } from '../../support/bubblewrap.js'
+import { patternOf, stepsOf, wordsOf } from '../../support/console-steps.js'
+import { readRepositoryFile } from '../../support/repository.js'
+import { startProgram } from '../../support/started-program.js'
+
+t.setTimeout(600_000)
+
+async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
+  while (!(await holds())) await delay(100)
+}
+
+function environmentOf(pid: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/environ`, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
+async function example(t: Test, ...options: readonly string[]) {
+  const cwd = t.testdir()
+  const [host = ''] = loopbackHosts(1)
+  const countersign = async (...words: readonly string[]): Promise<string> => {
+    const { stdout, stderr } = await runProgram([...words, '--dir', '.countersign'], { cwd })
+    return stdout + stderr
+  }
+  await countersign('init', '--example', `--node=node-1=${host}`, ...options)
+  const program = path.join(distPath, 'cluster', 'start.js')
+  return {
+    cwd,
+    countersign,
+    start: (shell = 'exec "$@"') =>
+      startProgram(t, [], { cwd, program, shell, variables: { STARTED_IN: cwd } }),
+    processes: () =>
+      readdirSync('/proc').filter((pid) => environmentOf(pid).includes(`STARTED_IN=${cwd}\0`)),
+    /** Returns the review once it has this text. */
+    async review(id: string, awaited: RegExp): Promise<string> {
+      let shown = ''
+      await until(async () => awaited.test((shown = await countersign('show', id))))
+      return shown
+    },
+    waiting: async () => /^(\w{8}) .*Retry a failed/m.exec(await countersign('changes'))?.[1] ?? '',
+    answer: () =>
+      fetch(`http://${host}:7350/`).then(
+        (answer) => answer.text(),
+        () => '',
+      ),
+  }
+}
+
+await t.test(
+  'the service tries the changes of the README',
+  { skip: skipWithoutBubblewrap },
+  async (t) => {
+    const { countersign, start, processes, review, waiting } = await example(t)
+    const verdict = /checkout (starts|does not start) with this/
+    const [, page = ''] = readRepositoryFile('README.md').split('](docs/trials.md)')
+    const steps = stepsOf(page)
+    t.equal(steps.length, 2)
+    // Each command gets a start of its own, so the second start is tried too.
+    for (const { command, shown } of steps) {
+      const started = start()
+      await started.printed('Starting the example service')
+      t.match(await review(await waiting(), verdict), 'checkout starts with this')
+      const printed = await countersign(...wordsOf(command).slice(1))
+      // On a busy machine, `propose` may stop waiting before the result is there.
+      const text = await review(/^change (\w+)/m.exec(printed)?.[1] ?? '', verdict)
+      for (const line of shown) t.match(text, patternOf(line), line)
+      started.child.kill('SIGINT')
+      t.equal(await started.ended, 0)
+      await until(() => processes().length === 0)
+    }
+  },
+)
+
+const onLinux = { skip: process.platform !== 'linux' && 'needs /proc' }
+
+await t.test(
+  'it runs without bubblewrap, and a killed start leaves no process',
+  onLinux,
+  async (t) => {
+    const { cwd, countersign, start, processes, review, waiting, answer } = await example(t)
+    const interrupted = start('PATH=/nowhere exec "$@"')
+    await until(() => existsSync(path.join(cwd, '.countersign/checkout/cluster/people')))
+    interrupted.child.kill('SIGKILL')
+    await until(() => processes().length === 0)
+
+    const started = start('PATH=/nowhere exec "$@"')
+    await started.printed('Starting the example service')
+    const id = await waiting()
+    t.match(await review(id, /isolat|bubblewrap/), /not tried/i)
+    for (const person of ['bob', 'carol']) await countersign('approve', id, '--as', person, '--yes')
+    await until(async () => (await answer()).includes('retried 3 times'))
+    t.not(processes().length, 0)
+    started.child.kill('SIGKILL')
+    await until(() => processes().length === 0)
+  },
+)
+
+await t.test('a cluster from before trials starts without the service', async (t) => {
+  const { countersign, start } = await example(t, '--feature-level=15')
+  const started = start()
+  await started.printed('older than trials')
+  t.notMatch(await countersign('changes'), 'example service')
+  started.child.kill('SIGINT')
+  t.equal(await started.ended, 0)
+})
