@@ -17,7 +17,7 @@ export interface Allowance {
   /** Processes and files share this. */
   readonly memoryBytes: number
   readonly diskBytes: number
-  /** The trial ends if less than this is left for others, whoever took it. */
+  /** The trial ends if less than this is left for others, even if it did not use the memory itself. */
   readonly reserveBytes: number
   readonly threads: number
   readonly cores: readonly number[]

@@ -125,7 +125,7 @@ function innerOptionsOf(mounts: readonly Mount[]): string[] {
     ...mounts.flatMap(({ at, from }, index) =>
       from === undefined ? ['--bind', files + at, at] : ['--ro-bind-try', sourceOf(index), at],
     ),
-    // Through /proc a process could take back its priority and its place in the OOM killer's order. /dev has no size limit.
+    // Through /proc a process could restore its priority and its place in the OOM killer's order. /dev has no size limit.
     ...words('--remount-ro /proc --remount-ro /dev --chdir /'),
   ]
 }
