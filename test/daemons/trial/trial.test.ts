@@ -1,0 +1,182 @@
+/** What a trial concludes from its runs. A table stands in for the program: the value of MODE picks what it does. */
+import t from 'tap'
+import { holdSealed } from '../../../src/client/held-sealed.js'
+import { writeFinding } from '../../../src/client/review/index.js'
+import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
+import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
+import { Trial, type TrialResult } from '../../../src/daemons/trial/trial.js'
+import type { Json } from '../../../src/signing/index.js'
+
+const program = programOfExec({
+  service: 'shop',
+  prefix: '/shop/',
+  command: ['server'],
+  allowed: [],
+  inherited: {},
+  workingDirectory: '/srv/shop',
+  startMs: undefined,
+  health: new URL('http://127.0.0.1:8080/'),
+  requests: [],
+  hidden: [],
+})
+
+const valid: Step = { name: 'validator', output: '', tookMs: 10 }
+const ended: Failure = { kind: 'ended', clause: 'server ends with exit code 1' }
+const late: Failure = { kind: 'late', clause: 'its health check gets no answer after 30 s' }
+
+const starts = (step: Partial<Step> = {}, reply: Partial<Reply> = {}): Observation => ({
+  steps: [valid, { name: 'start', output: 'WARNING: pid 17 has no cache', tookMs: 200, ...step }],
+  replies: step.failure
+    ? []
+    : [{ request: 'GET /cart', status: 'answers 200', severity: 0, body: 'empty', ...reply }],
+})
+
+const modes = {
+  well: () => starts(),
+  other: () => starts({ output: 'WARNING: pid 4 has no cache\nUsing 12 workers' }),
+  warns: () => starts({ output: 'WARNING: pid 4 has no cache\nwarning: MODE is deprecated' }),
+  invalid: () => ({ steps: [{ ...valid, output: 'bad MODE', failure: ended }], replies: [] }),
+  exits: () =>
+    starts({ output: 'WARNING: pid 9 has no cache\nMODE must be short', failure: ended }),
+  lonely: () => starts({ output: 'Error: connect ECONNREFUSED 127.0.0.1:5432', failure: ended }),
+  deaf: () => starts({ tookMs: 30_000, failure: late }),
+  slow: () => starts({ tookMs: 25_000 }),
+  large: () => starts({ failure: { kind: 'limited', clause: 'it needs more memory' } }),
+  faulty: () => starts({}, { status: 'answers 500', severity: 2 }),
+  proxies: () => starts({}, { status: 'answers 502', severity: 2 }),
+  full: () => starts({}, { body: 'full' }),
+  random: (run: number) => starts({}, { body: `instance ${run}` }),
+  random2: (run: number) => starts({}, { body: `instance ${run}` }),
+} satisfies Record<string, (run: number) => Observation>
+
+type Mode = keyof typeof modes
+type Settings = Readonly<Record<string, Json>>
+
+const valuesOf = (settings: Settings): Map<string, Json> =>
+  new Map(Object.entries(settings).map(([name, value]) => [`/shop/${name}`, value]))
+
+async function tried(
+  active: Settings,
+  proposed: Settings,
+  isRequired = false,
+): Promise<TrialResult & { runs: number }> {
+  let runs = 0
+  const counts = { hosts: 0, certificates: 0, files: 0, folders: 0 }
+  const trial = new Trial(
+    {
+      program,
+      isRequired,
+      signal: new AbortController().signal,
+      progress: () => undefined,
+      observe: ({ tried: { variables } }) =>
+        Promise.resolve({
+          ...modes[variables['MODE'] as Mode](++runs),
+          standIns: { unseen: [], hosts: [], assumed: [], counts },
+        }),
+    },
+    valuesOf(active),
+  )
+  return { ...(await trial.with('this', valuesOf(proposed))), runs }
+}
+
+const refused = 'Error: connect ECONNREFUSED 127.0.0.1:5432'
+const rows: readonly (readonly [Mode, Mode, TrialResult['outcome'], RegExp, ...string[]])[] = [
+  ['well', 'other', 'pass', /^shop starts with this\.$/],
+  ['well', 'warns', 'pass', /starts/, 'warning at /shop/MODE: warning: MODE is deprecated'],
+  ['exits', 'warns', 'pass', /starts/],
+  ['well', 'invalid', 'fail', /validator of shop refuses/, 'error at /shop/MODE: bad MODE'],
+  ['lonely', 'invalid', 'fail', /validator of shop refuses/, 'error at /shop/MODE: bad MODE'],
+  ['well', 'exits', 'fail', /does not start/, 'error at /shop/MODE: MODE must be short'],
+  ['well', 'deaf', 'fail', /does not start with this: its health check/],
+  ['slow', 'deaf', 'inconclusive', /nearly as long/],
+  ['well', 'large', 'inconclusive', /more memory/],
+  ['well', 'lonely', 'inconclusive', /for lack of/, `warning at /shop/MODE: ${refused}`],
+  [
+    'lonely',
+    'exits',
+    'inconclusive',
+    /^Cannot tell: .* active values too/,
+    'warning at /shop/MODE: MODE must be short',
+    `note: With the active values: ${refused}`,
+  ],
+  [
+    'well',
+    'faulty',
+    'fail',
+    /a request fails/,
+    'error: GET /cart answers 500. With the active values it answers 200.',
+  ],
+  [
+    'well',
+    'proxies',
+    'inconclusive',
+    /the trial lacks/,
+    'warning: GET /cart answers 502. With the active values it answers 200.',
+  ],
+  [
+    'faulty',
+    'well',
+    'pass',
+    /starts/,
+    'note: GET /cart answers 200. With the active values it answers 500.',
+  ],
+  [
+    'well',
+    'full',
+    'pass',
+    /starts/,
+    'warning: GET /cart gives "full", and with the active values "empty".',
+  ],
+  ['random', 'random2', 'pass', /starts/],
+]
+
+for (const [active, proposed, outcome, sentence, ...findings] of rows) {
+  await t.test(`from ${active} to ${proposed}: ${outcome}`, async (t) => {
+    const result = await tried({ MODE: active }, { MODE: proposed })
+    t.match(result, { outcome, sentence })
+    t.strictSame(result.findings.map(writeFinding), findings)
+  })
+}
+
+await t.test('nothing fails in a way in which the active values fail too', async (t) => {
+  for (const MODE of Object.keys(modes))
+    t.not((await tried({ MODE, POOL: 1 }, { MODE, POOL: 2 })).outcome, 'fail', MODE)
+})
+
+await t.test('first values can pass, and cannot fail', async (t) => {
+  t.match(await tried({}, { MODE: 'well' }), { outcome: 'pass', runs: 1 })
+  t.match(await tried({}, { MODE: 'exits' }), {
+    outcome: 'inconclusive',
+    sentence: /no active values/,
+  })
+})
+
+await t.test('values that the service would refuse, or already has, are not run', async (t) => {
+  const well = { MODE: 'well' }
+  t.match(await tried(well, { ...well, LD_PRELOAD: 'a.so' }), { outcome: 'fail', runs: 0 })
+  t.match(await tried({ ...well, POOL: 1 }, { ...well, POOL: '1' }), {
+    outcome: 'pass',
+    sentence: /nothing was run/,
+    runs: 0,
+  })
+})
+
+await t.test(
+  'a new secret is not called tried, and no rule keeps it from replacing the old',
+  async (t) => {
+    const having = (ciphertext: string, MODE = 'well'): Settings => ({
+      MODE,
+      PASSWORD: holdSealed({ ciphertext, keyReference: 'kms/shop' }),
+    })
+    t.match(await tried(having('AAAA'), having('BBBB')), { outcome: 'inconclusive', runs: 0 })
+    t.match(await tried(having('AAAA'), having('BBBB'), true), {
+      outcome: 'pass',
+      sentence: /^Not tried/,
+      findings: [{ level: 'warning' }],
+    })
+    t.match(await tried(having('AAAA'), having('BBBB', 'other')), {
+      remarks: [/1 secret/, /on trust: \/shop\/PASSWORD/],
+    })
+    t.match(await tried(having('AAAA'), having('BBBB', 'exits'), true), { outcome: 'fail' })
+  },
+)
