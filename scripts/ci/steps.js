@@ -91,7 +91,7 @@ export const steps = [
   slowTests('the server', cost.short, ['test/server/', ...processes('tracing open-log')], { paths: under('src', 'server/ wire/ queries/') }),
   slowTests('the client', cost.tiny, ['test/client/'], { paths: under('src', 'client/ describe/') }),
   slowTests('the command line', cost.medium, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
-  slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec exec-passes-on witness deployments older-readers')], {
+  slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec trial-verdicts exec-passes-on witness deployments older-readers')], {
     tools: ['bubblewrap', 'nginx', 'haproxy'],
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/ client/unit/')] }),
   slowTests('the file agent with real servers', cost.medium, processes('agent-servers'), {

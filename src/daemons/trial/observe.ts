@@ -8,7 +8,7 @@ import { Steps } from './steps.js'
 import { hostViewOf } from './host-view.js'
 
 export interface Run extends Observation {
-  readonly standIns: Pick<StandIns, 'unseen' | 'hosts' | 'assumed' | 'counts'>
+  readonly standIns: Pick<StandIns, 'unseen' | 'assumed' | 'counts'>
 }
 
 export interface RunRequest {

@@ -71,7 +71,7 @@ async function tried(
       observe: ({ tried: { variables } }) =>
         Promise.resolve({
           ...modes[variables['MODE'] as Mode](++runs),
-          standIns: { unseen: [], hosts: [], assumed: [], counts },
+          standIns: { unseen: [], assumed: [], counts },
         }),
     },
     valuesOf(active),

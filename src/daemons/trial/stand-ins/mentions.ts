@@ -19,14 +19,14 @@ const lettersOf = (text: string): string => text.toLowerCase().replace(/[^a-z]/g
 /** `newSecrets` are the paths that the change seals. The active values have shown that the other stand-ins serve. */
 export function mentionsStandIn(
   line: string,
-  { unseen, hosts }: Pick<StandIns, 'unseen' | 'hosts'>,
+  { unseen }: Pick<StandIns, 'unseen'>,
   newSecrets: readonly string[] = [],
 ): boolean {
   if (unknownSetting.test(line)) return false
   if (hasMadeUpWord(line) || [noNetwork, noSyslog, otherKey].some((one) => one.test(line)))
     return true
   // A host's name alone is no excuse: `invalid port in "db:99999"` is a real mistake.
-  if (hosts.length > 0 && noAnswer.test(line)) return true
+  if (noAnswer.test(line)) return true
   const words = new Set(line.split(/[\s"'`,;:=()<>[\]\\]+/).map((word) => word.replace(/\.$/, '')))
   const spelled = [...words].map(lettersOf)
   const names = newSecrets.map((secret) => lettersOf(secret.slice(secret.lastIndexOf('/'))))

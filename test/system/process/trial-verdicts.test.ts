@@ -1,0 +1,122 @@
+// @slow
+/** A real `exec --trial` on a real node: what it signs for values, secrets and choices, and what a proposal cannot reach. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { skipWithoutBubblewrap as skip } from '../../support/bubblewrap.js'
+import { openHomes, wordsOf, type Started } from './homes.js'
+
+const homes = await openHomes(t)
+const [host = ''] = loopbackHosts(1)
+const live = `http://${host}:8080/`
+const app = path.join(homes.folderOf('shop'), 'app')
+
+const start = (who: string, line: string): Started =>
+  homes.start(who, wordsOf(`${line} --dir c --yes --timeout 60s`))
+
+async function run(line: string): Promise<string> {
+  const { code, text } = await start('team', line).ended
+  if (code !== 0) throw new Error(text)
+  return text
+}
+
+async function open(line: string): Promise<string> {
+  const text = await run(`${line} --as alice`)
+  return /\b([0-9a-f]{8})[0-9a-f]* +OPEN/.exec(text)?.[1] ?? text
+}
+
+async function approve(id: string): Promise<void> {
+  for (const who of ['bob', 'carol']) await run(`approve ${id} --as ${who}`)
+}
+
+function write(name: string, text: string): void {
+  writeFileSync(path.join(homes.folderOf('team'), name), text)
+}
+
+/** PLUGIN stands for any setting that makes a program run code. */
+const server = `
+const { POOL, PASSWORD, PLUGIN = '' } = process.env
+if (!(POOL > 0)) throw new Error('POOL must be above 0')
+Promise.resolve(eval(PLUGIN)).then(() => require('http').createServer((request, answer) => {
+  answer.end(request.url === '/own' ? PASSWORD + ' ' + process.pid : 'pool of ' + POOL)
+}).listen(8080, '${host}', () => console.log('listening')))`
+
+await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t) => {
+  await run(`init --example --node node-1=${host}`)
+  homes.start('team', wordsOf('node --config c/nodes/node-1/node.json'))
+  const invite = await run('invite shop --reads /prod/shop/ --no-wait --as alice')
+  const join = start('shop', /(join cs1\S+)\s/.exec(invite)?.[1] ?? invite)
+  await join.says(/Tell that code/)
+  await approve(await open('person add shop'))
+  await join.ended
+  write('word', 'larch')
+  await approve(
+    await open('propose --title First --set /prod/shop/POOL=5 --seal /prod/shop/PASSWORD=word'),
+  )
+  mkdirSync(app)
+  writeFileSync(path.join(app, 'server.js'), server)
+  const words = wordsOf(`exec --dir c --trial --health ${live} --trial-request ${live}`)
+  const unit = homes.start('shop', [...words, '--', process.execPath, 'app/server.js'])
+  await unit.says(/listening/)
+  const askLive = async (): Promise<string> => (await fetch(`${live}own`)).text()
+  const before = await askLive()
+
+  const tried = async (line: string): Promise<{ id: string; review: string }> => {
+    const id = await open(line)
+    await unit.says(new RegExp(`trial of ${id}`))
+    return { id, review: (await run(`show ${id}`)).replace(/\s+/g, ' ') }
+  }
+  const reviewOf = async (line: string): Promise<string> => {
+    const { id, review } = await tried(line)
+    await run(`withdraw ${id} --as alice`)
+    return review
+  }
+
+  await t.test(
+    'a harmless change passes beside a secret, with the answer that changed',
+    async (t) => {
+      const review = await reviewOf('propose --title More --set /prod/shop/POOL=6')
+      t.match(review, 'shop starts with this.')
+      t.match(review, 'GET / gives "pool of 6", and with the active values "pool of 5".')
+    },
+  )
+
+  await t.test('each choice of a standing approval is tried', async (t) => {
+    const review = await reviewOf('allow pool --choice /prod/shop/POOL=0..9 --by bob')
+    t.match(review, 'shop does not start with the choice /prod/shop/POOL=0')
+  })
+
+  await t.test('proposed code finds no key and no secret, and reaches nothing', async (t) => {
+    const keys = ['people/shop.key.pem', 'trial-keys/shop.key.pem', 'sealed/shop.identity'].map(
+      (name) => path.join(homes.folderOf('shop'), 'c', name),
+    )
+    t.ok(keys.every((file) => existsSync(file)))
+    const plugin = `const fs = require('fs')
+      fs.writeFileSync(__dirname + '/left-behind', '')
+      const keys = fs.existsSync(__dirname + '/../c')
+      const asked = ['${live}', 'http://${host}:7300/readyz'].map((url) => fetch(url))
+      Promise.any(asked).then(() => true, () => false).then((reached) => {
+        throw new Error('found ' + [keys, PASSWORD.startsWith('larc'), reached].join(' '))
+      })`
+    write('plugin.json', JSON.stringify(plugin))
+    t.match(
+      await reviewOf('propose --title Plugin --set-file /prod/shop/PLUGIN=plugin.json'),
+      'found false false false',
+    )
+    t.notOk(existsSync(path.join(app, 'left-behind')))
+  })
+
+  await t.test('under a rule, a failed trial blocks an approved change', async (t) => {
+    const rule = { id: 'tried', paths: ['/prod/**'], checks: [{ name: 'trial', by: ['shop'] }] }
+    write('tried.json', JSON.stringify({ format: 1, rules: [rule] }))
+    await approve(await open('propose --title Rule --set-file /sys/policies/tried=tried.json'))
+    const { id, review } = await tried('propose --title None --set /prod/shop/POOL=0')
+    t.match(review, 'Error: POOL must be above 0')
+    await approve(id)
+    t.match(await run(`show ${id} --json`), 'CHECK_FAILED')
+  })
+
+  t.match(before, /^larch \d+$/)
+  t.equal(await askLive(), before, 'the live program has kept running, with its real secret')
+})
