@@ -105,13 +105,11 @@ export function trialAdvice(change: ChangeView, correction?: string): readonly s
   const failed = trials.filter(({ state }) => state === 'failed')
   const unclear = blocking.filter(({ state }) => state === 'inconclusive')
   const absent = blocking.filter(({ state }) => state === 'untried' || state === 'outdated')
-  const advice: string[] = []
-  if (failed.length > 0)
-    advice.push(...(correction === undefined ? correctingCommands(change) : [correction]))
+  const advice = failed.length === 0 ? [] : [correction ?? correctingCommands(change)].flat()
   const doubted = [...failed.filter(({ required }) => required), ...unclear]
   if (doubted.length > 0) {
     advice.push(
-      `If the fault is not in the change, the owner of ${servicesText(doubted)} can mend it and try again: add --recheck ${id} to the options of its agent or exec command.`,
+      `If the fault is not in the change, the owner of ${servicesText(doubted)} can fix it and try again: add --recheck ${id} to the options of its agent or exec command.`,
     )
   }
   if (absent.length > 0) {
