@@ -7,7 +7,7 @@ const coresMax = 2
 /** With less than this, hardly more than the driver would fit. */
 const smallest = { memoryBytes: 32 * 2 ** 20, threads: 24 }
 /** A trial gets this share of one core however busy the machine is, so that it ends. */
-const guaranteedShare = 0.1
+export const guaranteedShare = 0.1
 /** Most programs start within this processor time, and so are never paused. */
 const burstMs = 1000
 /** A quota is refilled every 100 ms, and a longer burst would get the live service throttled. */

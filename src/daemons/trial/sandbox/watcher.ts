@@ -1,6 +1,6 @@
 /** Holds all processes of a sandbox together to its allowance. The kernel does that only for a cgroup, which few units may create. */
 import { statfsSync, writeFileSync } from 'node:fs'
-import { CpuBudget, type Allowance } from './allowance.js'
+import { CpuBudget, guaranteedShare, type Allowance } from './allowance.js'
 import type { Bubblewrap } from './bubblewrap.js'
 import type { Headroom } from './headroom.js'
 import { attempt } from './host-files.js'
@@ -12,9 +12,11 @@ const intervalMs = 40
 const intervalMsPerThread = 0.3
 /** Processes that use this much processor time while they are paused keep waking each other. */
 const evadedMsMax = 3000
-/** With autogroups each session has a priority of its own. It is raised once the trial has starved for `patienceMs`. */
+/** With autogroups each session has a priority of its own. It is raised only while a starving trial has had less than its share. */
 const sessionNice = { idle: 19, starved: 5 }
 const patienceMs = 300
+/** This processor time is enough to start the driver and a small program. */
+const startMs = 300
 
 export class Watcher {
   starvedMs = 0
@@ -25,7 +27,8 @@ export class Watcher {
   readonly #onExceeded: (limit: Limit) => void
   #niceOfSession = new Map<number, number>()
   #timer: NodeJS.Timeout
-  #lookedAt = performance.now()
+  readonly #openedAt = performance.now()
+  #lookedAt = this.#openedAt
   #cpuMs = 0
   #evadedMs = 0
   #isPaused = false
@@ -101,8 +104,9 @@ export class Watcher {
   }
 
   #reniceSessions(processes: readonly TrialProcess[]): void {
-    const nice =
-      this.#allowance.isIdle && this.starvedMs < patienceMs ? sessionNice.idle : sessionNice.starved
+    const isPatient = this.#allowance.isIdle && this.starvedMs < patienceMs
+    const owedMs = startMs + guaranteedShare * (this.#lookedAt - this.#openedAt)
+    const nice = isPatient || this.#cpuMs > owedMs ? sessionNice.idle : sessionNice.starved
     const done = new Map<number, number>()
     for (const { session, folder } of processes) {
       // Session 0 began outside, and holds the shell that pauses the others.
