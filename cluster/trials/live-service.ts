@@ -116,7 +116,7 @@ export class LiveService {
         : true,
     }
     await this.#write('plan.yaml', JSON.stringify(plan))
-    this.machine.start(agent)
+    this.machine.start(agent, { knowsBackend: false })
   }
 
   async #prepareSource(): Promise<{ from: string } | { template: string }> {

@@ -63,8 +63,9 @@ export class Machine {
     await promisify(execFile)('bwrap', this.#wrap(command), { env: environment })
   }
 
-  start(command: readonly string[]): void {
-    this.#processes.push(new Supervised(['bwrap', ...this.#wrap(command)], this.#root))
+  /** A trial inherits the names in /etc/hosts. Without the backend's, it needs a stand-in, as for a name in the DNS. */
+  start(command: readonly string[], { knowsBackend } = { knowsBackend: true }): void {
+    this.#processes.push(new Supervised(['bwrap', ...this.#wrap(command, knowsBackend)], this.#root))
   }
 
   /** Returns the lowest TCP port on which something listens at the machine's address. */
@@ -85,11 +86,11 @@ export class Machine {
     for (const server of this.#servers) server.close()
   }
 
-  #wrap(command: readonly string[]): readonly string[] {
+  #wrap(command: readonly string[], knowsBackend = true): readonly string[] {
     return [
       this.#user,
       ['--dev-bind', '/', '/'],
-      ['--bind', this.#at('hosts'), '/etc/hosts'],
+      knowsBackend ? ['--bind', this.#at('hosts'), '/etc/hosts'] : [],
       ['--bind', this.#at('resolv.conf'), realpathSync('/etc/resolv.conf')],
       ['--bind', this.#at('tls'), tlsFolder],
       ['--tmpfs', path.dirname(logFolder), '--bind', this.#at('logs'), logFolder],

@@ -19,7 +19,7 @@ export interface Review {
   readonly text: string
   /** A finding stands at an edited line or setting. */
   readonly isPlaced?: boolean
-  /** From the proposal to the final result, by the times in the log. */
+  /** From the start of `import` until a node has the final result. */
   readonly seconds?: number
 }
 
@@ -32,6 +32,7 @@ export async function review(
   one: Case,
   side: 'after' | 'twin',
 ): Promise<Review> {
+  const beganMs = performance.now()
   const proposed = await service.propose(one[side])
   if (!proposed.ok) {
     const { code, message } = proposed.error
@@ -42,6 +43,7 @@ export async function review(
     }
   }
   const change = await waitForTrial(harness, String(proposed.result['changeId']))
+  const seconds = (performance.now() - beganMs) / 1000
   const [result, text] = [change.trials?.[0]?.results.at(-1), textOf(change)]
   if (result) await checkShown(harness, change)
   await run(harness, 'withdraw', change.changeId, '--as=alice')
@@ -54,7 +56,7 @@ export async function review(
     isPlaced: places.some(([, at = '', line]) =>
       at.endsWith(one.file) ? edited.includes(Number(line)) : change.paths.includes(at),
     ),
-    seconds: (result.at - change.openedAt) / 1000,
+    seconds,
   }
 }
 
