@@ -11,13 +11,17 @@ import { createServer, type Server } from 'node:http'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { loopbackHosts } from '../harness/loopback.js'
-import { environment, Supervised } from '../outages/debian/supervised.js'
+import { withoutOwnClusters } from '../harness/program.js'
+import { Supervised } from '../outages/debian/supervised.js'
 import { backendAddress, ownAddress } from './cases.js'
 import { backendName, logFolder, tlsFolder } from './production.js'
 import { searchPath } from './programs.js'
 
 const backendPorts = [9100, 9101, 9102]
 const asNobody = ['--unshare-user', '--uid', '65534', '--gid', '65534']
+
+/** A service under systemd inherits little. */
+const variables = { ...withoutOwnClusters, PATH: searchPath, LANG: 'C.UTF-8' }
 
 const makeCertificate = `cd ${tlsFolder} && umask 077 &&
   openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop -keyout shop.key -out shop.crt &&
@@ -60,7 +64,7 @@ export class Machine {
 
   /** Throws if the command fails. */
   async run(command: readonly string[]): Promise<void> {
-    await promisify(execFile)('bwrap', this.#wrap(command), { env: environment })
+    await promisify(execFile)('bwrap', this.#wrap(command))
   }
 
   /** A trial inherits the names in /etc/hosts. Without the backend's, it needs a stand-in, as for a name in the DNS. */
@@ -94,7 +98,8 @@ export class Machine {
       ['--bind', this.#at('resolv.conf'), realpathSync('/etc/resolv.conf')],
       ['--bind', this.#at('tls'), tlsFolder],
       ['--tmpfs', path.dirname(logFolder), '--bind', this.#at('logs'), logFolder],
-      ['--setenv', 'PATH', searchPath, '--chdir', this.folder],
+      ['--clearenv', '--chdir', this.folder],
+      Object.entries(variables).flatMap((variable) => ['--setenv', ...variable]),
       command.map((word) => this.withAddresses(word)),
     ].flat()
   }
