@@ -26,7 +26,8 @@ export const programs: Readonly<Record<string, Program>> = {
     requests: shopRequests,
     startsAsRoot: true,
   },
-  haproxy: { health: `${shop}/`, requests: shopRequests, startsAsRoot: true },
+  // Every URL of this proxy leads to a backend, which no trial has. So its health check only connects.
+  haproxy: { requests: shopRequests, startsAsRoot: true },
   prometheus: { health: `http://${ownAddress}:9090/-/ready` },
   // Without `-e`, an answer that asks for the password counts too.
   redis: { health: `redis-cli -h ${ownAddress} ping` },
