@@ -69,7 +69,9 @@ export class Machine {
 
   /** A trial inherits the names in /etc/hosts. Without the backend's, it needs a stand-in, as for a name in the DNS. */
   start(command: readonly string[], { knowsBackend } = { knowsBackend: true }): void {
-    this.#processes.push(new Supervised(['bwrap', ...this.#wrap(command, knowsBackend)], this.#root))
+    this.#processes.push(
+      new Supervised(['bwrap', ...this.#wrap(command, knowsBackend)], this.#root),
+    )
   }
 
   /** Returns the lowest TCP port on which something listens at the machine's address. */

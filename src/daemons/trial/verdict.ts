@@ -137,7 +137,7 @@ function isAboutStandIn({ proposed, newSecrets }: Comparison, line: string): boo
 }
 
 function findingOf(
-  { rendering: { files }, written }: Comparison,
+  { rendering: { files }, written, values }: Comparison,
   level: ReportedFinding['level'],
   lines: readonly string[],
 ): ReportedFinding {
@@ -146,5 +146,9 @@ function findingOf(
     (now, file) => now.replaceAll(file.path, path.basename(file.path)),
     said,
   )
-  return { level, ...locate(text, files, written), message: shortened(text, messageBytesMax) }
+  return {
+    level,
+    ...locate(text, files, written, values),
+    message: shortened(text, messageBytesMax),
+  }
 }

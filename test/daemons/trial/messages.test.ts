@@ -88,3 +88,18 @@ await t.test('a message stands at the line or the setting that it names', async 
   for (const [message, path] of rows)
     t.equal(locate(message, [file], ['/shop/pool', '/shop/mode'])?.path, path, message)
 })
+
+await t.test('a message stands at its line of a text that a template includes', async (t) => {
+  const [before, after] = ['port 1\npool 2\nmode a\n', 'port 1\npool x\nmode b\n']
+  const content = Buffer.from(`# Größe\npassword made-up\n${after}`)
+  const file = { path: '/etc/shop.conf', content, mode: 0o600, places: () => [] }
+  const values = [before, after].map((text) => new Map([['/shop/conf', text]]))
+  const rows = [
+    ['no number in shop.conf:4', 2],
+    ['too short in shop.conf:2', undefined],
+    ['the mode is unknown', 3],
+    ['out of luck', undefined],
+  ] as const
+  for (const [message, line] of rows)
+    t.equal(locate(message, [file], ['/shop/conf'], values)?.line, line, message)
+})
