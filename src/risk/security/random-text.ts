@@ -8,7 +8,7 @@ export interface RandomRun {
   readonly mayBeId?: true
 }
 
-/** Templates, host names, UUIDs, ids of cloud resources, scripts, objects in a bucket and public SSH keys are no secrets, however random they look. */
+/** Templates, host names, UUIDs, ids of cloud resources, scripts, objects in a bucket, public SSH keys and algorithms are no secrets, however random they look. */
 const names = [
   /\{\{[^{}]{1,200}\}\}|\$\{[\w.]{1,200}\}/g,
   /(?<![\w-])(?:[a-z\d-]{1,63}\.){2,10}[a-z]{2,12}(?![\w-])/g,
@@ -16,6 +16,7 @@ const names = [
   /\b[a-z]{1,10}-0[\da-f]{16}\b|^[\w/-]{1,200}\.(?:py|sh|js|rb)$/g,
   /\b(?:s3a?|gs):\/\/[a-z\d.-]{3,63}\/[\w./-]*/g,
   /\b(?:ssh-(?:rsa|dss|ed25519)|ecdsa-sha2-nistp\d{3}) AAAA[\w+/]+/g,
+  /\b(?:sha[23]?|aes|umac|nistp)-?(?:128|192|256|384|512|521)/gi,
 ]
 
 const url = /\b(?:(href|src)=["']?)?(https?:\/\/[^\s"'<>]+)/g

@@ -210,6 +210,8 @@ await check('names and public addresses are no keys', [
   ['/prod/ui/tenant', '', '3f2b8c1e-9d4a-4e7b-a6c5-0b1d2e3f4a5b', ''],
   ['/prod/ui/snapshot', '', `s3://backups/${random}`, ''],
   ['/prod/ui/known_hosts', '', `git.example ssh-ed25519 AAAA${random}`, ''],
+  ['/prod/ui/suite', '', 'ecdh-nistp384WithGcmOnly', ''],
+  ['/prod/ui/suite', '', `aes256-${random}`, 'random-text medium'],
   ['/prod/ui/logo_url', '', `https://files.example.com/${random}`, ''],
   ['/prod/ui/header', '', `https://files.example.com/${random}/top.png`, ''],
   ['/prod/ui/banner', '', `See <a href="https://forms.example.com/${random}">this</a>`, ''],
