@@ -13,6 +13,11 @@ const warningWord =
   /\b(?:emerg|crit(?:ical)?|fatal|error|warn(?:ing)?|deprecated|ignor(?:ed|ing))\b|Warning: |\[alert\]/i
 const quietLevel =
   /^.{0,60}?(?:level"?[=:] ?"?|\[|\b(?=[A-Z]{4}))(?:info|debug|notice|INFO|DEBUG|NOTICE)\b/
+/** A change may give every line of the log another prefix. */
+const beforeLevel = /^.{0,80}?\b(?=(?:FATAL|ERROR|WARN|WARNING)\b.{20})/
+/** A health check that happens to come early provokes such a line, in one run and not in the next. */
+const askedTooEarly =
+  /\bis (?:still )?starting up\b|\bnot yet (?:ready|accepting)\b|\bnot ready yet\b/i
 
 const explainingLinesMax = 4
 
@@ -20,7 +25,7 @@ export const withoutTimes = (text: string): string => text.replace(timestamp, ''
 
 /** Process ids, durations and line numbers differ between two runs that say the same. */
 const gistOf = (line: string): string =>
-  withoutTimes(line)
+  withoutTimes(withoutPreamble(line).replace(beforeLevel, ''))
     .replace(/\b[\da-f-]{8,}\b|\d+(?:\.\d+)?(?:[nµum]?s\b)?/g, '#')
     .replace(/\s+/g, ' ')
     .trim()
@@ -40,7 +45,8 @@ export function explainingLines(lines: readonly string[]): readonly string[] {
   return first < 0 ? said.slice(-explainingLinesMax) : said.slice(first, first + explainingLinesMax)
 }
 
-export const isWarning = (line: string): boolean => warningWord.test(line) && !quietLevel.test(line)
+export const isWarning = (line: string): boolean =>
+  warningWord.test(line) && !quietLevel.test(line) && !askedTooEarly.test(line)
 
 /** Drops the time and the process id from the start of a line, as in `2026/03/01 12:00:00 [emerg] 7#7: ...`. */
 export function withoutPreamble(line: string): string {

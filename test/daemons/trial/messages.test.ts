@@ -12,10 +12,14 @@ await t.test('times, ids and moved line numbers make no line new', async (t) => 
   const active = [
     '2026/03/01 12:00:00 [warn] 7#7: low limit in a.conf:3',
     'run 3fa85f64-5717 took 900µs',
+    '[9] FATAL: no role has the name of this user',
+    '7:M 01 Mar 2026 12:00:00.123 # WARNING low memory',
   ]
   const proposed = [
     '2026/03/01 12:00:09 [warn] 12#12: low limit in a.conf:4',
     'run bc01aa77-ffe0 took 1.2ms',
+    'CET shop FATAL: no role has the name of this user',
+    '7:S 01 Mar 2026 12:00:09.456 # WARNING low memory',
     'new',
     'new',
   ]
@@ -57,6 +61,10 @@ await t.test('a line of information is no warning, whatever its words', async (t
     false,
     false,
   ])
+})
+
+await t.test('the answer to a health check that came early is no warning', async (t) => {
+  t.notOk(isWarning('FATAL: the database system is starting up'))
 })
 
 await t.test('the time and the process id are left out', async (t) => {
