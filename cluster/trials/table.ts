@@ -51,7 +51,9 @@ const rows: Readonly<Record<string, Cell>> = {
   'mistakes that pass': caughtBy('passes'),
   'twins with an error or a warning': count(({ twin }) => isFlagged(twin)),
   'twins with "cannot tell"': count(({ twin }) => isUntold(twin)),
-  'messages at the edited line': count(({ after }) => isFlagged(after) && after.isPlaced === true),
+  'messages at the edited line or setting': count(
+    ({ after }) => isFlagged(after) && after.isPlaced === true,
+  ),
   'seconds to the result: median, most': secondsCell,
   'results within 10 s': (all) =>
     `${timesOf(all).filter((seconds) => seconds <= 10).length} of ${timesOf(all).length}`,

@@ -144,6 +144,9 @@ export const steps = [
     paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'src/daemons/exec/', 'cluster/outages/'] },
   { name: 'outage of haproxy', npm: 'run outages -- --only wrong-port', seconds: cost.short, ...stableLeader, tools: ['haproxy'],
     paths: ['src/daemons/file-agent/', 'cluster/outages/'] },
+  { name: 'trials of real programs', seconds: cost.short, ...stableLeader, tools: ['bubblewrap', 'nginx', 'haproxy'],
+    npm: 'run trials -- --only nginx-try-files-without-fallback,haproxy-brace-without-space --files full',
+    paths: ['src/daemons/trial/', 'src/daemons/made-up/', 'cluster/trials/'] },
   { name: 'attacks', npm: 'run attack', seconds: cost.long, ...stableLeader,
     paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
 
