@@ -89,7 +89,7 @@ export class Leases {
     return { askAgainMs }
   }
 
-  /** Forgets the programs that have left. Returns a bounded part of what the other nodes have not been told lately. */
+  /** Forgets the programs that have left. Returns a bounded part of what the other nodes have not been told recently. */
   sweep(): readonly TrialProgram[] {
     const nowMs = this.#nowMs()
     const news: TrialProgram[] = []
