@@ -32,6 +32,7 @@ async function takePictures(page, address, changeId) {
   await page.getByRole('button', { name: 'Act as bob' }).click()
   await page.getByRole('button', { name: 'Act as bob', pressed: true }).waitFor()
   await page.getByText('pool 40').first().waitFor()
+  await page.getByText('no risk report').first().waitFor({ state: 'detached', timeout: 120_000 })
   await save('overview')
   await page.goto(`http://${address}/#/changes/${changeId}`)
   await page.getByRole('button', { name: 'Approve', exact: true }).waitFor()

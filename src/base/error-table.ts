@@ -652,7 +652,7 @@ const rows = {
     { http: 500, retryable: false, runbook: 'a-read-or-write-fails' },
   ),
   VALUES_DOUBTFUL: conflict(
-    'Some values in a configuration file look wrong. Correct them. If they are right, add a file that has them to the known-good files.',
+    'Some values in a configuration file look wrong. Correct them. If a value is right, add a file that has it to the known-good files.',
     { exit: 1 },
   ),
   CANCELLED: {

@@ -81,6 +81,14 @@ await t.test('what the analysis could not evaluate is named, and gets no label',
   t.notMatch(await page.locator('body').innerText(), /\b(low|unknown|safe)\b/i)
 })
 
+await t.test('a missing report is marked, since no mark means no warning', async (t) => {
+  const { page, harness, visit } = await reviewing(t)
+  const title = 'Greet in French'
+  const { changeId } = harness.propose({ by: 'alice', title, set: { '/prod/greeting': 'Salut' } })
+  await visit(changeId, title)
+  t.match(await page.locator('.byline').innerText(), 'no risk report')
+})
+
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.large(), 'Size all services')

@@ -100,7 +100,8 @@ export function briefVerdictText(
     const where = `${namesText({ count: paths, names })}${inPlan ? ' in the rollback plan' : ''}`
     return `${where} (${textFor(briefObstacles, why)})`
   })
-  return `not evaluated: ${groups.join(', ')}`
+  const isGrave = report.findings.some(({ severity }) => severity !== 'low')
+  return `not ${isGrave ? 'fully ' : ''}evaluated: ${groups.join(', ')}`
 }
 
 const briefNamesMax = 2
