@@ -42,7 +42,7 @@ async function example(t: Test, ...options: readonly string[]) {
     processes: () =>
       readdirSync('/proc').filter((pid) => environmentOf(pid).includes(`STARTED_IN=${cwd}\0`)),
     /** Returns the review once it has this text. */
-    async review(id: string, awaited: RegExp): Promise<string> {
+    review: async (id: string, awaited: RegExp): Promise<string> => {
       let shown = ''
       await until(async () => awaited.test((shown = await countersign('show', id))))
       return shown
