@@ -89,7 +89,6 @@ spec:
             procMount: Unmasked
           volumeMounts:
             - { name: cluster, mountPath: /cluster, readOnly: true }
-            - { name: tmp, mountPath: /tmp }
       volumes:
         - name: cluster
           secret:
@@ -101,4 +100,3 @@ spec:
               - { key: ca.pem, path: ca.pem }
               - { key: shop.json, path: services/shop.json }
               - { key: shop.key.pem, path: trial-keys/shop.key.pem }
-        - { name: tmp, emptyDir: { sizeLimit: 128Mi } }
