@@ -100,6 +100,8 @@ export const steps = [
     paths: under('src', 'cli/daemons/ cli/join/ node/analysis/services/ server/reports/') }),
   slowTests('units that share trials', cost.medium, processes('trial-units'), {
     tools: ['bubblewrap'], paths: under('src', 'server/trials/ daemons/trial/ daemons/exec/ cli/daemons/') }),
+  slowTests('the pod for trials', cost.short, processes('trial-pod'), {
+    tools: ['bubblewrap'], paths: ['cluster/kubernetes/trials.yaml', ...under('src', 'cli/daemons/ cli/join/')] }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('the example service', cost.medium, processes('example-service'), { tools: ['bubblewrap'],
     paths: ['README.md', 'cluster/start.ts', 'cluster/example/', 'src/daemons/trial/'] }),
