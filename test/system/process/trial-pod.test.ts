@@ -81,7 +81,7 @@ await t.test(
     const plan = {
       service: 'shop',
       files: [{ from: '/prod/shop/MODE', to: 'mode' }],
-      check: ['grep', '-qv', 'wrong', 'mode'],
+      check: { name: 'mode', run: ['grep', '-qv', 'wrong', 'mode'] },
       trial: true,
     }
     writeFileSync(at('image', 'plan.yaml'), JSON.stringify(plan))
