@@ -102,7 +102,7 @@ function recipientBytes(recipient: string): Uint8Array {
   return pae('application/vnd.countersign.recipient.v1+json', encodeCanonical({ recipient }))
 }
 
-/** The service's key vouches for its trial key as it does for its recipient, so the request's code covers both. */
+/** The service's key signs its trial key as it does its recipient, so the request's code covers both. */
 export async function signTrialKey(
   trialKey: { readonly keyId: string },
   signer: AsyncSigner,

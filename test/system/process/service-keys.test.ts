@@ -60,7 +60,10 @@ const idsOf = (...keys: { readonly keyId: string }[]): Set<string> =>
 function remarksOn(glob: string, name: string): Promise<string> {
   const need = [{ group: 'operators', count: 2 }]
   const rule = { id: 'tried', paths: [glob], need, checks: [{ name, by: ['shop'] }] }
-  writeFileSync(path.join(homes.folderOf('team'), 'tried.yaml'), JSON.stringify({ format: 1, rules: [rule] }))
+  writeFileSync(
+    path.join(homes.folderOf('team'), 'tried.yaml'),
+    JSON.stringify({ format: 1, rules: [rule] }),
+  )
   return run('policy check tried.yaml')
 }
 
@@ -110,7 +113,8 @@ await t.test('both keys read, and only the other one reports and takes turns', a
       () =>
         client.report({ envelope: sign(composeReport({ ...head, ...report }), signer).envelope }),
       () => client.report(report),
-      () => client.turn({ ...unit, running: 1, waitedMs: 0, isInPlace: false }),
+      () =>
+        client.turn({ ...unit, person: '', relay: '', running: 1, waitedMs: 0, isInPlace: false }),
     ]
     for (const call of calls) {
       await (keyIn === mainKeyIn ? t.resolves(call()) : t.rejects(call(), { code: 'KEY_USE' }))
