@@ -108,7 +108,7 @@ function isExpected({ state, runner }: TrialView, results: readonly TrialResult[
   const isProvisional = results.some(
     ({ outcome, verdict = '' }) => outcome === 'inconclusive' && /still waiting/i.test(verdict),
   )
-  return runner === 'ready' && (state === 'missing' || state === 'outdated' || isProvisional)
+  return runner === 'ready' && (state !== 'inconclusive' || isProvisional)
 }
 
 function noteOf(

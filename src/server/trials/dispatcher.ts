@@ -110,7 +110,17 @@ export class TrialDispatcher {
     if (trials.every(({ service }) => this.#leases.present(service).length === 0)) return change
     const open = yield* openTrialsOf(this.#options.reads, changeId)
     const runners = new Map(
-      open.map((trial) => [trial.service, runnerOf(trial, this.#leases.present(trial.service))]),
+      open.map((trial) => {
+        const present = this.#leases.present(trial.service)
+        const hasPassed = trials.some(
+          ({ service, state }) => service === trial.service && state === 'passed',
+        )
+        // Beside a pass, `ready` tells readers that another program's verdict is still to come.
+        return [
+          trial.service,
+          hasPassed && !isUnderWay(trial, present) ? undefined : runnerOf(trial, present),
+        ]
+      }),
     )
     return {
       ...change,

@@ -172,6 +172,13 @@ await t.test('bad news during the question asks again, and good news does not', 
   t.equal((await change(id)).state, 'OPEN')
 })
 
+await t.test('the pass of one program is no verdict while another is still trying', async (t) => {
+  const id = await proposeOne()
+  await answer(id, 'web', 'pass', passed)
+  runners.set('web', 'ready')
+  t.match(await show(id), 'Trial of web is running')
+})
+
 await t.test('many services are folded, and a failure comes first', async (t) => {
   const id = await propose('--set', '/prod/all/x=1')
   runners.set('a5', 'no-isolation')

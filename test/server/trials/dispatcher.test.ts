@@ -128,6 +128,19 @@ await t.test(
   },
 )
 
+await t.test(
+  'after a pass, a runner is ready only while another program owes a result',
+  async (t) => {
+    const { scene, ask, runner } = startNode()
+    const changeId = scene.open({ 'shop/a': 1 })
+    scene.tried('shop', changeId, 'pass')
+    await ask('a')
+    t.equal(runner(changeId), undefined)
+    await ask('p', { program: 'proxy' })
+    t.equal(runner(changeId), 'ready')
+  },
+)
+
 await t.test('a runner is ready only if a present program will get the change', async (t) => {
   const { scene, ask, reasons, runner, clock } = startNode()
   const changeId = scene.open({ 'shop/proxy/port': 1 })

@@ -123,14 +123,15 @@ await t.test('three units share the trials of their service', { skip }, async (s
         if (/"service":"shop","state":"passed"/.test(events)) break
       }
       t.match(events, '"state":"passed"')
-      await untilAllSay(changeId, 'passed ready')
+      const bad = await propose('bad')
+      await untilAllSay(bad, 'failed ready')
       for (const node of nodes) {
         t.match(
-          await (await fetch(`http://${node.status}/changes/${changeId}`)).text(),
+          await (await fetch(`http://${node.status}/changes/${bad}`)).text(),
           '"runner":"ready"',
         )
       }
-      await withdraw(changeId)
+      for (const id of [changeId, bad]) await withdraw(id)
       unit.child.kill('SIGTERM')
       await unit.ended
     },
@@ -177,7 +178,7 @@ await t.test('three units share the trials of their service', { skip }, async (s
     const leader = await stage.leader()
     await run('transfer', `--to=${nodes.find(({ id }) => id !== leader)?.id ?? ''}`)
     const fine = await propose('fine')
-    await untilAllSay(fine, 'passed ready')
+    await untilAllSay(fine, 'passed')
     await stage.until(
       'its note',
       async () => signersOf(fine),
@@ -223,7 +224,7 @@ await t.test('three units share the trials of their service', { skip }, async (s
 
       await run('revise', changeId, '--set=/prod/shop/MODE=mended', '--as=alice')
       await untilGone([third.worker])
-      await untilAllSay(changeId, 'passed ready')
+      await untilAllSay(changeId, 'passed')
       t.same(units.map(startsOf), [2, 2, 2])
       for (const unit of units) t.notMatch(unit.output(), 'broke off')
     },
