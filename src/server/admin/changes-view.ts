@@ -1,5 +1,5 @@
 /** The list of recent changes. Of a value it contains only what fits into the line of difference. */
-import { isOpen } from '../../approval/index.js'
+import { isOpen, type ChangeState } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
@@ -31,7 +31,7 @@ export interface ChangesView {
 export interface ChangeRow {
   readonly changeId: string
   readonly kind: string
-  readonly state: string
+  readonly state: ChangeState
   readonly title: string
   /** What it does, in one escaped line: `timeout_ms 1500 -> 2500`. Empty unless `http.config` admits the caller. */
   readonly difference: string
