@@ -101,7 +101,7 @@ function hasWorked({ ending, output }: CommandRun): boolean {
   return ending === 'passed' && !failedStep.test(output)
 }
 
-/** The change that brings the first values, or mends broken ones, needs a result too. Then the messages decide. */
+/** The change that brings the first values, or fixes broken ones, needs a result too. Then the messages decide. */
 function isHindered(confined: CommandRun, free: CommandRun): boolean {
   if (hasWorked(confined) || free.ending === 'trouble') return false
   if (hasWorked(free) || confined.ending === 'trouble') return true
