@@ -117,6 +117,7 @@ const inner = [
   'daemons/mcp',
   'daemons/witness',
   'daemons/exec',
+  'daemons/trial',
   'daemons/trial/sandbox',
   'signing/ssh',
   'audit/receipt',

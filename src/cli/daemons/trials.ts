@@ -60,7 +60,11 @@ export async function tryBeside<Result>(
 /** Runs no live service, and opens no key but the one for trials. */
 export async function tryAlone(
   trials: Trials,
-  { recheck, once }: { readonly recheck?: string; readonly once?: boolean },
+  {
+    check,
+    recheck,
+    once,
+  }: { readonly check?: true; readonly recheck?: string; readonly once?: boolean },
 ): Promise<void> {
   const { session, program, nodeFile } = trials
   const { output, environment } = session
@@ -89,7 +93,11 @@ export async function tryAlone(
         : [await findChangeId(client, recheck)]
     if (due.length === 0) output.result({ event: 'idle' }, () => ['no change waits for a trial'])
     const hidden = [...program.view.hidden, ...(await findKeyPlaces(session, program.view.folders))]
-    const observe = observerOf(isolation, { ...program, view: { ...program.view, hidden } })
+    const observe = observerOf(
+      isolation,
+      { ...program, view: { ...program.view, hidden } },
+      { isLive: check !== true },
+    )
     for (const changeId of due) {
       const signed = await tryChange({ client, program, observe, author, signer, signal }, changeId)
       output.result({ event: 'checked', check: trialName, ...signed }, () =>

@@ -21,7 +21,11 @@ export interface RunRequest {
 
 export type Observe = (request: RunRequest) => Promise<Run>
 
-export function observerOf(isolation: ReadyIsolation, program: TriedProgram): Observe {
+export function observerOf(
+  isolation: ReadyIsolation,
+  program: TriedProgram,
+  { isLive }: { readonly isLive: boolean },
+): Observe {
   const { validator, start, health, requests, memoryBytes } = program
   const steps = [validator, start, health, ...requests].filter((step) => step !== undefined)
   const commands = steps.flatMap((step) => (step instanceof URL ? [] : [step]))
@@ -32,6 +36,7 @@ export function observerOf(isolation: ReadyIsolation, program: TriedProgram): Ob
       texts: textsOf(tried, steps),
       activeTexts: textsOf(active ?? { files: [], variables: {} }, steps),
       folders,
+      isLive,
       programs: view.programs,
       given: [...tried.files.map(({ path }) => path), ...view.copies.map(({ to }) => to)],
       isVisible: (path) => isVisible(view, path),

@@ -23,7 +23,9 @@ export function compareReplies(
         severity > usual.severity ? 'error' : severity < usual.severity ? 'note' : 'warning'
       return [{ level, message }]
     }
-    if (now === before || others.some((other) => bodyOf(other) !== before)) return []
+    // An error page that both get comes from the missing network, and no user sees it.
+    if (severity === 2 || now === before || others.some((other) => bodyOf(other) !== before))
+      return []
     let same = 0
     while (now[same] === before[same]) same += 1
     const message = `${request} gives ${excerpt(now, same)}, and with the active values ${excerpt(before, same)}.`

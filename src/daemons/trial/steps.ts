@@ -154,7 +154,8 @@ const isSuccess = (ending: Ending | undefined): boolean =>
   ending !== undefined && 'code' in ending && ending.code === 0
 
 function failureOf(command: TimedCommand, ending: Ending | undefined): Failure {
-  const clause = `${path.basename(command.program)} ${endingText(command, ending)}`
+  const name = path.basename(command.program).replace(/^(?:ba|da)?sh$|^env$/, 'the program')
+  const clause = `${name} ${endingText(command, ending)}`
   if (ending === undefined) return { kind: 'late', clause }
   // SIGKILL comes from the kernel or an operator, and not from a crash on the values.
   const isLimited =

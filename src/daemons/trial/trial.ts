@@ -54,6 +54,11 @@ export class Trial {
     const rendering = this.#render(values)
     if (typeof rendering === 'string') return this.#undeliverable(subject, rendering)
     if (isSameRendering(rendering, this.#rendering)) return this.#unchanged(subject, secrets)
+    const hidden = opaque.find((at) => written.includes(at))
+    const why = `${hidden ?? ''} is sealed whole, and a trial opens no secret`
+    // Under a rule, the rest of the change must still pass.
+    if (hidden !== undefined && !this.#options.isRequired)
+      return { ...cannotTell(why), remarks: [] }
 
     const proposed = await this.#run(rendering, 'start', (clause) => {
       progress(`${program.service} is not healthy yet with ${subject}: ${clause}`)
@@ -68,9 +73,7 @@ export class Trial {
       newSecrets: secrets.filter((at) => !isSecretIn(this.#values, at)),
     })
     const remarks = triedLines(program, proposed, { count, untried: secrets })
-    const hidden = opaque.find((at) => written.includes(at))
     if (hidden === undefined) return { ...verdict, remarks }
-    const why = `${hidden} is sealed whole, and a trial opens no secret`
     return {
       ...(verdict.outcome === 'pass' ? this.#unseen(why) : cannotTell(why, verdict.findings)),
       remarks,

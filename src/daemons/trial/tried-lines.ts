@@ -28,7 +28,7 @@ export function triedLines(
     ...amount(counts.certificates, 'certificate'),
     ...amount(counts.files, 'file'),
   ]
-  const unchecked = [...untried, ...assumed]
+  const unchecked = steps.some(({ failure }) => failure) ? [] : [...untried, ...assumed]
   return [
     `Tried: ${tried.join(', ')}.${standIns.length === 0 ? '' : ` Stand-ins: ${standIns.join(', ')}.`}`,
     ...(unchecked.length === 0 ? [] : [`New, and taken on trust: ${firstFew(unchecked, 4)}.`]),

@@ -9,6 +9,7 @@ import { trialMsMax } from './try-change.js'
 
 const heapMiB = 512
 const stopMs = 2000
+const endsWithParent = ['setpriv', '--pdeathsig', 'TERM', '--']
 
 interface Worker {
   /** The script and its arguments. */
@@ -23,7 +24,14 @@ export async function runWorker({ words, variables, signal }: Worker): Promise<s
   // `exec` knows its program's processes by their limit of file locks. A restart must not wait for a trial.
   const child = spawn(
     'prlimit',
-    ['--locks=unlimited:', '--', process.execPath, `--max-old-space-size=${heapMiB}`, ...words],
+    [
+      '--locks=unlimited:',
+      '--',
+      ...endsWithParent,
+      process.execPath,
+      `--max-old-space-size=${heapMiB}`,
+      ...words,
+    ],
     {
       env: variables,
       stdio: ['ignore', 'pipe', 'pipe'],

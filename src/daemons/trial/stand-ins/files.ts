@@ -45,9 +45,9 @@ export async function fileStandIns(
   const context: Context = {
     host,
     approved: new Set(active.paths.map((one) => one.path)),
-    hasCredentials: (await Promise.all(secrets.map((one) => presenceOf(one.path)))).includes(
-      'file',
-    ),
+    hasCredentials:
+      host.isComplete ||
+      (await Promise.all(secrets.map((one) => presenceOf(one.path)))).includes('file'),
     hasRealKeys:
       keys.length > 0 &&
       (

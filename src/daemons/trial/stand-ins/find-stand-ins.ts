@@ -2,9 +2,9 @@
 import path from 'node:path'
 import { fileStandIns } from './files.js'
 import { defaultFolders, folderStandIns } from './folders.js'
-import { HostFiles } from './host-files.js'
+import { HostFiles, presenceOf } from './host-files.js'
 import { addressesIn, hostsIn } from './network.js'
-import { survey } from './survey.js'
+import { survey, type Survey } from './survey.js'
 
 export interface StandInsRequest {
   /** The rendered files, the variables as `NAME=value`, the words of the commands in their order, and URLs. */
@@ -16,6 +16,8 @@ export interface StandInsRequest {
   /** The paths that the trial fills itself, with rendered files and copies. They get no stand-ins. */
   readonly given?: readonly string[]
   readonly programs?: readonly string[]
+  /** True if the live service runs on this machine. */
+  readonly isLive?: boolean
   readonly isVisible: (path: string) => Promise<boolean>
 }
 
@@ -39,6 +41,7 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
   const { texts, activeTexts, folders, given = [], programs = [] } = request
   const host = new HostFiles(request.isVisible, given)
   const active = await survey(activeTexts, folders, host)
+  host.isComplete = request.isLive === true && !(await lacksActivePaths(active, host))
   const tried = texts === activeTexts ? active : await survey(texts, folders, host)
   const { hosts, certain } = hostsIn(tried.words, active.words)
   const addresses = addressesIn(tried.words)
@@ -91,6 +94,16 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
       folders: isSeen.filter((seen) => !seen).length,
     },
   }
+}
+
+/** A file agent in a container of its own may not have the volumes of its service. */
+async function lacksActivePaths({ paths }: Survey, host: HostFiles): Promise<boolean> {
+  for (const { role, spelling, path: file } of paths) {
+    if (!path.isAbsolute(spelling) || /[$%*]/.test(file) || (await host.isGiven(file))) continue
+    const needed = role === 'credential' ? file : role === 'log' ? path.dirname(file) : undefined
+    if (needed !== undefined && (await presenceOf(needed)) === 'missing') return true
+  }
+  return false
 }
 
 const withParents = (folder: string): string[] =>

@@ -26,6 +26,11 @@ export async function folderStandIns(
     if (isApproved && found === 'missing') lacking.push(folder)
     const presence = lacking.some((one) => isWithin(folder, one)) ? 'unknown' : found
     if (presence === 'file') continue
+    // Some programs make their folder, but not the one above it.
+    const above = path.dirname(folder)
+    if (presence === 'missing' && above !== '/' && !(await host.isVisible(above))) {
+      if ((await host.publicPresenceOf(above)) === 'folder') scratch.push(above)
+    }
     if (!isApproved && (presence === 'missing' || (await isMistyped(folder, approved)))) continue
     if (!isApproved && presence === 'unknown') assumed.push(folder)
     scratch.push(folder)

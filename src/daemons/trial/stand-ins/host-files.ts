@@ -9,6 +9,8 @@ const fileBytesMax = 1024 * 1024
 const entriesMax = 1000
 
 export class HostFiles {
+  /** True once it is known that the live service has this machine's files, so that it would miss what is missing here. */
+  isComplete = false
   readonly #isVisible: (file: string) => Promise<boolean>
   readonly #given: readonly string[]
   readonly #visible = new Map<string, Promise<boolean>>()
@@ -36,11 +38,15 @@ export class HostFiles {
     return this.#given.some((given) => isWithin(given, folder))
   }
 
-  /** Answers only from the listings of visible folders and of `/`, so a proposal may choose the path. */
+  /** Answers only from listings that the trial or every user may read, so a proposal may choose the path. */
   async publicPresenceOf(file: string): Promise<Presence> {
     if (await this.isVisible(file)) return presenceOf(file)
     const folder = path.dirname(file)
-    if (folder === '/' || (await this.isVisible(folder))) return presenceOf(file, lstat)
+    const isListed =
+      folder === '/' ||
+      (await this.isVisible(folder)) ||
+      (this.isComplete && (await isListable(folder)))
+    if (isListed) return presenceOf(file, lstat)
     return (await this.publicPresenceOf(folder)) === 'missing' ? 'missing' : 'unknown'
   }
 
@@ -57,6 +63,14 @@ export class HostFiles {
     if (found?.isFile() !== true || found.size > fileBytesMax) return ''
     return readFile(file, 'utf8').catch(() => '')
   }
+}
+
+/** Reports whether every user may list the folder and all above it. What /proc lists depends on who asks. */
+async function isListable(folder: string): Promise<boolean> {
+  if (folder === '/') return true
+  if (folder === '/proc' || !(await isListable(path.dirname(folder)))) return false
+  const found = await lstat(folder === '/var/run' ? '/run' : folder).catch(() => undefined)
+  return found?.isDirectory() === true && (found.mode & 0o005) === 0o005
 }
 
 export const isWithin = (file: string, folder: string): boolean =>

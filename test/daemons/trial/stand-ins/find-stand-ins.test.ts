@@ -104,6 +104,19 @@ await t.test('missing and mistyped paths get no stand-in and no excuse', async (
   t.notMatch([...files.map(({ path }) => path), ...scratch, ...unseen].join(), /tehre|gone/)
 })
 
+await t.test('beside the live service, what it would miss gets no stand-in', async (t) => {
+  const text = 'ssl_certificate_key first.key; error_log /var/no-such-folder/e.log;'
+  const assumedWith = async (isLive: boolean, active = ''): Promise<readonly string[]> => {
+    const isVisible = async (file: string): Promise<boolean> => file === shop
+    const request = { texts: [text], activeTexts: [active], folders: [shop], isVisible, isLive }
+    return (await findStandIns(request)).assumed
+  }
+  const both = ['/var/no-such-folder', 'first.key']
+  t.same(await assumedWith(true), [])
+  t.same(await assumedWith(false), both, 'a machine that only tries')
+  t.same(await assumedWith(true, 'access_log /no-such-volume/a.log;'), both, 'a sidecar')
+})
+
 await t.test('only a complaint about a stand-in is excused', async (t) => {
   const found = await find(`server db:99999; include ${outside}/x.conf;`)
   const isExcused = (line: string): boolean => mentionsStandIn(line, found, ['/s/apiKey'])
