@@ -16,32 +16,46 @@ import {
   text,
   within,
   type Check,
+  type FieldsOf,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { CheckBody, CheckReport } from '../types.js'
+import { hasFeature } from './features.js'
 import { head } from './propose.js'
 
 const pathOrRoot: Check = (value, at) => (value === '/' ? null : path(value, at))
 
+const plainFields: FieldsOf<Omit<CheckBody, 'program'>> = {
+  ...head,
+  person: required(id),
+  changeId: required(hex16),
+  revision: required(integer({ min: 1 })),
+  contentDigest: required(hex32),
+  name: required(id),
+  outcome: required(oneOf('pass', 'fail')),
+  attempt: required(integer({ min: 1 })),
+  basedOn: required(integer()),
+  reads: optional(setOfStrings(pathOrRoot, { min: 1, max: limits.checkReadsMax })),
+  rollbackPlan: optional(oneOf('checked')),
+  choices: optional(oneOf('checked')),
+  reportDigest: optional(hex32),
+}
+
+const resultBeforeTrials = object(plainFields)
+
 export const checkResultBody = object<CheckBody>(
   {
-    ...head,
-    person: required(id),
-    changeId: required(hex16),
-    revision: required(integer({ min: 1 })),
-    contentDigest: required(hex32),
-    name: required(id),
+    ...plainFields,
     outcome: required(oneOf('pass', 'fail', 'inconclusive')),
     program: optional(id),
-    attempt: required(integer({ min: 1 })),
-    basedOn: required(integer()),
-    reads: optional(setOfStrings(pathOrRoot, { min: 1, max: limits.checkReadsMax })),
-    rollbackPlan: optional(oneOf('checked')),
-    choices: optional(oneOf('checked')),
-    reportDigest: optional(hex32),
   },
   checkOutcome,
 )
+
+/** An earlier level refuses an outcome in the words of its builds. */
+export function checkResultBodyAt(level: number): Check {
+  return hasFeature(level, 'trials') ? checkResultBody : resultBeforeTrials
+}
 
 /** Only a trial can be inconclusive. */
 function checkOutcome({ outcome, program }: CheckBody, at: string): Refusal | null {

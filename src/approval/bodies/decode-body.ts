@@ -37,7 +37,7 @@ import type {
   StampBody,
   TallyBody,
 } from '../types.js'
-import { checkResultBody } from './check.js'
+import { checkResultBody, checkResultBodyAt } from './check.js'
 import { hasFeature, laterField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, largeProposeBody, proposeBody } from './propose.js'
@@ -260,7 +260,8 @@ function checkBody(
   if (version !== null) return version
   const later = laterField(word, body, level)
   if (later !== null) return later
-  const shape = (word === 'tally' ? tallyBodyAt(level) : check)(body, '')
+  const shapeAt = word === 'tally' ? tallyBodyAt : word === 'check' ? checkResultBodyAt : undefined
+  const shape = (shapeAt?.(level) ?? check)(body, '')
   if (shape !== null) return shape
   if (Object.hasOwn(body, 'decision') && body['decision'] !== word) {
     return refusal('BAD_TYPE', `the type says ${word}, the body says another decision`)

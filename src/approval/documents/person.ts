@@ -22,7 +22,8 @@ import { sortedIds } from '../governed.js'
 import { limits } from '../limits.js'
 import type { Person } from './types.js'
 import type { Glob } from '../types.js'
-import type { DocumentKind, Succession } from './document-kind.js'
+import type { DocumentKind, Succession, WeakeningContext } from './document-kind.js'
+import { trialName } from '../rules/trials.js'
 import { isFolderGlob } from '../service-scope.js'
 
 const plainFields: FieldsOf<Omit<Person, 'accounts'>> = {
@@ -89,7 +90,8 @@ export const personRow: DocumentKind<Person> = {
   check: personAt,
   mayDelete: false,
   mayFollow: (after, _id, input) => checkPerson(after, input),
-  weakens: (after, name, { before }) => !isAsTight(before.person(name), after),
+  weakens: (after, name, context) =>
+    !isAsTight(context.before.person(name), after) || narrowsTrial(context, after),
 }
 
 /** Checks that the kind is unchanged, `removed` is final, a sponsor is human, and a node has at most one detector. */
@@ -128,6 +130,15 @@ function isAsTight(before: Person | undefined, after: Person): boolean {
     isCovered(before.scope ?? [], after.scope ?? []) &&
     isSmallerQuota(before.quota, after.quota)
   )
+}
+
+/** A rule requires a service's trial only within its scope, so a narrower scope frees the changes outside it. */
+function narrowsTrial({ before, featureLevel }: WeakeningContext, after: Person): boolean {
+  if (!hasFeature(featureLevel, 'trials')) return false
+  if (isCovered(after.scope ?? [], before.person(after.id)?.scope ?? [])) return false
+  return [...before.policies()]
+    .flatMap(({ document }) => document.rules.flatMap(({ checks = [] }) => checks))
+    .some(({ name, by }) => name === trialName && by.includes(after.id))
 }
 
 function isCovered(before: readonly Glob[], after: readonly Glob[]): boolean {

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { reachOf } from '../../../src/approval/index.js'
 import { check } from '../../support/state-machine/checks.js'
-import { outcome, person } from '../../support/state-machine/harness.js'
+import { json, outcome, person } from '../../support/state-machine/harness.js'
 import { routineHarness } from '../../support/state-machine/routine-scene.js'
 import { policyFor, TrialScene, trialStories } from '../../support/state-machine/trial-stories.js'
 
@@ -18,6 +18,15 @@ await t.test('the key and the result need the level', async (t) => {
   const scene = new TrialScene(routineHarness({ allowsForms: false, level: 15 }), 'site')
   t.throws(() => scene.withServices())
   t.equal(scene.tried('shop', scene.open({ a: 2 }), 'pass', { by: 'runner' }), 'FEATURE_LEVEL')
+})
+
+await t.test('an earlier level refuses an outcome in the words of its builds', async (t) => {
+  const scene = new TrialScene(routineHarness({ allowsForms: false, level: 15 }), 'site')
+  const id = scene.open({ a: 2 })
+  for (const body of [{ outcome: 'maybe' }, { outcome: 'inconclusive', attempt: 0 }]) {
+    const { result } = check(scene.harness, id, 'pass', { body })
+    t.match(JSON.stringify(result), /must be one of pass, fail(?!,)/)
+  }
 })
 
 await t.test('released clients get no result that they cannot decode', async (t) => {
@@ -38,6 +47,24 @@ await t.test('taking a service out of a required trial is a weakening', async (t
     scene.harness.change(scene.document('policies', policyFor(scene, ...services))).activation
       ?.weakening
   t.same([isWeakening('cart', 'shop'), isWeakening('shop')], ['no', 'yes'])
+})
+
+await t.test('narrowing the scope of a required trial is a weakening', async (t) => {
+  const scene = newScene()
+  const { harness } = scene
+  scene.document('policies', policyFor(scene, 'shop'))
+  const isWeakening = (service: string, glob: string, status: 'active' | 'suspended'): unknown => {
+    const id = scene.id(service)
+    const own = person(id, { kind: 'service', scope: [scene.at(glob)], status })
+    const set = { [`/sys/people/${id}`]: json(own) }
+    const { changeId } = harness.propose({ by: 'alice', kind: 'identity', set })
+    for (const by of ['bob', 'carol']) harness.approve(by, changeId)
+    return harness.change(changeId).activation?.weakening
+  }
+  t.equal(isWeakening('cart', 'cart/a/**', 'active'), 'no', 'no rule names it')
+  t.equal(isWeakening('shop', 'shop/a/**', 'active'), 'yes')
+  t.equal(isWeakening('shop', 'shop/a/**', 'suspended'), 'no', 'a suspension never waits')
+  t.equal(isWeakening('shop', 'other/**', 'suspended'), 'yes')
 })
 
 await t.test('which paths reach a service', async (t) => {
