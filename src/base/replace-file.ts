@@ -87,6 +87,9 @@ export async function removeDrafts(target: string, madeBeforeMs = Infinity): Pro
 /** A younger draft may belong to a replica that shares the folder. */
 const draftAgeMsMax = 60_000
 
+export const isDraftFolder = (folder: string): boolean =>
+  /^\.countersign-[\da-f]{12}-/.test(path.basename(folder))
+
 const draftName = '.draft~'
 
 /** It has a digest of the name, because the name itself may be as long as a name can be. */

@@ -63,6 +63,7 @@ export async function findKeyPlaces(
     ...(hasProgram ? keyFolders.map((name) => path.join(directory, name)) : [directory]),
     await stateFolderOf(session),
     options.key,
+    options.passphraseFile,
     environment.variables['COUNTERSIGN_IDENTITY'],
   ].flatMap((place) => (place === undefined || place === '' ? [] : [session.resolve(place)]))
 }

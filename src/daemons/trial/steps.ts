@@ -12,6 +12,8 @@ const lookEveryMs = 100
 export const survivalMs = 2000
 /** Some programs listen first, and read the rest of their settings a moment later. */
 const settleMs = 300
+/** A proposal can name thousands of logs, and what is read of them takes memory outside the sandbox. */
+const logsMax = 32
 /** EX_TEMPFAIL, and the codes with which a shell says that it could not start a program. */
 const troubleCodes: ReadonlySet<number> = new Set([75, 126, 127])
 
@@ -63,7 +65,11 @@ export class Steps {
     const running = this.#sandbox.start({ ...command, variables })
     const failure = await this.#awaitHealth(command, running.ended, elapsedMs)
     const tookMs = elapsedMs()
-    const logged = await Promise.all(logs.map((log) => this.#sandbox.read(log)))
+    const read = [...new Set([...logs.filter((log) => /err[^/]*$/i.test(log)), ...logs])].slice(
+      0,
+      logsMax,
+    )
+    const logged = await Promise.all(read.map((log) => this.#sandbox.read(log)))
     const output = [running.output(), ...logged].join('\n')
     return { name: 'start', output, tookMs, ...(failure && { failure }) }
   }

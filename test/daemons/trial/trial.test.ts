@@ -4,6 +4,8 @@ import { holdSealed } from '../../../src/client/held-sealed.js'
 import { writeFinding } from '../../../src/client/review/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
 import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
+import type { Sandbox } from '../../../src/daemons/trial/sandbox/index.js'
+import { Steps } from '../../../src/daemons/trial/steps.js'
 import { Trial, type TrialResult } from '../../../src/daemons/trial/trial.js'
 import type { Json } from '../../../src/signing/index.js'
 
@@ -180,3 +182,26 @@ await t.test(
     t.match(await tried(having('AAAA'), having('BBBB', 'exits'), true), { outcome: 'fail' })
   },
 )
+
+await t.test('only a few logs are read, and those of errors first', async (t) => {
+  const sandbox: Sandbox = {
+    start: () => ({
+      ended: Promise.resolve({ code: 1 }),
+      output: () => '',
+      stdout: () => '',
+      kill: () => undefined,
+    }),
+    request: async () => ({ error: 'refused' }),
+    read: async (log) => log,
+    hasProcesses: async () => false,
+    starvedMs: () => 0,
+    exceeded: () => undefined,
+    close: async () => undefined,
+  }
+  const logs = [...Array.from({ length: 2000 }, (_, at) => `/logs/${at}.log`), '/logs/error.log']
+  const { signal } = new AbortController()
+  const options = { program, variables: {}, logs, signal, waiting: () => undefined }
+  const { steps } = await new Steps(sandbox, options).run('start')
+  const read = steps[0]?.output.trim().split('\n')
+  t.same([read?.length, read?.[0]], [32, '/logs/error.log'])
+})

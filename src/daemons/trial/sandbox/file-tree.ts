@@ -6,6 +6,7 @@
  */
 import { readlinkSync, type Stats } from 'node:fs'
 import path from 'node:path'
+import { isDraftFolder } from '../../../base/replace-file.js'
 import { attempt, isWithin, listFolder, realPathOf, statsOf } from './host-files.js'
 import { isPrivate } from './private-files.js'
 
@@ -68,6 +69,8 @@ export class FileTree {
     if (stats === undefined || isOfKernel(from) || this.#hiddenIdentities.has(identityOf(stats)))
       return undefined
     if (this.hidden.some((hidden) => isWithin(from, hidden))) return undefined
+    // A draft has the next content of a hidden file, with its opened secrets.
+    if (isDraftFolder(from)) return undefined
     if (stats.isSymbolicLink()) return attempt(() => ({ kind: 'link', target: readlinkSync(from) }))
     if (!stats.isFile() && !stats.isDirectory()) return undefined
     if (!isNamed && isPrivate(from, stats)) return undefined

@@ -4,13 +4,12 @@ import { messageOf } from '../../../base/errors.js'
 import { planBareFiles } from './file-plan.js'
 import { isWithin, readText, realPathOf } from './host-files.js'
 import { findProgram, searchFoldersOf, systemFolders } from './installations.js'
-import { isRoot } from './names.js'
 import { openWithFiles, type ReadyIsolation } from './sandbox.js'
 import type { Variables } from './types.js'
 
 export type Isolation = ReadyIsolation | { readonly kind: 'missing'; readonly why: string }
 
-const helpers = ['mount', 'prlimit', 'taskset', 'ionice', 'chrt', 'nice', 'mkfifo']
+const helpers = ['mount', 'prlimit', 'setpriv', 'taskset', 'ionice', 'chrt', 'nice', 'mkfifo']
 const probeBytes = 128 * 2 ** 20
 
 const missing = (why: string): Isolation => ({
@@ -31,9 +30,7 @@ export async function findIsolation(variables: Variables): Promise<Isolation> {
     return missing(
       'bubblewrap (bwrap) is not on the PATH. Install it, such as with `apt-get install bubblewrap`.',
     )
-  const lacking = [...helpers, ...(isRoot() ? ['setpriv'] : [])].filter(
-    (name) => findProgram(name, folders) === undefined,
-  )
+  const lacking = helpers.filter((name) => findProgram(name, folders) === undefined)
   if (lacking.length > 0)
     return missing(`Trials need ${lacking.join(', ')}. Install util-linux and coreutils.`)
 

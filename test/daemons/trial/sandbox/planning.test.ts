@@ -1,6 +1,7 @@
-import { symlinkSync } from 'node:fs'
+import { readdirSync, symlinkSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import t from 'tap'
+import { replaceWithDraft } from '../../../../src/base/replace-file.js'
 import { allowanceOf, CpuBudget } from '../../../../src/daemons/trial/sandbox/allowance.js'
 import { DriverLink } from '../../../../src/daemons/trial/sandbox/driver-link.js'
 import { Headroom } from '../../../../src/daemons/trial/sandbox/headroom.js'
@@ -50,6 +51,15 @@ await t.test(
       t.equal(await isVisible(spec, `${top}/${name}`), visible.includes(name), name)
   },
 )
+
+await t.test('a copied folder comes without the draft of a live file', { skip }, async (t) => {
+  const top = folderWith(t, {})
+  const spec = specOf({ hidden: [`${top}/live.conf`], copies: [{ from: top, to: top }] })
+  await replaceWithDraft(`${top}/live.conf`, async () => {
+    const seen = readdirSync(top).map((name) => isVisible(spec, `${top}/${name}`))
+    t.same(await Promise.all(seen), [false])
+  })
+})
 
 function headroomOf(
   cgroups: string,
