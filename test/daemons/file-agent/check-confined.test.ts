@@ -151,6 +151,16 @@ await t.test(
   },
 )
 
+await t.test(
+  'a command that changes its user can check the first values',
+  withBubblewrap,
+  async (t) => {
+    const sudo = `[ -w ${at('outside')} ] || { echo 'sudo: The "no new privileges" flag is set'; exit 1; }`
+    const first = { template: '{{ /prod/shop/new }}', more: ['--set', '/prod/shop/new=x'] }
+    t.has(await check(`${sudo}; grep x shop.conf`, '2', first), { outcome: 'pass' })
+  },
+)
+
 await t.test('without bubblewrap it runs, with a warning', async (t) => {
   t.match(await check(obeying, 'exit 0', { PATH: at('outside') }), {
     outcome: 'pass',

@@ -28,7 +28,12 @@ export const noChange = { CHECK_CHANGE: '0'.repeat(32), CHECK_REVISION: '1' } as
 const refusedWrite = /read-only file system/i
 /** A script goes on after such a step has failed, and may then pass everything. */
 const failedStep = /: Read-only file system$|docker\.sock/m
-const refusals = [refusedWrite, /permission denied|not permitted/i, /\.sock\b/]
+const refusals = [
+  refusedWrite,
+  /permission denied|not permitted/i,
+  /\.sock\b/,
+  /^(?:sudo|su|doas): /m,
+]
 /** Most programs stop at the first refused write, so each further folder costs a run. */
 const overlaidMax = 4
 
