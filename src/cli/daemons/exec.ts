@@ -43,6 +43,7 @@ interface Options extends ReaderOptions {
   readonly once?: boolean
   readonly trial?: true
   readonly trialRequest?: readonly string[]
+  readonly trialCopy?: readonly string[]
   readonly check?: true
   readonly recheck?: string
   readonly cache?: string | undefined
@@ -94,6 +95,11 @@ export function define(command: Command, open: OpenSession): void {
       'URL or shell command whose answer a trial compares; repeatable',
       gather,
     )
+    .option(
+      '--trial-copy <path>',
+      'file or folder that a trial gets a copy of, even if it is private; repeatable',
+      gather,
+    )
     .option('--check', 'only try proposed changes, and run no live program')
     .option('--recheck <change>', 'only try this change, and replace its result')
     .addHelpText('after', remarks)
@@ -111,6 +117,8 @@ export function define(command: Command, open: OpenSession): void {
       const tries = onlyTries || options.trial === true
       if (!tries && options.trialRequest !== undefined)
         throw usage('--trial-request needs --trial.', 'Add --trial.')
+      if (!tries && options.trialCopy !== undefined)
+        throw usage('--trial-copy needs --trial.', 'Add --trial.')
       const { joined, startWithinMs } = await (onlyTries ? findService : actAsService)(session, {
         reads: given === undefined ? [] : [given],
         name: options.service,
@@ -171,6 +179,7 @@ export function define(command: Command, open: OpenSession): void {
         requests: (options.trialRequest ?? []).map((one) =>
           parseCheck('--trial-request', one, environment),
         ),
+        copies: (options.trialCopy ?? []).map(session.resolve),
         hidden: [file, cache ?? ''].filter((place) => place !== '').map(session.resolve),
       })
       const trials = {

@@ -14,6 +14,7 @@ interface ExecTrial extends Pick<TriedProgram, 'service' | 'health' | 'requests'
   readonly startMs: number | undefined
   /** The identity file and the cache, if options name them. */
   readonly hidden: readonly string[]
+  readonly copies: readonly string[]
 }
 
 export function programOfExec(exec: ExecTrial): TriedProgram {
@@ -34,7 +35,7 @@ export function programOfExec(exec: ExecTrial): TriedProgram {
     start: { program, parameters, folder, timeoutMs },
     health,
     requests,
-    view: { folders: [folder], hidden, copies: [] },
+    view: { folders: [folder], hidden, copies: exec.copies.map((from) => ({ from, to: from })) },
     memoryBytes: trialMemoryBytes,
   }
 }

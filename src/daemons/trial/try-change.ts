@@ -61,7 +61,8 @@ export async function tryChange(options: TryOptions, changeId: string): Promise<
 
   let soFar: TrialResult | undefined
   const progress: TrialOptions['progress'] = (clause, findings) => {
-    soFar = { ...cannotTell(`${clause}. The trial is still waiting`, findings), remarks: [] }
+    const sentence = `Still waiting for a verdict: ${clause}.`
+    soFar = { ...cannotTell(clause, findings), sentence, remarks: [] }
   }
   const done = new AbortController()
   // An earlier verdict says more than an interim one.
@@ -80,6 +81,11 @@ export async function tryChange(options: TryOptions, changeId: string): Promise<
     .catch((thrown: unknown): TrialResult => {
       if (options.signal.aborted)
         throw new CountersignError('CANCELLED', 'The trial was interrupted.')
+      // All replicas have the same plan, so its mistake belongs in the review.
+      if (thrown instanceof CountersignError && thrown.code === 'INPUT_INVALID') {
+        const why = `the trial of ${program.service} could not be set up`
+        return { ...cannotTell(why, [{ level: 'note', message: thrown.message }]), remarks: [] }
+      }
       if (!timeUp.aborted) throw thrown
       return {
         ...cannotTell(`the trial takes more than ${trialMsMax / 60_000} minutes`),

@@ -36,6 +36,15 @@ export interface Comparison {
 
 const messageBytesMax = 500
 
+/** The owner sees such a file on the machine, so the program's words alone would puzzle them. */
+const missingFile =
+  /ENOENT|no such file|: not found|cannot find module|no module named|unable to access/i
+const missingFileNote = {
+  level: 'note',
+  message:
+    'A trial lacks private files, home folders and data. If the program needs one, name it in "copy" or --trial-copy (docs/trials.md).',
+} as const
+
 export function verdictOn(comparison: Comparison): Verdict {
   const failed = failedStep(comparison.proposed)
   return failed === undefined ? verdictOnStart(comparison) : verdictOnFailure(comparison, failed)
@@ -92,7 +101,8 @@ function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failur
       message === ''
         ? []
         : [{ level: 'note', message: `With the active values: ${message}` } as const]
-    return cannotTell(isSame ? why : `${happened}, but ${why}`, [...findings, ...notes])
+    const advice = missingFile.test(message) ? [missingFileNote] : []
+    return cannotTell(isSame ? why : `${happened}, but ${why}`, [...findings, ...notes, ...advice])
   }
   if (kind === 'limited') return cannotTell(happened, findings)
   const usualMs = usual.steps.find(({ name }) => name === step.name)?.tookMs ?? 0

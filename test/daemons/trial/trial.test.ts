@@ -20,6 +20,7 @@ const program = programOfExec({
   health: new URL('http://127.0.0.1:8080/'),
   requests: [],
   hidden: [],
+  copies: [],
 })
 
 const valid: Step = { name: 'validator', output: '', tookMs: 10 }

@@ -1,6 +1,6 @@
 // @slow
 /** A real `exec --trial` on a real node: what it signs for values, secrets and choices, and what a proposal cannot reach. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
@@ -105,6 +105,20 @@ await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t
       'found false false false',
     )
     t.notOk(existsSync(path.join(app, 'left-behind')))
+  })
+
+  await t.test('private code needs a copy, and the result says so', async (t) => {
+    const { id } = await tried('propose --title Private --set /prod/shop/POOL=7')
+    const recheck = async (...more: readonly string[]): Promise<string> => {
+      const line = [...words, ...more, '--recheck', id, '--', process.execPath, 'app/server.js']
+      return (await homes.start('shop', line).ended).text
+    }
+    chmodSync(path.join(app, 'server.js'), 0o640)
+    t.teardown(() => chmodSync(path.join(app, 'server.js'), 0o644))
+    t.match(await recheck(), /Cannot find module.*lacks private files.*--trial-copy/s)
+    t.match(await recheck('--trial-copy=ap'), /Cannot tell: .*not be set up.*\/ap was not found/s)
+    t.match(await recheck('--trial-copy=app'), 'shop starts with this.')
+    await run(`withdraw ${id} --as alice`)
   })
 
   await t.test('under a rule, a failed trial blocks an approved change', async (t) => {

@@ -1,6 +1,7 @@
 /** Decides which files a sandbox has. */
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { badInput } from '../../../base/failures.js'
 import { emptyFolder, FileTree, type Entry, type Folder } from './file-tree.js'
 import { isWithin, listFolder, realPathOf, statsOf } from './host-files.js'
 import { findInstallations, isShared, systemFolders } from './installations.js'
@@ -67,7 +68,7 @@ export async function planFiles(
   addCopies(tree, spec)
   for (const { path: file, content, mode = 0o644 } of [...nameFilesOf(spec.hosts), ...spec.files]) {
     if (!tree.put(file, { kind: 'given', content, mode }))
-      throw new Error(
+      throw badInput(
         `A trial cannot have a file at ${JSON.stringify(file.slice(0, 200))}. Choose another path.`,
       )
   }
@@ -207,7 +208,7 @@ async function leaveOutPrivate(
     entries += listed.length
     if (entries > searchedMax) {
       const top = tops.find((one) => isWithin(folder, one)) ?? folder
-      throw new Error(
+      throw badInput(
         `${top} holds too many files to search for keys. Run the service in a folder of its own.`,
       )
     }
@@ -224,7 +225,7 @@ function addCopies(tree: FileTree, { copies }: HostView): void {
   let count = 0
   const copyOf = (from: string): Entry | undefined => {
     if (++count > namedCopiesMax)
-      throw new Error(`A trial can copy at most ${namedCopiesMax} files. Name fewer in "copy".`)
+      throw badInput(`A trial can copy at most ${namedCopiesMax} files. Name fewer.`)
     const entry = tree.admit(from, true)
     if (entry?.kind !== 'folder') return entry
     const folder = { ...entry, ...emptyFolder() }
@@ -236,9 +237,9 @@ function addCopies(tree: FileTree, { copies }: HostView): void {
   }
   for (const { from, to } of copies) {
     if (statsOf(from) === undefined)
-      throw new Error(`${from} was not found. Create it, or remove it from "copy".`)
+      throw badInput(`${from} was not found. Create it, or remove it from "copy" or --trial-copy.`)
     const entry = copyOf(realPathOf(from))
     if (entry !== undefined && !tree.put(to, entry))
-      throw new Error(`A trial cannot have a copy at ${to}. Choose another path.`)
+      throw badInput(`A trial cannot have a copy at ${to}. Choose another path.`)
   }
 }

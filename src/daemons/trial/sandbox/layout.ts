@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { badInput } from '../../../base/failures.js'
 import type { Entry, FileTree, Folder, HostFile } from './file-tree.js'
 import { statsOf } from './host-files.js'
 import { isRoot, unusedId } from './names.js'
@@ -62,7 +63,7 @@ export function layoutOf(tree: FileTree, diskBytes: number): Layout {
     else mounts.push({ at: file.at, from: file.entry.from })
   }
   if (mounts.length > mountsMax)
-    throw new Error("The trial's files lie among too many others. Give them a folder of their own.")
+    throw badInput("The trial's files lie among too many others. Give them a folder of their own.")
   return { mounts, written }
 }
 
@@ -85,9 +86,7 @@ export async function writeLayout(
         code === 'ENOSPC'
           ? 'Give the trial more "memory", or copy less.'
           : 'Check that this user can read it.'
-      throw new Error(`${at} could not be put into the trial (${String(code)}). ${advice}`, {
-        cause: thrown,
-      })
+      throw badInput(`${at} could not be put into the trial (${String(code)}). ${advice}`)
     }
     if (count % 200 === 199) await nextTurn(undefined, { signal })
   }
