@@ -112,6 +112,11 @@ export function trialAdvice(change: ChangeView, correction?: string): readonly s
       `If the fault is not in the change, the owner of ${servicesText(doubted)} can fix it and try again: add --recheck ${id} to the options of its agent or exec command.`,
     )
   }
+  if (doubted.some(({ results }) => results.length > 1)) {
+    advice.push(
+      `If a result is from a command that no longer runs, drop all results and approvals: countersign revise ${id}`,
+    )
+  }
   if (absent.length > 0) {
     advice.push(
       `Ask the owner of ${servicesText(absent)} to turn trials on, or to look at its log (docs/trials.md).`,

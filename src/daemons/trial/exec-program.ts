@@ -33,6 +33,7 @@ export function programOfExec(exec: ExecTrial): TriedProgram {
     },
     validator: undefined,
     start: { program, parameters, folder, timeoutMs },
+    mayDetach: false,
     health,
     requests,
     view: { folders: [folder], hidden, copies: exec.copies.map((from) => ({ from, to: from })) },

@@ -46,7 +46,9 @@ export function explainingLines(lines: readonly string[]): readonly string[] {
 }
 
 export const isWarning = (line: string): boolean =>
-  warningWord.test(line) && !quietLevel.test(line) && !askedTooEarly.test(line)
+  (warningWord.test(line) || exception.test(line)) &&
+  !quietLevel.test(line) &&
+  !askedTooEarly.test(line)
 
 /** Drops the time and the process id from the start of a line, as in `2026/03/01 12:00:00 [emerg] 7#7: ...`. */
 export function withoutPreamble(line: string): string {

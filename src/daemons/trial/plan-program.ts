@@ -38,6 +38,7 @@ export function programOfPlan(
     }),
     validator: check && { ...check, folder },
     start: start && { ...start, folder, timeoutMs: startMs },
+    mayDetach: true,
     health,
     requests,
     view: {

@@ -23,6 +23,8 @@ export interface TriedProgram {
   readonly validator: TimedCommand | undefined
   /** Its time limit is the time to become healthy. */
   readonly start: TimedCommand | undefined
+  /** Whether the service lives on when its first process ends. `exec` then ends all the others. */
+  readonly mayDetach: boolean
   readonly health: HealthCheck | undefined
   readonly requests: readonly HealthCheck[]
   readonly view: Omit<HostView, 'programs'>

@@ -87,7 +87,8 @@ export class Steps {
       const ending = await Promise.race([ended, Promise.resolve(undefined)])
       // A daemon's first process ends as soon as it has forked.
       const isGone =
-        ending !== undefined && !(isSuccess(ending) && (await this.#sandbox.hasProcesses()))
+        ending !== undefined &&
+        !(program.mayDetach && isSuccess(ending) && (await this.#sandbox.hasProcesses()))
       if (isGone) return failureOf(command, ending)
       if (reply === undefined || reply.severity === 0) {
         healthyAtMs ??= elapsedMs()

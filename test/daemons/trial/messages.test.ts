@@ -63,6 +63,10 @@ await t.test('a line of information is no warning, whatever its words', async (t
   ])
 })
 
+await t.test('an exception is a warning, because a supervisor may outlive it', async (t) => {
+  t.ok(['TypeError: Invalid URL', "KeyError: 'PORT'"].every(isWarning))
+})
+
 await t.test('the answer to a health check that came early is no warning', async (t) => {
   t.notOk(isWarning('FATAL: the database system is starting up'))
 })

@@ -107,6 +107,16 @@ await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t
     t.notOk(existsSync(path.join(app, 'left-behind')))
   })
 
+  await t.test('a program that goes into the background fails, as exec would end it', async (t) => {
+    const plugin = `require('child_process').spawn(process.execPath, [__filename], {
+      env: { ...process.env, PLUGIN: '' }, detached: true, stdio: 'ignore' }); process.exit(0)`
+    write('daemon.json', JSON.stringify(plugin))
+    t.match(
+      await reviewOf('propose --title Daemon --set-file /prod/shop/PLUGIN=daemon.json'),
+      /shop does not start with this: \S+ ends with exit code 0/,
+    )
+  })
+
   await t.test('private code needs a copy, and the result says so', async (t) => {
     const { id } = await tried('propose --title Private --set /prod/shop/POOL=7')
     const recheck = async (...more: readonly string[]): Promise<string> => {
@@ -129,6 +139,8 @@ await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t
     t.match(review, 'Error: POOL must be above 0')
     await approve(id)
     t.match(await run(`show ${id} --json`), 'CHECK_FAILED')
+    await homes.start('shop', [...words, '--recheck', id, '--', 'false']).ended
+    t.match(await run(`show ${id}`), /a command that no longer runs.*countersign\s+revise/s)
   })
 
   t.match(before, /^larch \d+$/)

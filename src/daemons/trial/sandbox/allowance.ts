@@ -1,5 +1,6 @@
 /** How much of the machine one sandbox gets. */
 import { randomInt } from 'node:crypto'
+import { CountersignError } from '../../../base/errors.js'
 import type { CpuPool, Headroom } from './headroom.js'
 
 const threadsMax = 1024
@@ -29,7 +30,8 @@ export function allowanceOf(wantedBytes: number, headroom: Headroom): Allowance 
   const freeBytes = headroom.memoryBytes()
   const threads = Math.floor(Math.min(threadsMax, headroom.threads() / 2))
   if (freeBytes / 2 < smallest.memoryBytes || threads < smallest.threads)
-    throw new Error(
+    throw new CountersignError(
+      'CANCELLED',
       'This unit is too near its limit of memory or processes for a trial. Raise the limit.',
     )
   const memoryBytes = Math.floor(Math.min(wantedBytes, freeBytes / 2))

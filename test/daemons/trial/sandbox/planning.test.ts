@@ -102,10 +102,10 @@ await t.test('a trial gets half of what its cgroups have left', async (t) => {
       [100 * mebibyte, 100, 1, 0.5],
     )
   }
-  t.throws(
-    () => allowanceOf(mebibyte, headroomOf('0::/', { 'memory.max': 10 * mebibyte })),
-    /too near its limit/,
-  )
+  t.throws(() => allowanceOf(mebibyte, headroomOf('0::/', { 'memory.max': 10 * mebibyte })), {
+    code: 'CANCELLED',
+    message: /too near its limit/,
+  })
 })
 
 await t.test('priority is idle unless the trial would starve', async (t) => {
