@@ -55,14 +55,7 @@ export async function invite(
   prefix: string,
   folder: string,
 ): Promise<void> {
-  const invited = await run(
-    harness,
-    'invite',
-    name,
-    `--reads=${prefix}`,
-    '--no-wait',
-    '--as=alice',
-  )
+  const invited = await run(harness, 'invite', name, `--reads=${prefix}`, '--no-wait', '--as=alice')
   const joining = runProgram([
     'join',
     String(invited['invitation']),

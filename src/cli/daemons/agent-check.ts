@@ -1,6 +1,4 @@
 /** `countersign agent --check`: runs the plan's check on open changes. It writes none of the service's files. */
-import { readdir } from 'node:fs/promises'
-import path from 'node:path'
 import type { PolicyDocument } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
@@ -8,6 +6,7 @@ import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../client/changes/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import {
+  readsChange,
   Runner,
   whyNotConfined,
   type Plan,
@@ -15,11 +14,11 @@ import {
 } from '../../daemons/file-agent/index.js'
 import { peekKeyFile } from '../local-files.js'
 import { failureJson } from '../output.js'
-import { agentSockets } from '../people/agent-sockets.js'
 import { defaultKeyFile } from '../people/own-key.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { failureText } from './failure-line.js'
+import { findKeyPlaces } from './key-places.js'
 
 interface Options {
   readonly once?: true
@@ -40,8 +39,10 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
   const client = await session.client({ proven: true, requireIdentity: true })
   const keyFile = session.options.key ?? defaultKeyFile(session, author.person)
   const keyText = await peekKeyFile(session.resolve(keyFile))
-  const confinement = { hidden: await findKeyPlaces(session, plan, keyFile) }
-  const why = await whyNotConfined(confinement, environment.variables)
+  const confinement = { hidden: await findKeyPlaces(session, keyFile, plan.identityFile) }
+  const why = (await readsChange(check, environment.variables))
+    ? 'It uses CHECK_CHANGE or CHECK_REVISION, so no test shows what it needs.'
+    : await whyNotConfined(confinement, environment.variables)
   output.warn(why === undefined ? confinedWarning : unconfinedWarning(why))
   const { stop, done } = session.abortOnInterrupt()
   const runner = new Runner({
@@ -87,28 +88,6 @@ const confinedWarning = `This check is only partly isolated. Its command runs on
 
 function unconfinedWarning(why: string): string {
   return `This check is not isolated. Its command runs on unapproved content, and can write files, use the network and read the runner's keys. ${escapeLine(why)} ${trialAdvice}`
-}
-
-/** The rest of the cluster folder stays visible, because a script may use it to read the change. */
-const privateNames = /^(?:people|sealed|trial-keys|nodes|cache)$|\.key\.pem$|\.identity$/
-
-async function findKeyPlaces(
-  session: Session,
-  { identityFile }: Plan,
-  keyFile: string,
-): Promise<readonly string[]> {
-  const { directory, options, environment } = session
-  const { HOME, COUNTERSIGN_IDENTITY } = environment.variables
-  const names = await readdir(directory).catch(() => [])
-  return [
-    keyFile,
-    identityFile,
-    COUNTERSIGN_IDENTITY,
-    options.passphraseFile,
-    ...agentSockets(environment.variables),
-    HOME && path.join(HOME, '.ssh'),
-    ...names.filter((name) => privateNames.test(name)).map((name) => path.join(directory, name)),
-  ].flatMap((file) => (file === undefined || file === '' ? [] : session.resolve(file)))
 }
 
 /** A mistyped name would otherwise look like a runner with nothing to do. An error here is left to the runner. */

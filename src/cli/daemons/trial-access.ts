@@ -1,5 +1,4 @@
 /** The key and the connection with which a service tries changes, and the keys that a trial must not see. */
-import path from 'node:path'
 import { definedFields } from '../../base/defined-fields.js'
 import { exists } from '../../base/durable-files.js'
 import type { CountersignError } from '../../base/errors.js'
@@ -13,6 +12,7 @@ import { trialKeyFileOf } from '../joined-services.js'
 import { readSigner } from '../local-files.js'
 import type { Session } from '../session.js'
 import { stateFolderOf } from '../state-folder.js'
+import { findKeyPlaces } from './key-places.js'
 
 export function noKeyFailure(service: string): CountersignError {
   return badInput(
@@ -50,20 +50,13 @@ export async function connectToNodes(
   })
 }
 
-const keyFolders = ['people', 'sealed', 'trial-keys', 'cache', 'nodes']
-
 /** The whole cluster folder is hidden, unless the program's own folders lie in it. */
-export async function findKeyPlaces(
+export async function findHiddenPlaces(
   session: Session,
   ownFolders: readonly string[],
 ): Promise<readonly string[]> {
-  const { options, environment, directory } = session
+  const { options, directory } = session
   const hasProgram = ownFolders.some((folder) => `${folder}/`.startsWith(`${directory}/`))
-  return [
-    ...(hasProgram ? keyFolders.map((name) => path.join(directory, name)) : [directory]),
-    await stateFolderOf(session),
-    options.key,
-    options.passphraseFile,
-    environment.variables['COUNTERSIGN_IDENTITY'],
-  ].flatMap((place) => (place === undefined || place === '' ? [] : [session.resolve(place)]))
+  const whole = hasProgram ? undefined : directory
+  return findKeyPlaces(session, whole, await stateFolderOf(session), options.key)
 }

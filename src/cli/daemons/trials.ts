@@ -20,7 +20,7 @@ import { trialKeyFileOf } from '../joined-services.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { failureText } from './failure-line.js'
-import { connectToNodes, findKeyPlaces, noKeyFailure, openTrialKey } from './trial-access.js'
+import { connectToNodes, findHiddenPlaces, noKeyFailure, openTrialKey } from './trial-access.js'
 
 export { programOfExec, programOfPlan } from '../../daemons/trial/index.js'
 
@@ -92,7 +92,10 @@ export async function tryAlone(
         ? await listDueTrials({ client, ...leaseOf(program) })
         : [await findChangeId(client, recheck)]
     if (due.length === 0) output.result({ event: 'idle' }, () => ['no change waits for a trial'])
-    const hidden = [...program.view.hidden, ...(await findKeyPlaces(session, program.view.folders))]
+    const hidden = [
+      ...program.view.hidden,
+      ...(await findHiddenPlaces(session, program.view.folders)),
+    ]
     const observe = observerOf(
       isolation,
       { ...program, view: { ...program.view, hidden } },

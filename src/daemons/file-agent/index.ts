@@ -36,3 +36,4 @@ export {
 } from './read-plan.js'
 export { contentOf, emptyRefusal, isEmptyByMistake, renderFiles } from './render-files.js'
 export type { TrialPlan } from './read-trial.js'
+export { readsChange } from './check/reads-change.js'

@@ -123,7 +123,7 @@ export class Trial {
         ...this.#unseen('only sealed values change, and a trial opens no secret'),
         remarks: [],
       }
-    const sentence = `${service} gets the same with ${subject} as today, so nothing was run.`
+    const sentence = `Nothing was run, because this program of ${service} gets the same with ${subject} as today.`
     return { outcome: 'pass', sentence, findings: [], remarks: [] }
   }
 

@@ -161,6 +161,15 @@ await t.test(
   },
 )
 
+await t.test('a script that works on the change itself runs once, and as it is', async (t) => {
+  const runs = at('outside/runs')
+  const script = `case $CHECK_CHANGE in 0000000000*) exit 9 ;; esac; echo run >> ${runs}; exit 3`
+  const { text, stderr } = await check(script, '2')
+  t.equal(text, 'sh failed with exit code 3.')
+  t.match(stderr, /not isolated.*CHECK_CHANGE/)
+  t.equal(await readFile(runs, 'utf8'), 'run\n')
+})
+
 await t.test('without bubblewrap it runs, with a warning', async (t) => {
   t.match(await check(obeying, 'exit 0', { PATH: at('outside') }), {
     outcome: 'pass',

@@ -159,7 +159,7 @@ await t.test('values that the service would refuse, or already has, are not run'
   t.match(await tried(well, { ...well, LD_PRELOAD: 'a.so' }), { outcome: 'fail', runs: 0 })
   t.match(await tried({ ...well, POOL: 1 }, { ...well, POOL: '1' }), {
     outcome: 'pass',
-    sentence: /nothing was run/,
+    sentence: /^Nothing was run/,
     runs: 0,
   })
 })

@@ -23,6 +23,7 @@ import {
   type TriedChoices,
 } from '../../../risk/index.js'
 import { counted } from '../../../base/wording.js'
+import { readsChange } from './reads-change.js'
 
 type Values = ReadonlyMap<string, Json>
 
@@ -156,7 +157,9 @@ async function checkValues(
   // The comparison gets the same stand-ins, or a new secret would look like the author's mistake.
   const usual = await render(plan, new Map([...active, ...rendered.replaced]))
   const compared =
-    typeof usual === 'string' || usual.empty.length > 0
+    typeof usual === 'string' ||
+    usual.empty.length > 0 ||
+    (await readsChange(plan.check, context.variables))
       ? undefined
       : await checkRendered(context, {
           launch,

@@ -121,19 +121,19 @@ function show(tree: FileTree, file: string): void {
 /** Keeps what was already shown further down in a folder. */
 function merge(tree: FileTree, folder: Folder, earlier: Folder): void {
   tree.own(folder)
-  for (const [name, entry] of earlier.entries) {
-    const later = folder.entries.get(name)
+  for (const [name, entry] of earlier.children) {
+    const later = folder.children.get(name)
     if (entry.kind === 'folder' && entry.from === undefined && later?.kind === 'folder')
       merge(tree, later, entry)
-    else folder.entries.set(name, entry)
+    else folder.children.set(name, entry)
   }
 }
 
 function leaveOutDotFiles(tree: FileTree, home: Folder): void {
   tree.own(home)
-  for (const [name, entry] of home.entries) {
+  for (const [name, entry] of home.children) {
     const holdsInstallation = entry.kind === 'folder' && !entry.isMounted
-    if (name.startsWith('.') && !holdsInstallation) home.entries.delete(name)
+    if (name.startsWith('.') && !holdsInstallation) home.children.delete(name)
   }
 }
 
@@ -143,12 +143,12 @@ function ownFromTop(tree: FileTree, top: Entry | undefined): void {
   const ownWhole = (entry: Entry): void => {
     if (entry.kind !== 'folder' || isInPackage(entry.from ?? '')) return
     tree.own(entry)
-    for (const below of entry.entries.values()) ownWhole(below)
+    for (const below of entry.children.values()) ownWhole(below)
   }
   const queue = top?.kind === 'folder' ? [top] : []
   for (const folder of queue) {
     tree.own(folder)
-    const parts = [...folder.entries.values()].flatMap((entry) =>
+    const parts = [...folder.children.values()].flatMap((entry) =>
       entry.kind === 'folder' && entry.from !== undefined && !isInPackage(entry.from)
         ? { entry, from: entry.from, size: countEntries(entry.from, copiedPerPartMax) }
         : [],
@@ -231,7 +231,7 @@ function addCopies(tree: FileTree, { copies }: HostView): void {
     const folder = { ...entry, ...emptyFolder() }
     for (const { name } of listFolder(from)) {
       const below = copyOf(path.join(from, name))
-      if (below !== undefined) folder.entries.set(name, below)
+      if (below !== undefined) folder.children.set(name, below)
     }
     return folder
   }

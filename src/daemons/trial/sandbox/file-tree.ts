@@ -13,7 +13,7 @@ import { isPrivate } from './private-files.js'
 export interface Folder {
   readonly kind: 'folder'
   /** A mounted folder lists only the entries that have been looked up. */
-  readonly entries: Map<string, Entry>
+  readonly children: Map<string, Entry>
   isMounted: boolean
   /** The host's folder whose content it shows. */
   from?: string
@@ -44,7 +44,7 @@ const linksMax = 40
 const nameBytesMax = 255
 const pathBytesMax = 3900
 
-export const emptyFolder = (): Folder => ({ kind: 'folder', entries: new Map(), isMounted: false })
+export const emptyFolder = (): Folder => ({ kind: 'folder', children: new Map(), isMounted: false })
 
 const identityOf = ({ dev, ino }: Stats): string => `${dev}:${ino}`
 const isOfKernel = (file: string): boolean =>
@@ -76,7 +76,7 @@ export class FileTree {
     if (!isNamed && isPrivate(from, stats)) return undefined
     return stats.isFile()
       ? { kind: 'file', from, stats, mustCopy: isNamed }
-      : { kind: 'folder', entries: new Map(), isMounted: true, from, mode: stats.mode }
+      : { kind: 'folder', children: new Map(), isMounted: true, from, mode: stats.mode }
   }
 
   /** Makes a folder the sandbox's own, and so writable. Its subfolders stay mounted. */
@@ -120,22 +120,22 @@ export class FileTree {
     if (link?.kind !== 'link' || statsOf(realPathOf(file))?.isSymbolicLink() === true) return
     const parent = this.find(folder)
     if (parent?.kind !== 'folder' || !parent.isMounted)
-      this.makeFolder(folder)?.entries.set(name, link)
+      this.makeFolder(folder)?.children.set(name, link)
     this.repeatLinks(path.resolve(folder, link.target), depth + 1)
   }
 
   #set({ parent, name }: Place, entry: Entry): Entry {
     this.own(parent)
-    parent.entries.set(name, entry)
+    parent.children.set(name, entry)
     return entry
   }
 
   #lookUp(folder: Folder, name: string): Entry | undefined {
-    if (!folder.entries.has(name) && folder.isMounted && folder.from !== undefined) {
+    if (!folder.children.has(name) && folder.isMounted && folder.from !== undefined) {
       const entry = this.admit(path.join(folder.from, name))
-      if (entry !== undefined) folder.entries.set(name, entry)
+      if (entry !== undefined) folder.children.set(name, entry)
     }
-    return folder.entries.get(name)
+    return folder.children.get(name)
   }
 
   #walk(file: string, makesFolders: boolean, links = 0): Place | undefined {

@@ -40,7 +40,7 @@ export function layoutOf(tree: FileTree, diskBytes: number): Layout {
   const written: Layout['written'][number][] = []
   const optional: { at: string; entry: HostFile }[] = []
   const visit = (folder: Folder, prefix: string): void => {
-    for (const [name, entry] of folder.entries) {
+    for (const [name, entry] of folder.children) {
       const at = `${prefix}/${name}`
       if (entry.kind === 'folder') {
         written.push({ at, entry })
