@@ -106,7 +106,7 @@ export { offsetAt, zoneText } from './forms/zone.js'
 export type { Zone } from './documents/types.js'
 export { ticketRefusal } from './rules/tickets.js'
 export { canSignChecks, requiredChecks } from './rules/checks.js'
-export { isTrialOf, pathsToTry, reachOf, trialName } from './rules/trials.js'
+export { isTrialOf, pathsToTry, reachOf } from './rules/trials.js'
 export {
   asksForStages,
   isPlanAllowed,
@@ -234,6 +234,7 @@ export {
   isWithin,
   reportersGroup,
   serviceScopeOf,
+  trialName,
 } from './service-scope.js'
 export {
   folderOfLayout,

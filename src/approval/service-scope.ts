@@ -6,6 +6,9 @@ import type { Glob } from './types.js'
 /** For `bake.reports.from`, every service with a scope counts as a member of this group. */
 export const reportersGroup = 'reporters'
 
+/** The name of the check with which such a service signs its trials. */
+export const trialName = 'trial'
+
 export function isFolderGlob(glob: Glob): boolean {
   return glob.endsWith('/**') && isPath(glob.slice(0, -3)) && !isSystemPath(glob)
 }

@@ -26,7 +26,7 @@ export {
 export { describeEffects } from './layouts/sentences.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './lost-powers.js'
 export { schemaFaults } from './policy-schema.js'
-export { signersText } from './rule.js'
+export { signersText } from './signers.js'
 export type { DescriptionContext, Sentence, Weakening } from './sentence.js'
 export { shorterForms } from './shorten-schema.js'
 export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'

@@ -11,7 +11,7 @@ import { durationMs } from '../approval/forms/duration.js'
 import { zoneText } from '../approval/forms/zone.js'
 import { linesAt } from '../approval/rules/quorum.js'
 import { keepsTicket } from '../approval/rules/tickets.js'
-import { trialName } from '../approval/rules/trials.js'
+import { trialName } from '../approval/service-scope.js'
 import type { Duration, Id } from '../approval/types.js'
 import {
   compareFields,
@@ -39,6 +39,7 @@ import {
   type Clause,
   type DescriptionContext,
 } from './sentence.js'
+import { signersText } from './signers.js'
 
 type Field<Name extends keyof Rule> = FieldWording<NonNullable<Rule[Name]>, Rule>
 
@@ -305,13 +306,6 @@ function originClause(
     `a change that was active in the cluster ${from} for ${stood} needs ${text(now)} instead of ${text(old)}`,
     isFewer && 'approvals',
   )
-}
-
-/** One service's trial does not stand in for another's, so "or" would mislead. */
-export function signersText({ name, by }: RuleCheck): string {
-  return name === trialName && by.length > 1
-    ? `${by.join(', ')} (each service with a scope must pass the changes that reach it)`
-    : listed(by, 'or')
 }
 
 const checks: FieldWording<readonly RuleCheck[]> = items<RuleCheck>(

@@ -23,8 +23,7 @@ import { limits } from '../limits.js'
 import type { Person } from './types.js'
 import type { Glob } from '../types.js'
 import type { DocumentKind, Succession, WeakeningContext } from './document-kind.js'
-import { trialName } from '../rules/trials.js'
-import { isFolderGlob } from '../service-scope.js'
+import { isFolderGlob, trialName } from '../service-scope.js'
 
 const plainFields: FieldsOf<Omit<Person, 'accounts'>> = {
   id: required(id),

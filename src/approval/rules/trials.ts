@@ -5,10 +5,8 @@ import { standingWrittenBy } from '../documents/standing.js'
 import type { Person, Rule, RuleCheck } from '../documents/types.js'
 import type { Governed } from '../governed.js'
 import { folderOfLayout, isLayoutPath } from '../layout-path.js'
-import { serviceScopeOf } from '../service-scope.js'
+import { serviceScopeOf, trialName } from '../service-scope.js'
 import type { Id, Op, Path } from '../types.js'
-
-export const trialName = 'trial'
 
 export type PeopleAtLevel = Pick<Governed, 'person'> & { readonly featureLevel: number }
 

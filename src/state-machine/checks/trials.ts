@@ -1,6 +1,7 @@
 /** Decides who may sign a trial. It needs no rule, and blocks nothing without one (docs/approval-features.md#trials). */
 import { limits } from '../../approval/limits.js'
-import { isTrialOf, reachOf, trialName } from '../../approval/rules/trials.js'
+import { isTrialOf, reachOf } from '../../approval/rules/trials.js'
+import { trialName } from '../../approval/service-scope.js'
 import type { CheckBody, Id } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { ReadContext } from '../apply-context.js'
