@@ -1,6 +1,6 @@
 /** Adds the service `checkout` to the example cluster, with the commands that a team would use. It can resume after a stop. */
 import { existsSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CountersignClient } from '../../src/client/index.js'
@@ -30,6 +30,8 @@ export async function addService(setup: Setup): Promise<void> {
   }
   const isMember = (await approve(setup, titles.person)) || wasAdded
   if (!isMember) {
+    // A `join` that was killed may have left half of a key file.
+    await rm(joined, { recursive: true, force: true })
     const printed = await runAsAlice(setup, ['invite', 'checkout', '--reads', prefix, '--no-wait'])
     await writeFile(invitationFile, /countersign join (\S+)/.exec(printed)?.[1] ?? '')
   }

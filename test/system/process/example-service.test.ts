@@ -94,7 +94,8 @@ await t.test(
     await until(() => processes().length === 0)
 
     const started = start('PATH=/nowhere exec "$@"')
-    await started.printed('Starting the example service')
+    await started.printed('example service checkout')
+    if (!t.match(started.output(), 'Starting the example service')) return
     const id = await waiting()
     t.match(await review(id, /isolat|bubblewrap/), /not tried/i)
     for (const person of ['bob', 'carol']) await countersign('approve', id, '--as', person, '--yes')
