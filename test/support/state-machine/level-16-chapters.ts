@@ -9,7 +9,7 @@ import type { ReceiptHarness } from './receipt-harness.js'
 import { replacing } from './replacements.js'
 import { approved, stages, undoing } from './required-rollouts.js'
 import { asPipeline, usualRule } from './routine-scene.js'
-import { reported, selecting, tally } from './tallies.js'
+import { reported, selecting, stood, tally } from './tallies.js'
 import type { TrialScene } from './trial-stories.js'
 import { trialWaitingStories } from './trial-waiting-stories.js'
 
@@ -106,6 +106,20 @@ function promoteDeployment(scene: TrialScene): void {
   deepStrictEqual(harness.state(linked), 'ACTIVE')
 }
 
+function holdLinkedChange(scene: TrialScene): void {
+  const { harness } = scene
+  scene.rules(usualRule(reported))
+  harness.tick(3 * hour)
+  const first = scene.set({ 'staging/a': 1 })
+  const next = approved(harness, following(first, { [scene.at('live/a')]: 1 }))
+  harness.tick(second)
+  for (const node of [1, 2, 3]) tally(harness, node, first, stood(harness, first, 0, 'unwell'))
+  harness.tick(hour)
+  deepStrictEqual(harness.state(next), 'APPROVED')
+  for (const node of [1, 2]) tally(harness, node, first, stood(harness, first, hour))
+  deepStrictEqual(harness.state(next), 'ACTIVE')
+}
+
 function giveFirstValues(scene: TrialScene): void {
   scene.withServices().rules(usualRule({ stages }))
   deepStrictEqual(scene.propose({ 'shop/port': 1 }), 'STAGES_REQUIRED')
@@ -143,4 +157,5 @@ export const chapters: readonly ((scene: TrialScene, harness: ReceiptHarness) =>
   ...trialWaitingStories.map(([, expected, play]) => (scene: TrialScene) => {
     deepStrictEqual(play(scene.withServices()), expected)
   }),
+  holdLinkedChange,
 ]
