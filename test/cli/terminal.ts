@@ -21,6 +21,8 @@ export interface TerminalOptions {
   readonly input?: AsyncIterable<Uint8Array>
   /** Receives each write to stdout. */
   readonly reader?: (text: string) => void
+  /** Receives each write to stderr. */
+  readonly listener?: (text: string) => void
   /** Makes stdout and stderr terminals, which turns on colours and progress. */
   readonly isTerminal?: boolean
   /** The width of the terminal; 80 if not given. */
@@ -78,6 +80,7 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
     stderr: {
       write: (text) => {
         stderr += text
+        options.listener?.(text)
       },
       isTerminal,
       columns: options.columns ?? 80,

@@ -21,15 +21,16 @@ import {
 } from '../../client/changes/index.js'
 import { requireLinks, Versions, type Version } from '../../client/gate/index.js'
 import { readCurrent, requestOf, titleOf, valueOf, type ProposedOp } from '../../client/index.js'
-import { findSourceFailure } from '../../client/review/index.js'
+import { replacementOf } from '../../client/review/index.js'
 import { canonicalText, shortCode, type Json } from '../../signing/index.js'
 import { commitLinesOfTags } from '../deployments/commit-list.js'
 import { withdrawOutdated } from '../deployments/withdraw-outdated.js'
-import { createLog, type Output } from '../output.js'
+import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
+import { goesOn, waitBehind } from './wait-behind.js'
 import type { Awaited } from './wait.js'
 
 interface Put {
@@ -38,19 +39,25 @@ interface Put {
   readonly value: Json
 }
 
+interface Placed {
+  readonly changeId: Hex16
+  /** An approved older version that goes first. */
+  readonly behind: Hex16 | undefined
+}
+
 /** With `--json`, the result is that of the first change, and `changes` lists both. */
 export async function proposeLinked(
   session: Session,
   request: ChangeRequest,
   prefix: string,
+  waitMs?: number,
 ): Promise<readonly Awaited[]> {
   const puts = plainPuts(request)
   const moved = movedTo(prefix, puts)
   const { output } = session
   const client = await session.client()
   await requireLinks(client)
-  const author = await ratingAuthor(session)
-  const { clusterId, person } = author
+  const { clusterId, person } = await session.author()
   const versions = new Versions(
     {
       client,
@@ -65,7 +72,7 @@ export async function proposeLinked(
     else output.result(value, lines)
   }
 
-  async function findOrPropose(ops: readonly Put[], first?: Hex16): Promise<Hex16> {
+  async function findOrPropose(ops: readonly Put[], first?: Hex16): Promise<Placed> {
     const waiting = await versions.list({ person, ops, base: [] }, openStates)
     const same = waiting.find((one) => writes(one, ops) && firstOf(one.opened.body) === first)
     const found = same?.change.changeId ?? (await findWriter(session, ops))
@@ -83,16 +90,34 @@ export async function proposeLinked(
       result(json, () => [`change ${changeId}  ${state}  (proposed before)`])
     }
     const rivals = await versions.rivalsOf(own, openStates)
-    const older = rivals.filter(({ askedIndex }) => askedIndex < own.askedIndex)
-    const kept = older.filter(goesOn)
-    const replaced = older.filter((one) => !kept.includes(one))
+    const isOlder = ({ askedIndex }: Version): boolean => askedIndex < own.askedIndex
+    const replaced = rivals.filter((one) => isOlder(one) && !goesOn(one))
     output.note((await versions.replace(replaced, changeId)).map(escapeLine))
-    for (const { change } of kept) {
-      createLog(session.environment).warn(
-        `Change ${shortId(change.changeId)} is approved, and goes on. If it takes effect first, change ${shortId(changeId)} becomes stale. Then run this command again, unless a newer version has come.`,
-      )
+    // The older one may have taken effect between the two lists.
+    const ahead = [...rivals, ...waiting].find((one) => isOlder(one) && goesOn(one))
+    return { changeId, behind: ahead?.change.changeId }
+  }
+
+  /** Returns the second change, which is a new one if the older version has made it stale. */
+  async function takeTurn(first: Hex16, { changeId, behind }: Placed): Promise<Hex16> {
+    if (behind === undefined) return changeId
+    const queue = { older: behind, own: changeId }
+    const { older, own } = await waitBehind(session, versions, queue, waitMs)
+    const { state } = own.change
+    if (isOpen(own.change) || state === 'ACTIVE') {
+      if (isOpen(older.change))
+        output.note((await versions.replace([older], changeId)).map(escapeLine))
+      return changeId
     }
-    return changeId
+    for (const one of [own, await versions.read(first)]) refuseReplaced(one)
+    // A job must not propose over what people have decided meanwhile, such as an emergency or a rejection.
+    if (state !== 'STALE' || older.change.activation === undefined) {
+      const id = shortId(changeId)
+      const message = `Change ${id} is ${state.toLowerCase()}, so it will not go live.`
+      throw failure('NOT_ACTIVE', message, `See why: countersign show ${id}`, { changeId, state })
+    }
+    changes.pop()
+    return (await findOrPropose(moved, first)).changeId
   }
 
   async function propose(
@@ -104,6 +129,7 @@ export async function proposeLinked(
     const changeId = first === undefined ? unused : linkedId(unused, first)
     const dependsOn = first === undefined ? request.dependsOn : [first]
     const explained = await withCommits(session, request, ops)
+    let author = await ratingAuthor(session)
     const compose = (): Promise<ComposedChange> =>
       composeRoutine(client, { ...explained, ops, dependsOn }, author, { changeId })
     const ownIndex = first === undefined ? Infinity : (await versions.read(first)).askedIndex
@@ -111,26 +137,37 @@ export async function proposeLinked(
     const outdated = waiting.filter(
       (one) => one.change.sponsor !== undefined && one.askedIndex < ownIndex && !goesOn(one),
     )
-    if (outdated.length > 0 && (await wouldBeAccepted(session, await compose())))
+    if (outdated.length > 0 && (await wouldBeAccepted(session, await compose()))) {
       output.note((await versions.replace(outdated, changeId)).map(escapeLine))
+      // An author remembers previews, and those have seen the conflict.
+      author = await ratingAuthor(session)
+    }
     await proposeChange({ ...session, output: { ...output, result } }, compose)
     return changeId
   }
 
   for (const ops of [puts, moved]) await refuseRerun(versions, person, ops)
-  const first = await findOrPropose(puts)
-  const second = await findOrPropose(moved, first)
+  // This fails if the author may not read the second environment, before anything is proposed for the first.
+  await findWriter(session, moved)
+  const { changeId: first } = await findOrPropose(puts)
+  const placed = await findOrPropose(moved, first)
+  const queuedMs = performance.now()
+  const second = await takeTurn(first, placed)
   if (output.json) output.result({ ...changes[0], changes }, () => [])
-  return [first, second].map((changeId) => ({ changeId, of: 'change' }))
+  return [
+    { changeId: first, of: 'change' },
+    { changeId: second, of: 'change', spentMs: performance.now() - queuedMs },
+  ]
 }
 
-/** An approved second change whose values stand in staging is not replaced, or frequent builds would starve production. */
-function goesOn({ change, opened }: Version): boolean {
-  return (
-    change.state === 'APPROVED' &&
-    firstOf(opened.body) !== undefined &&
-    (change.sources ?? []).length > 0 &&
-    findSourceFailure({ change }) === undefined
+function refuseReplaced({ change }: Version): void {
+  const changeId = replacementOf(change)
+  if (changeId === undefined) return
+  throw failure(
+    'DEPLOYMENT_SUPERSEDED',
+    `Change ${shortId(change.changeId)} was replaced by the newer change ${shortId(changeId)}.`,
+    'Nothing is left to do, because the newer job takes over.',
+    { changeId },
   )
 }
 

@@ -67,6 +67,8 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (options: ProposeOptions) => {
       const session = open()
       const author = await ratingAuthor(session)
+      // The author of restricted values must also read them, even without `--as`.
+      if (options.then !== undefined) session.actAs(author.person)
       const client = await session.client()
       const requested = await readRequest(options, session)
       let request = requested
@@ -86,7 +88,7 @@ export function define(command: Command, open: OpenSession): void {
         if (options.then !== undefined) {
           // Imported lazily, because it loads the gate.
           const { proposeLinked } = await import('./propose-linked.js')
-          return proposeLinked(signing, request, options.then)
+          return proposeLinked(signing, request, options.then, options.wait)
         }
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)
         if (options.promote !== undefined) return proposeByReaders(signing, request, options.title)

@@ -41,6 +41,8 @@ export const recoveryWaitOption = waitOption('all reporting units run the old va
 export interface Awaited {
   readonly changeId: string
   readonly of: Adoption['of']
+  /** The part of `--wait` that the command has used up for this change. */
+  readonly spentMs?: number
 }
 
 /**
@@ -64,7 +66,8 @@ export async function thenWait(
   }
   session.environment.runAs('job')
   const awaited = await command({ ...session, output: { ...output, result } })
-  const adoptions = await waitFor(session, awaited, wait)
+  const leftMs = awaited.reduce((left, { spentMs = 0 }) => left - spentMs, wait)
+  const adoptions = await waitFor(session, awaited, leftMs)
   if (output.json) output.result({ ...held, adoptions }, () => [])
 }
 
@@ -106,9 +109,9 @@ interface Standing {
 }
 
 /** Reports are not in the log, so no watch tells of them. */
-const pauseMs = { first: 50, most: 1000 }
+export const pauseMs = { first: 50, most: 1000 }
 /** Some CI systems kill a job that prints nothing for ten minutes. */
-const quietMsMax = 5 * 60_000
+export const quietMsMax = 5 * 60_000
 /** The nodes record a recovery a moment after the last unit has reported it. */
 const recordingMs = 3000
 

@@ -395,18 +395,64 @@ await inNewCluster(
   },
 )
 
-await inNewCluster('an approved tag gets through, however many builds follow it', async (t) => {
+/** Resolves once the job waits behind an older tag. */
+function queued(value: string, how?: How): Promise<{ job: Promise<Ran> }> {
+  return new Promise((resolve, reject) => {
+    const listener = (text: string): void => {
+      if (text.includes('goes first')) resolve({ job })
+    }
+    const job = tag(value, { ...how, listener })
+    job.then(({ stdout }) => {
+      reject(new Error(`The job has not waited: ${stdout}`))
+    }, reject)
+  })
+}
+
+await inNewCluster('an approved tag gets through, and the newest build follows it', async (t) => {
   await tag('v1')
   await review()
-  for (const value of ['v2', 'v3'])
-    t.match(await tag(value), { exit: 0, stderr: /is approved, and goes on/ })
+  const [second, third] = [await queued('v2'), await queued('v3')]
+  t.match(await second.job, { exit: 19 })
   t.equal(states(), 'ACTIVE APPROVED WITHDRAWN WITHDRAWN OPEN OPEN')
   await stand()
   t.match(await client.get('/prod/shop/TAG'), { value: { content: { value: 'v1' } } })
-  await tag('v3')
+  t.match((await third.job).json.result, { changes: { length: 2, 1: { changeId: id(6) } } })
   await review()
   await stand()
   t.match(await client.get('/prod/shop/TAG'), { value: { content: { value: 'v3' } } })
+})
+
+await inNewCluster('a queued tag that is approved early overtakes the older one', async (t) => {
+  await tag('v1')
+  await review()
+  const { job } = await queued('v2')
+  await review()
+  t.match(await job, { exit: 0 })
+  await stand()
+  t.equal(states(), 'ACTIVE WITHDRAWN ACTIVE ACTIVE')
+})
+
+await inNewCluster('a queued job proposes nothing over an emergency', async (t) => {
+  await tag('v1')
+  await review()
+  const { job } = await queued('v2')
+  await as('alice', 'propose --set /prod/shop/TAG=fix --emergency --reason down')
+  await as('bob', `approve ${id(-1)}`)
+  t.match((await job).json, { error: { code: 'NOT_ACTIVE' } })
+  t.equal(states(), 'ACTIVE STALE OPEN STALE ACTIVE')
+})
+
+await inNewCluster('a job that stops waiting fails, and its next run goes on', async (t) => {
+  await tag('v1')
+  await review()
+  t.match(await tag('v2 --wait 0'), { exit: 15 })
+  const stop = new AbortController()
+  const { job } = await queued('v2', { interrupt: stop.signal })
+  stop.abort()
+  t.match((await job).json, { error: { message: /Run this command again/ } })
+  await stand()
+  t.match(await tag('v2'), { exit: 0 })
+  t.equal(states(), 'ACTIVE ACTIVE OPEN STALE OPEN')
 })
 
 await inNewCluster('an approved tag gives way once staging has undone it', async (t) => {
