@@ -23,6 +23,8 @@ interface WatchOptions {
   /** The revision of the program's values. It grows with each change that does not concern the program. */
   readonly revision: () => number
   readonly signal: AbortSignal
+  /** Gets each failure before the first verdict, and null when that comes or the watch ends. */
+  readonly setUnready: (failure: string | null) => void
 }
 
 const realTime = { pause, wallMs: () => Date.now(), steadyMs: () => performance.now() }
@@ -68,13 +70,14 @@ export class Health {
   }
 
   /** Follows one start or reload. Yields undefined when the program becomes healthy, and a problem when it fails. */
-  async *watch({ ask, revision, signal }: WatchOptions): AsyncGenerator<DatedProblem | undefined> {
+  async *watch({ ask, revision, signal, setUnready }: WatchOptions): AsyncGenerator<DatedProblem | undefined> {
     const { pause, steadyMs } = this.#time
     const [beganMs, beganWith, startMs] = [steadyMs(), revision(), this.#patienceMs()]
     let dueMs = beganMs + startMs
     let startedInMs: number | undefined
     let wasHealthy: boolean | undefined
     this.interrupt()
+    signal.addEventListener('abort', () => setUnready(null))
     do {
       await pause(checkEveryMs, signal)
       const failure = ask === undefined || signal.aborted ? null : await ask()
@@ -82,6 +85,7 @@ export class Health {
       if (failure === null) {
         this.#startedInMs = startedInMs ??= steadyMs() - beganMs
         this.clear()
+        setUnready(null)
         dueMs = steadyMs() + checkEveryMs + failingMsMax
         if (wasHealthy !== true) yield undefined
         wasHealthy = true
@@ -90,7 +94,10 @@ export class Health {
       const isStart = wasHealthy === undefined
       this.interrupt()
       this.#suspect ??= isStart ? beganWith : revision()
+      // What follows a colon is an error's own text, which may hold a secret.
+      if (isStart) setUnready(failure.replace(/:.*/s, ''))
       if (wasHealthy === false || steadyMs() < dueMs) continue
+      setUnready(null)
       const when = isStart ? `, ${Math.round(startMs / 1000)} s after the start` : ''
       const why = `the health check ${failure}${when}`
       yield { kind: 'failing', revision: this.#suspect, why, since: this.#downSince }

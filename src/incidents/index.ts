@@ -112,4 +112,5 @@ export {
   isRestartDue,
   isWaiting,
   serviceOf,
+  whyUnready,
 } from './units/own-labels.js'

@@ -9,22 +9,26 @@ function program() {
     return Promise.resolve()
   }
   const health = new Health(undefined, { pause: pass, wallMs: () => nowMs, steadyMs: () => nowMs })
+  const unready: (string | null)[] = []
+  function setUnready(failure: string | null): void {
+    if (failure !== (unready.at(-1) ?? null)) unready.push(failure)
+  }
   /** `checks` has a + for each check that passes, and a - for each that fails. Returns the verdicts. */
   async function start(revision: number, checks: string): Promise<readonly string[]> {
     const over = new AbortController()
     let asked = 0
     const ask = (): Promise<string | null> => {
       if (asked === checks.length) over.abort()
-      return Promise.resolve(checks[asked++] === '+' ? null : 'failed')
+      return Promise.resolve(checks[asked++] === '+' ? null : 'failed: secret')
     }
     const said: string[] = []
-    for await (const one of health.watch({ ask, revision: () => revision, signal: over.signal })) {
+    for await (const one of health.watch({ ask, revision: () => revision, signal: over.signal, setUnready })) {
       const verdict = one ? `${one.revision} fails since ${Number(one.since) / 1000}` : 'well'
       said.push(`${nowMs / 1000}: ${verdict}`)
     }
     return said
   }
-  return { health, pass, start }
+  return { health, pass, start, unready }
 }
 
 await t.test('a blip is no failure, and a failure counts from its first check', async (t) => {
@@ -45,4 +49,12 @@ await t.test('a slow program gets three times as long as its last start', async 
   const { start } = program()
   t.same(await start(1, `${'-'.repeat(98)}+`), ['99: well'])
   t.same(await start(2, '-'.repeat(300)), ['397: 2 fails since 100'])
+})
+
+await t.test('a failed check of a start is told until the verdict or the stop', async (t) => {
+  for (const checks of ['--+-+', '--']) {
+    const { start, unready } = program()
+    await start(1, checks)
+    t.strictSame(unready, ['failed', null])
+  }
 })

@@ -202,6 +202,10 @@ export class ConfigSource implements Source, Unit {
     return this.#reporter?.takeTurns(this.#client, { isInPlace: false, note })
   }
 
+  setUnready(failure: string | null): void {
+    this.#reporter?.setUnready(failure)
+  }
+
   onValues(listener: () => void): void {
     this.#onValues = listener
   }

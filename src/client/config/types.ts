@@ -83,6 +83,8 @@ export interface Unit {
   onValues(listener: () => void): void
   /** Reports what the process runs with. Until then, the unit is waiting. */
   report(revision: number, failure: UnitProblem | undefined): void
+  /** Reports how the health check fails while the process starts. Null ends that. */
+  setUnready(failure: string | null): void
   /** Returns a function that caches the present values. Call it when the process is well with them, also after `close`. */
   cacheLater(): () => Promise<void>
   /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */

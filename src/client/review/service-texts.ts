@@ -40,6 +40,7 @@ export const unitStateTones: Readonly<Record<UnitState, ServiceTone>> = {
   unknown: 'warning',
   drifted: 'warning',
   behind: 'warning',
+  unready: 'busy',
   updating: 'busy',
   starting: 'busy',
   healthy: 'good',
@@ -51,8 +52,10 @@ export const needsAttention = (health: ServiceHealth): boolean =>
 
 export const serviceHealthText = (health: ServiceHealth): string => health.replace('-', ' ')
 
-export const unitStateText = (state: UnitState): string =>
-  state === 'refused' ? 'refused a change' : stragglerStateText(state)
+export function unitStateText(state: UnitState): string {
+  if (state === 'unready') return 'not healthy yet'
+  return state === 'refused' ? 'refused a change' : stragglerStateText(state)
+}
 
 export const environmentText = (name: string): string => (name === '' ? 'other' : escapeLine(name))
 

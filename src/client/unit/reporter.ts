@@ -20,6 +20,7 @@ import {
 } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
+import { unreadyLabel } from '../../base/unready-label.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../index.js'
 import {
@@ -83,6 +84,7 @@ export class Reporter {
   #appliedAt: number | undefined
   #unwell: DatedProblem | undefined
   #driftedAt: number | undefined
+  #unready: string | null = null
   #reason = { given: '', shown: '' }
   #at = 0
   #isRefused = false
@@ -174,6 +176,11 @@ export class Reporter {
     if (isDrifted === (this.#driftedAt !== undefined)) return
     this.#driftedAt = isDrifted ? this.#clock.now() : undefined
     this.#wake.abort()
+  }
+
+  /** The failure waits for the next heartbeat, because most starts fail a check or two. */
+  setUnready(failure: string | null): void {
+    this.#unready = failure
   }
 
   /** Begins the health checks. The first comes after one heartbeat, when the service has had time to start. */
@@ -289,13 +296,14 @@ export class Reporter {
       'skipped',
       skipped,
     )
-    return this.#withDrift(isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking)
+    return this.#withNotes(isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking)
   }
 
-  /** This label comes last, so that it takes no room from those on which rollouts depend. */
-  #withDrift(report: UnitReport): UnitReport {
+  /** These labels come last, so that they take no room from those on which rollouts depend. */
+  #withNotes(report: UnitReport): UnitReport {
     const at = this.#driftedAt
-    return at === undefined ? report : withLabel(report, driftedLabel, String(at))
+    const noted = at === undefined ? report : withLabel(report, driftedLabel, String(at))
+    return this.#unready === null ? noted : withLabel(noted, unreadyLabel, this.#unready)
   }
 
   #dated(given: DatedProblem | undefined): UnitProblem | undefined {

@@ -284,6 +284,7 @@ export class Supervisor {
       ask: check && (() => askHealth(check, Object.fromEntries(run.environment), 'ignore')),
       revision: () => run.revision,
       signal: run.over.signal,
+      setUnready: (failure) => this.#unit.setUnready(failure),
     })
     for await (const problem of verdicts) {
       if (problem !== undefined) note(`The program is unhealthy: ${problem.why ?? ''}.`)

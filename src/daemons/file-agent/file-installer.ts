@@ -111,6 +111,7 @@ export class FileInstaller implements Installer {
       ask: check && (() => askHealth(check, variables)),
       revision: this.#uptake.running.revision,
       startMs: plan.startMs,
+      setUnready: (failure) => this.#reporter?.setUnready(failure),
       runsWith: (revision, failure) => {
         this.#uptake.runsWith(revision, failure)
       },

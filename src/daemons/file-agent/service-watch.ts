@@ -9,6 +9,7 @@ interface Options {
   readonly revision: number
   readonly startMs: number | undefined
   readonly runsWith: (revision: number, failure: DatedProblem | undefined) => void
+  readonly setUnready: (failure: string | null) => void
   readonly warn: (text: string) => void
 }
 
@@ -83,11 +84,11 @@ export class ServiceWatch {
   }
 
   async #watch(): Promise<void> {
-    const { ask, warn } = this.#options
+    const { ask, warn, setUnready } = this.#options
     const { signal } = (this.#watching = new AbortController())
     const revision = (): number => this.#revision
     this.#isStarting = true
-    for await (const problem of this.#health.watch({ ask, revision, signal })) {
+    for await (const problem of this.#health.watch({ ask, revision, signal, setUnready })) {
       if (problem !== undefined) warn(`The service is unhealthy: ${problem.why ?? ''}.`)
       else if (this.#problem !== undefined) warn('The service is healthy again.')
       this.#isStarting = false

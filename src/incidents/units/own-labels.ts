@@ -11,6 +11,7 @@ import {
   type Label,
   type UnitReport,
 } from '../../approval/index.js'
+import { unreadyLabel } from '../../base/unready-label.js'
 import type { KnownUnit } from './types.js'
 
 const processesLabel = 'countersign/processes'
@@ -34,6 +35,11 @@ export function driftedSince(unit: KnownUnit): number | undefined {
   const at = labelOf(unit, driftedLabel)
   if (at === undefined) return undefined
   return Math.max(unit.startedAt, Math.min(Number(at) || 0, unit.heardAt))
+}
+
+export function whyUnready(unit: Pick<UnitReport, 'labels'>): string | undefined {
+  const failure = labelOf(unit, unreadyLabel)
+  return failure === undefined ? undefined : `it is starting, and its last health check ${failure}`
 }
 
 export function processesOf(unit: KnownUnit): number {

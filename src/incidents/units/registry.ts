@@ -22,7 +22,7 @@ import {
 } from './entries.js'
 import * as limits from './limits.js'
 import { Listing } from './listing.js'
-import { hasDrifted, withProcesses } from './own-labels.js'
+import { hasDrifted, whyUnready, withProcesses } from './own-labels.js'
 import { Room } from './room.js'
 import { hasNeverRun, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
@@ -230,8 +230,8 @@ export class UnitRegistry {
     const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
     const entry = heard(known, report, { run, ...arrival }, { now, tick })
-    // A relay passes drift on at once. It leaves `changedAt` alone, which decides between the reports of a unit.
-    const isDriftNews = known !== undefined && hasDrifted(known.report) !== hasDrifted(report)
+    // A relay passes these labels on at once. They leave `changedAt` alone, which decides between the reports of a unit.
+    const isNews = known !== undefined && (hasDrifted(known.report) !== hasDrifted(report) || whyUnready(known.report) !== whyUnready(report))
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
       Object.assign(known, entry)
@@ -240,7 +240,7 @@ export class UnitRegistry {
       if (!this.#add(key, entry)) return false
       run.service.heard(entry, known)
     }
-    if (entry.changedAt === now || isDriftNews) this.#options.changed?.(key)
+    if (entry.changedAt === now || isNews) this.#options.changed?.(key)
     return true
   }
 

@@ -3,6 +3,7 @@ import type { Revision } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
 import { asSeenFrom } from './held-back.js'
+import { whyUnready } from './own-labels.js'
 import type { Reach } from './reach.js'
 import type { KnownUnit, Straggler, Problem } from './types.js'
 
@@ -73,9 +74,8 @@ export function stragglerOf({ unit, state }: Standing): Straggler | undefined {
   const isOwn = problem?.kind === state
   const since = isOwn ? problem.since : state === 'unknown' ? heardAt : revisionSince
   const straggler = { unit: unit.unit, person, state, revision, since }
-  return isOwn && problem.why !== undefined
-    ? withFields(straggler, { why: problem.why })
-    : straggler
+  const why = isOwn ? problem.why : state === 'pending' ? whyUnready(unit) : undefined
+  return why === undefined ? straggler : withFields(straggler, { why })
 }
 
 /** A unit in a crash loop counts too, although it looks well between two crashes. */

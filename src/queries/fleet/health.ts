@@ -1,6 +1,6 @@
 /** Decides the state of a unit, and that of a service in one environment. */
 import { turnOf } from '../../approval/index.js'
-import { driftedSince, isUnwell, type KnownUnit } from '../../incidents/index.js'
+import { driftedSince, isUnwell, whyUnready, type KnownUnit } from '../../incidents/index.js'
 import type { ServiceCell, ServiceHealth, UnitState } from './types.js'
 
 /** The worst comes first. */
@@ -27,6 +27,7 @@ const consequences: Readonly<Record<UnitState, ServiceHealth>> = {
   unknown: 'degraded',
   drifted: 'drifted',
   behind: 'behind',
+  unready: 'updating',
   updating: 'updating',
   starting: 'updating',
   healthy: 'healthy',
@@ -41,6 +42,7 @@ export function unitStateOf(unit: KnownUnit, isBehind: boolean): UnitState {
   if (isUnwell(unit)) return problem?.kind ?? 'died'
   if (revision === 0) return 'starting'
   if (driftedSince(unit) !== undefined) return 'drifted'
+  if (whyUnready(unit) !== undefined) return 'unready'
   if (turnOf(unit) !== undefined) return 'updating'
   return isBehind ? 'behind' : 'healthy'
 }

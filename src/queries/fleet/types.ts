@@ -18,12 +18,14 @@ export type ServiceHealth =
 /**
  * `behind`: it lacks values that have reached it. `updating`: it does so only until its turn is over. `starting`: it runs
  * nothing yet. `unknown`: its edge or node is silent. `unreporting`: it only reads. `drifted`: its files were edited.
+ * `unready`: its health check has not passed since its restart or reload, and it still has time.
  */
 export type UnitState =
   | UnitProblemKind
   | 'unknown'
   | 'drifted'
   | 'behind'
+  | 'unready'
   | 'updating'
   | 'starting'
   | 'healthy'

@@ -1,7 +1,7 @@
 /** Says what each unit of a service runs, and groups the units by that. */
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { driftedSince, isOnlySignalled, type KnownUnit } from '../../incidents/index.js'
+import { driftedSince, isOnlySignalled, whyUnready, type KnownUnit } from '../../incidents/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Configurations, UnitValues } from './configurations.js'
 import { unitStateOf } from './health.js'
@@ -95,7 +95,7 @@ export function showUnit(
 ): ServiceUnit {
   const { unit, person, signer, problem, reads, heardAt, startedAt } = known
   // A reason may quote any value that its unit reads.
-  const reason = reads.every(access.seesAllOf) ? problem?.why : undefined
+  const reason = reads.every(access.seesAllOf) ? (problem?.why ?? whyUnready(known)) : undefined
   const why = reason ?? noteOn(known)
   return {
     unit,

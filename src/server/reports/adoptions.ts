@@ -4,6 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
+import { unreadyLabel } from '../../base/unready-label.js'
 import {
   adoptionOf,
   countingReporters,
@@ -170,9 +171,13 @@ function withoutClosedReasons(
   seesAllOf: AdoptionQuery['seesAllOf'],
 ): Steps<readonly KnownUnit[]> {
   return mapInSteps(units, (unit) => {
-    if (unit.problem?.why === undefined || unit.reads.every(seesAllOf)) return unit
-    const { kind, revision, since } = unit.problem
-    return { ...unit, problem: { kind, revision, since } }
+    const { problem, labels = [] } = unit
+    const hasReason = problem?.why !== undefined || labels.some(({ name }) => name === unreadyLabel)
+    if (!hasReason || unit.reads.every(seesAllOf)) return unit
+    const shown = { ...unit, labels: labels.filter(({ name }) => name !== unreadyLabel) }
+    if (problem === undefined) return shown
+    const { kind, revision, since } = problem
+    return { ...shown, problem: { kind, revision, since } }
   })
 }
 

@@ -41,7 +41,7 @@ const state = word<UnitState>(
   'drifted',
   'behind',
   'updating',
-  'starting',
+  'unready', 'starting',
   'healthy',
   'unreporting',
 )

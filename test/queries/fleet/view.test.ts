@@ -131,6 +131,18 @@ await t.test('a unit with edited files is shown apart, and hides no failure', (t
   t.end()
 })
 
+await t.test('a unit that is not healthy yet says why, and is no failure', (t) => {
+  const scene = new FleetScene()
+  scene.set({ 'shop/a': 1 })
+  scene.start('well')
+  scene.start('slow', { labels: [{ name: 'countersign/unready', value: 'got the status 404' }] })
+  t.hasStrict(scene.cell(), { health: 'updating', states: { healthy: 1, unready: 1 } })
+  const { response } = servicesMethods.get
+  const { units } = response.decode(response.encode({ ...scene.service(), revision: 1 }))
+  t.match(units[0], { unit: 'slow', state: 'unready', why: /health check got the status 404$/ })
+  t.end()
+})
+
 await t.test('a cell has what is under way, and survives the wire', (t) => {
   const scene = new FleetScene()
   const { harness } = scene
@@ -168,7 +180,7 @@ await t.test('restricted values leave no trace, even after a reader of them has 
   scene.write({ '/staging/shop/a': 1, '/staging/shop/closed/a': 1 })
   scene.set({ 'shop/a': 1 })
   scene.set({ 'shop/closed/a': 1 }, { title: 'canary' })
-  scene.start('old')
+  scene.start('old', { labels: [{ name: 'countersign/unready', value: 'canary' }] })
   scene.set({ 'shop/closed/a': 'canary' }, { title: 'canary' })
   scene.propose({ 'shop/closed/b': 1 }, { title: 'canary' })
   scene.start('new', { problem: { kind: 'failing', revision: 1, since: 1, why: 'canary' } })

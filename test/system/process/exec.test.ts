@@ -127,6 +127,7 @@ await t.test('a unit waits for its first values, and again after their rollback'
   const id = await change('--set', '/prod/new/N=1')
   await ran.printed('run 1')
   await reported(id, '"applied":0')
+  await reported(id, 'it is starting, and its last health check failed with exit code 1')
   writeFileSync(ready, '')
   await reported(id, '"applied":1')
   rmSync(ready)
