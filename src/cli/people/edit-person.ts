@@ -7,7 +7,7 @@ import { badInput, usage } from '../../base/failures.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { accountOption } from './key-request-file.js'
 import { readAccounts, withAccounts } from '../../provisioning/index.js'
-import { findPerson, nameOf } from './find-person.js'
+import { findPerson, findSponsor, nameOf } from './find-person.js'
 import { proposeIdentity, putPerson, type IdentityPlan } from './propose-identity.js'
 
 interface PersonEdit {
@@ -90,13 +90,7 @@ const edits = {
       if (person.kind !== 'agent') {
         throw badInput(`${person.id} is a ${person.kind}. Only an AI agent has a sponsor.`)
       }
-      const sponsor = findPerson(found, human ?? '')
-      if (sponsor.kind !== 'human' || sponsor.status !== 'active') {
-        throw badInput(
-          `${sponsor.id} is not an active human.`,
-          'Choose another sponsor: see `countersign people`.',
-        )
-      }
+      const sponsor = findSponsor(found, human ?? '')
       return {
         person: { ...person, sponsor: sponsor.id },
         title: `${sponsor.id} answers for ${person.id}`,

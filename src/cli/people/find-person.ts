@@ -160,3 +160,9 @@ export function groupNamed(
   if (group !== undefined) return group
   throw badInput(`There is no group ${name}.`, missingGroupAdvice(name, groups, members))
 }
+
+export function findSponsor(found: Governance, text: string): Person {
+  const sponsor = findPerson(found, text)
+  if (sponsor.kind === 'human' && sponsor.status === 'active') return sponsor
+  throw badInput(`${sponsor.id} is not an active human.`, 'Choose another sponsor: see `countersign people`.')
+}

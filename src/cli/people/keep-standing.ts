@@ -37,7 +37,7 @@ export async function keepStandingApprovals(
     const reason = `Change ${id} takes away one of its approvals.`
     const renewals = await proposeRenewals(session, due, { reason })
     output.note(
-      renewalLines(session, renewals, [removal.changeId]),
+      renewalLines(renewals),
       renewals.some(({ changeId }) => changeId !== undefined) &&
         `Ask others than ${escapeLine(removal.losers.join(', '))}, or the renewals may stop too. ${id} does not wait for them, and can be approved alone.`,
       renewals.some(({ error }) => error !== undefined) && later,

@@ -12,13 +12,15 @@ import {
   withoutMember,
   type IdentityPlan,
 } from './propose-identity.js'
-import { activeKeysOf, readerListsOf, findPerson, nameOf } from './find-person.js'
+import { activeKeysOf, readerListsOf, findPerson, findSponsor, nameOf } from './find-person.js'
+import { agentsOf, handOver } from './hand-over.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
   addTextOptions(command.argument('<person>', 'the person to remove: id or full name'))
+    .option('--sponsor <person>', 'who takes over their pipelines and AI agents (default: you)')
     .addHelpText('after', remarks)
-    .action(async (text: string, options: TextOptions) => {
+    .action(async (text: string, options: TextOptions & { readonly sponsor?: string }) => {
       const session = open()
       const client = await session.client()
       await proposeIdentity(session, options, async (found, genesis) => {
@@ -27,7 +29,11 @@ export function define(command: Command, open: OpenSession): void {
           throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
         }
         const readers = await readerListsOf(client, person.id)
-        return planOf(found, genesis, person, readers)
+        const author = (await session.signer()).person
+        const to = chooseSponsor(found, person, author, options.sponsor)
+        const plan = planOf(found, genesis, person, readers, to)
+        if (to === undefined || agentsOf(found, person.id).length === 0) return plan
+        return { ...plan, followUp: (id: string) => handOver(session, { from: person.id, to }, id) }
       })
     })
 }
@@ -35,13 +41,23 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 Removes the person, revokes their keys and takes them out of their groups, in
 one change. The id cannot be used again. For a temporary absence use
-\`countersign person suspend\`.`
+\`countersign person suspend\`. If they sponsor pipelines or AI agents, a second
+change gives those a new sponsor. One command approves both.`
+
+function chooseSponsor(found: Governance, leaving: Person, author: string, named: string | undefined): string | undefined {
+  if (named === undefined)
+    return author !== leaving.id && found.governed.person(author)?.kind === 'human' ? author : undefined
+  const { id } = findSponsor(found, named)
+  if (id !== leaving.id) return id
+  throw badInput(`${id} is the person who leaves.`, 'Give --sponsor somebody who stays.')
+}
 
 function planOf(
   found: Governance,
   genesis: Genesis,
   person: Person,
   readers: readonly string[],
+  sponsor: string | undefined,
 ): IdentityPlan {
   const { id } = person
   const keys = activeKeysOf(found, person)
@@ -60,16 +76,14 @@ function planOf(
     ...leaving,
     ...groups.filter((group) => !kept.includes(group)).map((group) => withoutMember(group, id)),
   ]
-  const agents = found.people.filter(
-    ({ kind, status, sponsor }) => kind === 'agent' && status === 'active' && sponsor === id,
-  )
+  const agents = agentsOf(found, id)
   return {
     ops,
     title: `Remove ${id}`,
     remarks: [
       ...agents.map(
         (agent) =>
-          `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
+          sponsor !== undefined ? `${id} is the sponsor of ${agent.id}. A second change hands it over to ${sponsor}. --sponsor chooses who takes over.` : `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
       ),
       ...kept.map(
         ({ name }) =>

@@ -42,7 +42,7 @@ import {
 } from '../policies/affected-changes.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
-import { renewalsJson } from '../standing/renew.js'
+import { approveAllLine, renewalsJson } from '../standing/renew.js'
 import { keepStandingApprovals } from './keep-standing.js'
 import { findLeftBehind, leftBehindLines } from './left-behind.js'
 
@@ -56,14 +56,21 @@ export interface IdentityPlan {
   readonly json?: object
   /** The alternative to suggest if too few approvers would be left. */
   readonly otherwise?: string
+  /** Proposes further changes that are approved together with this one. */
+  readonly followUp?: (changeId: string) => Promise<FollowUp>
 }
 
-/** `plan` is called again if people change in the meantime, so it must depend only on its arguments. */
+export interface FollowUp {
+  readonly changeIds: readonly string[]
+  readonly json: object
+}
+
+/** Returns the change's id. `plan` is called again if people change in the meantime, so it must depend only on its arguments. */
 export async function proposeIdentity(
   session: Session,
   { title, reason }: TextOptions,
   plan: (found: Governance, genesis: Genesis) => IdentityPlan | Promise<IdentityPlan>,
-): Promise<void> {
+): Promise<string> {
   await session.signer() // Report a missing key first.
   const { genesis } = await session.cluster()
   const client = await session.client()
@@ -126,12 +133,18 @@ export async function proposeIdentity(
     },
   )
   output.note(first.next ?? [])
+  const changeId = proposed?.changeId ?? ''
+  const further = await first.followUp?.(changeId)
   const renewals = await keepStandingApprovals(session, {
-    changeId: proposed?.changeId ?? '',
+    changeId,
     after: after.governed,
     losers: [...new Set(first.ops.flatMap((op) => whoLosesRights(found.governed, op as Op)))],
   })
-  if (output.json) output.result({ ...json, renewals: renewalsJson(renewals) }, () => [])
+  // `approve` signs in the given order, so the renewals take effect first.
+  const ids = [...renewals.flatMap((one) => one.changeId ?? []), changeId, ...(further?.changeIds ?? [])]
+  if (ids.length > 1) output.note(approveAllLine(session, ids))
+  if (output.json) output.result({ ...json, ...further?.json, renewals: renewalsJson(renewals) }, () => [])
+  return changeId
 }
 
 /** Returns findings on how the change affects the approval of later changes. */

@@ -38,14 +38,16 @@ export async function renewDue(session: Session, texts: TextOptions): Promise<vo
   const { approvals } = (await (await session.client()).listStanding()).value
   const all = await proposeRenewals(session, await findDue(session, approvals), texts)
   const renewals = renewalsJson(all)
+  const ids = all.flatMap(({ changeId }) => changeId ?? [])
+  const lines = [...renewalLines(all), ...(ids.length === 0 ? [] : [approveAllLine(session, ids)])]
   const error = all.find((one) => one.error !== undefined)?.error
   if (error === undefined) {
     output.result({ renewals }, () =>
-      all.length === 0 ? ['There is no renewal to propose.'] : renewalLines(session, all),
+      all.length === 0 ? ['There is no renewal to propose.'] : lines,
     )
     return
   }
-  output.note(renewalLines(session, all))
+  output.note(lines)
   const next = 'Run the command again for the rest. `countersign allow NAME --renew` can alter one.'
   throw failure(error.code, `Not every renewal was proposed. ${error.message}`, next, { renewals })
 }
@@ -103,22 +105,15 @@ export function renewalsJson(renewals: readonly Renewal[]): readonly object[] {
   }))
 }
 
-/** `approve` signs in the given order, so the changes of `last` take effect after the renewals. */
-export function renewalLines(
-  { dirOption }: Session,
-  renewals: readonly Renewal[],
-  last: readonly string[] = [],
-): readonly string[] {
-  const lines = renewals.map(({ name, changeId = '', error }) =>
+export function renewalLines(renewals: readonly Renewal[]): readonly string[] {
+  return renewals.map(({ name, changeId = '', error }) =>
     error === undefined
       ? `${shortId(changeId)} proposes to renew ${escapeLine(name)}.`
       : escapeLine(`The renewal of ${name} failed: ${plainWords(error.message)}`),
   )
-  const ids = renewals.flatMap(({ changeId }) => changeId ?? [])
-  if (ids.length === 0) return lines
-  const all = [...ids, ...last].map((id) => shortId(id)).join(' ')
-  return [
-    ...lines,
-    `Ask the approvers to review all in one step: countersign approve ${all}${dirOption}`,
-  ]
+}
+
+export function approveAllLine({ dirOption }: Session, ids: readonly string[]): string {
+  const all = ids.map((id) => shortId(id)).join(' ')
+  return `Ask the approvers to review all in one step: countersign approve ${all}${dirOption}`
 }

@@ -104,3 +104,35 @@ await t.test('only those that expire soon are renewed', async (t) => {
   await approve(line)
   t.match(await said('inbox'), 'Nothing waits')
 })
+
+for (const [option, sponsor] of [['', 'alice'], [' --sponsor dave', 'dave']] as const) {
+  await t.test(`the removal of a sponsor hands the agent over to ${sponsor}`, async (t) => {
+    const { approve, carry, cs, json, said } = await withSwitches(t)
+    await carry('person sponsor agent carol')
+    for (const unfit of ['carol', 'agent', 'nobody'])
+      t.equal((await json(`person remove carol --sponsor ${unfit}`)).ok, false)
+    t.notMatch(await said('changes --open'), 'Remove')
+    const { stdout, stderr } = await cs(`person remove carol${option}`)
+    t.match(stdout, /^change \w+ +OPEN\n$/)
+    await approve(approveLine(stderr))
+    t.match(await said('get /sys/people/carol'), 'removed')
+    t.match(await said('get /sys/people/agent'), sponsor)
+    t.match(await said('propose --as agent --title Next --set /staging/shop/tag=2'), 'OPEN')
+    t.match(await said('allow'), renewed)
+  })
+}
+
+await t.test('a handover that is declined leaves the removal alone', async (t) => {
+  const { carry, client, json, said } = await withSwitches(t)
+  await carry('person sponsor agent dave')
+  const ran = await run(['person', 'remove', 'dave', '--as', 'alice'], {
+    workingDirectory: t.testdirName,
+    client,
+    answers: ['y', 'n'],
+  })
+  t.match(ran, { exit: 0, stdout: 'OPEN', stderr: /stays proposed.*person sponsor/ })
+  t.match(await said('person remove dave --as dave'), 'agent will not be able to propose')
+  t.notMatch(await said('changes --open'), 'answers for')
+  const handover = { sponsor: 'alice', changeId: /^\w{32}$/ }
+  t.match((await json('person remove dave')).result, { person: 'dave', handover })
+})
