@@ -251,3 +251,12 @@ await t.test('the form uses a covering approval, and gives any change an end', a
   const permanent = harness.change(await sign('Sign and propose'))
   t.same([permanent.state, permanent.end], ['OPEN', undefined])
 })
+
+await t.test('the overview asks for the renewal of a switch that has lapsed', async (t) => {
+  const harness = shop()
+  allow(harness, 'checkout', { until: harness.now + 10 * minute })
+  harness.tick(11 * minute)
+  const { page } = await onPhone(t, harness, '/')
+  await page.locator('.overview-own').getByText('countersign allow checkout --renew').waitFor()
+  await checkOnPhone(t, page, 'renewal')
+})

@@ -64,6 +64,7 @@ import { keepsRunningText } from '../../describe/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'
+import { insteadOfRollbackLines } from './switch-back.js'
 import {
   explainClosed,
   explainRefused,
@@ -483,6 +484,7 @@ async function show(
   const only = changes.length === 1 ? first?.reviewed : undefined
   for (const found of changes) {
     output.note(decisionSheet(found, options))
+    if (word === 'rollback') output.note(await insteadOfRollbackLines(session, author.person, found))
     const meaning = meaningOf(word, found.change)
     output.note(meaning === 'end' && earlyEndText, meaning === 'suspend' && suspensionText)
     if (only === undefined) output.note(codeLines(found.reviewed, options), '')

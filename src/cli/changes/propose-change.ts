@@ -31,7 +31,7 @@ import {
 } from '../../client/changes/index.js'
 import type { Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
-import { namesOf, writtenLines } from '../present/diff.js'
+import { namesOf } from '../present/diff.js'
 import {
   decisionQuestion,
   headLines,
@@ -43,7 +43,7 @@ import { pathsInFiles } from '../present/file.js'
 import { gistIn, previewLines, shownFindings } from '../present/risk.js'
 import { nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
 import { signingLines } from '../present/signing.js'
-import { useLines } from '../present/use.js'
+import { hurriedLines, useLines } from '../present/use.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -173,7 +173,7 @@ async function confirmUnchanged(
       ...(news.length === 0 ? [] : ['', ...news]),
     ]
     const review = isHurried
-      ? [...headLines(reviewed, { style, detail }), ...writtenLines(reviewed.diff, style)]
+      ? [...headLines(reviewed, { style, detail }), ...hurriedLines(shown.reviewed.diff, style)]
       : reviewLines(reviewed, { style, detail, notes })
     output.note(joinSections([review, remarks], detail))
     output.note(await signingLines(session, reviewed.body, reviewed))

@@ -1,6 +1,8 @@
 /** Says how to undo a choice without a rollback, which would suspend its standing approval. */
 import { coversOps } from '../../approval/index.js'
-import { isChoice, standingIfKnown, type ComposedChange } from '../../client/changes/index.js'
+import { shortId } from '../../base/short-id.js'
+import { isChoice, standingIfKnown, type ComposedChange, type OpenChange } from '../../client/changes/index.js'
+import { switchBackText, type ShownDiff } from '../../client/review/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
@@ -14,10 +16,34 @@ export async function switchBackLine(
 ): Promise<string | undefined> {
   // A use with an end is withdrawn instead, and one in stages blocks further uses while it rolls out.
   if (!isChoice(use) || isRewrite || (body.lasts ?? body.stages) !== undefined) return undefined
-  const ops = diff.flatMap(({ path, before }) =>
-    before?.kind === 'value' ? { action: 'put' as const, path, value: before.value } : [],
+  return proposalLine(session, body.person, diff, 'before')
+}
+
+/** Returns the alternative to show before a person signs the rollback of a use. */
+export async function insteadOfRollbackLines(
+  session: Session,
+  person: string,
+  { change, rollbackWrites }: OpenChange,
+): Promise<readonly string[]> {
+  const { changeId, standing, wayBack: rollback, rollout, mayEnd = [] } = change
+  if (standing === undefined || rollback?.suspends === undefined || rollbackWrites === undefined) return []
+  if (rollout !== undefined && rollout.state !== 'everywhere') return []
+  const line = mayEnd.includes(person)
+    ? `To switch back: countersign withdraw ${shortId(changeId)}${session.dirOption}`
+    : await proposalLine(session, person, rollbackWrites.items, 'after')
+  return line === undefined ? [] : [switchBackText, line]
+}
+
+async function proposalLine(
+  session: Session,
+  person: string,
+  diff: readonly ShownDiff[],
+  side: 'before' | 'after',
+): Promise<string | undefined> {
+  const ops = diff.flatMap(({ path, [side]: content }) =>
+    content?.kind === 'value' ? { action: 'put' as const, path, value: content.value } : [],
   )
-  if (ops.length < diff.length) return undefined
+  if (ops.length === 0 || ops.length < diff.length) return undefined
   const options = ops.map(({ path, value }) => setOption(path, value)).join(' ')
   if (options.length > optionsLengthMax || escapeLine(options) !== options) {
     return 'To switch back, propose the earlier values. `countersign history` shows them.'
@@ -26,7 +52,7 @@ export async function switchBackLine(
   const isAllowed = list?.approvals.some(
     ({ state, people, document }) =>
       state === 'in-force' &&
-      people.includes(body.person) &&
+      people.includes(person) &&
       (document.lasts ?? document.forms) === undefined &&
       coversOps(document, ops),
   )

@@ -11,6 +11,7 @@ import {
   needsAttention,
   serviceRolloutText,
   serviceWaitText,
+  switchWarning,
 } from '../../client/review/index.js'
 import type { NamedChange, ServiceCell, ServiceList } from '../../queries/index.js'
 import { table } from '../columns.js'
@@ -73,6 +74,10 @@ function cellLines(cell: ServiceCell, style: Style, nowMs: number): Lines {
     changeLines(temporary, counts.temporary, 'are temporary', ({ end }) => endText(end, time)),
     source !== undefined && source.differing > 0 && comparisonText(source),
     usable.length > 0 && `may switch: ${firstFew(usable, 2, ({ name }) => escapeLine(name))}`,
+    cell.switches.map((one) => {
+      const warning = switchWarning(one, nowMs)
+      return warning !== undefined && style.yellow(`switch ${escapeLine(one.name)} ${warning}`)
+    }),
     cell.isPartial && cell.health !== 'restricted' && 'partly restricted',
   ]
 }

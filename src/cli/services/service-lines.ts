@@ -15,6 +15,7 @@ import {
   serviceRolloutText,
   serviceSwitchText,
   serviceWaitText,
+  switchWarning,
   uncomparedText,
   unitStateText,
   unitStateTones,
@@ -48,6 +49,7 @@ export function serviceLines(service: ServiceDetail, output: Shown, nowMs: numbe
       at > 0 && '',
       `${style.bold([service.name, cell.environment].filter(Boolean).map(escapeLine).join(' in '))}  ${healthLine(cell, style)}`,
       factLines(cell),
+      renewalLines(cell, nowMs),
       differenceLines(cell, service.differences, output),
     ]),
     units.length > 0 && '',
@@ -96,6 +98,13 @@ function factLines(cell: ServiceCell): Lines {
       cell.switches.map((one) => `${escapeLine(one.name)}: ${serviceSwitchText(one, timeText)}`),
     ),
   ]
+}
+
+function renewalLines({ switches }: ServiceCell, nowMs: number): Lines {
+  return switches.map((one) => {
+    const [name, warning] = [escapeLine(one.name), switchWarning(one, nowMs)]
+    return warning !== undefined && fact('warning', `${name} ${warning}. To renew it: countersign allow ${name} --renew`)
+  })
 }
 
 function facts(name: string, total: number, texts: readonly string[]): readonly string[] {

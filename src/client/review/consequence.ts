@@ -25,6 +25,7 @@ import type { Refusal } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
+import { switchBackText } from './standing-state.js'
 import { obstacleText } from './obstacle-text.js'
 import {
   lacksApprovals,
@@ -298,6 +299,7 @@ function ofRollback(asked: Signing): Consequence {
     suspends === undefined
       ? []
       : [`It suspends these standing approvals: ${suspends.map(escapeLine).join(', ')}.`],
+    suspends === undefined || asked.change.standing === undefined ? [] : [switchBackText],
     [keepsRunningText(asked.change.paths) ?? []].flat(),
   )
 }

@@ -3,7 +3,7 @@ import { durationText } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import type { EndView, StandingView } from '../../queries/index.js'
+import type { EndView, ServiceSwitch, StandingView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 
@@ -66,3 +66,14 @@ export function standingWarning(view: StandingView, nowMs: number): string | und
   if (document.until - nowMs > expiryWarningMs) return undefined
   return `The standing approval ${escapeLine(name)} expires ${distanceText(document.until, nowMs)}.`
 }
+
+/** Returns a phrase such as "expires in 3d" if the switch needs a renewal, now or soon. */
+export function switchWarning({ state, until }: ServiceSwitch, nowMs: number): string | undefined {
+  if (state === 'expired') return 'has expired'
+  if (state === 'suspended' || state === 'restored') return 'is suspended'
+  if (state === 'quorum-lost') return 'is no longer valid'
+  return until - nowMs > expiryWarningMs ? undefined : `expires ${distanceText(until, nowMs)}`
+}
+
+export const switchBackText =
+  'If the value did no harm, switch back instead. Unlike a rollback, that suspends nothing.'

@@ -1,5 +1,5 @@
 /** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine, standingWarning } from '../../client/review/index.js'
 import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
 import { JoinRequest, useJoinRequests } from '../join/requests.js'
@@ -9,6 +9,7 @@ import { Badge, Id } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { Age, useNow } from '../parts/time.js'
 import { linkTo } from '../routes.js'
+import { useStandingList } from '../standing/standing-list.js'
 
 /** Must match the node's `changesListedMax`. */
 export const waitingShownMax = 200
@@ -54,6 +55,7 @@ export function WaitingForYou({
       {requests.map((row) => (
         <JoinRequest key={`${row.id} ${row.shortCode}`} row={row} />
       ))}
+      <Renewals person={person} />
       {rollouts.count > 0 && (
         <List label="Rollouts waiting for you" list={rollouts} isOwn isAll={isAll} />
       )}
@@ -61,6 +63,22 @@ export function WaitingForYou({
       {ownCount === 0 && <Empty>No change needs an approval from {escapeLine(person)}.</Empty>}
     </Panel>
   )
+}
+
+/** Names the standing approvals that the person uses or answers for, if they need a renewal now or soon. */
+function Renewals({ person }: { readonly person: string }) {
+  const list = useStandingList()
+  if (list.kind !== 'ready') return null
+  return list.value.approvals.map((view) => {
+    const { name, people, approvers, maySuspend } = view
+    const warning = standingWarning(view, Date.now())
+    const isOwn = [people, approvers, maySuspend].some((ids) => ids.includes(person))
+    return isOwn && warning !== undefined && (
+      <Notice key={name} tone="warn">
+        {warning} To renew it: <code>countersign allow {name} --renew</code>
+      </Notice>
+    )
+  })
 }
 
 export function WaitingForOthers({ list, isAll }: ListProps) {

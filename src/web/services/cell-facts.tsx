@@ -7,9 +7,10 @@ import {
   serviceRolloutText,
   serviceSwitchText,
   serviceWaitText,
+  switchWarning,
   uncomparedText,
 } from '../../client/review/index.js'
-import type { Configuration, ServiceCell } from '../../queries/index.js'
+import type { Configuration, ServiceCell, ServiceSwitch } from '../../queries/index.js'
 import { EndTag } from '../parts/routine-tags.js'
 import { shortTimeText } from '../parts/units.js'
 import { TitleLink } from '../parts/user-text.js'
@@ -98,7 +99,7 @@ export function CellFacts({ name, cell, isBrief = false }: Props) {
           >
             {one.name}
           </a>{' '}
-          {one.state !== 'in-force' && <span class="tag warn">{one.state.replace('-', ' ')}</span>}
+          <SwitchTag of={one} />
           {!isBrief && <p class="quiet">{serviceSwitchText(one, shortTimeText)}</p>}
         </>
       ))}
@@ -110,6 +111,11 @@ export function CellFacts({ name, cell, isBrief = false }: Props) {
       )}
     </dl>
   )
+}
+
+function SwitchTag({ of: one }: { readonly of: ServiceSwitch }) {
+  const text = one.state === 'in-force' ? switchWarning(one, Date.now()) : one.state.replace('-', ' ')
+  return text === undefined ? null : <span class="tag warn">{text}</span>
 }
 
 const returnTexts = { change: '', rollback: 'rollback of', end: 'end of' } as const

@@ -10,6 +10,7 @@ import {
 } from '../../../src/cli/services/service-lines.js'
 import { flatLines, plainStyle as style } from '../../../src/cli/terminal-text.js'
 import { FleetScene } from '../../support/fleet-scene.js'
+import { day } from '../../support/state-machine/harness.js'
 
 const scene = new FleetScene()
 scene.describe('shop', '/prod/shop/**', '/staging/shop/**')
@@ -69,5 +70,23 @@ await t.test('a password that was never sealed is masked', (t) => {
     ...difference,
     value: '"(secret)"',
   })
+  t.end()
+})
+
+await t.test('a switch is warned of before and after it expires', (t) => {
+  const own = new FleetScene()
+  own.describe('shop', '/prod/shop/**')
+  own.allowValue('shop/debug', true)
+  const { name, until } = own.cell().switches[0]!
+  const textAt = (nowMs: number): string =>
+    flatLines([
+      listLines(own.list(), { style, columns: 120 }, nowMs),
+      serviceLines(own.service(), { style, detail: 'brief' }, nowMs),
+    ]).join('\n')
+  t.notMatch(textAt(until - 8 * day), 'expires')
+  t.match(textAt(until - 3 * day), `switch ${name} expires in 3d`)
+  own.harness.tick(until - own.harness.now)
+  t.match(textAt(until), `switch ${name} has expired`)
+  t.match(textAt(until), `countersign allow ${name} --renew`)
   t.end()
 })

@@ -1,5 +1,6 @@
 /** What commands say when a use or an end does not go as usual. */
 import t from 'tap'
+import { run } from '../terminal.js'
 import { shopTeam } from './shop-team.js'
 
 const allowOff = 'allow off --by oncall --set /prod/shop/new_checkout=false'
@@ -99,4 +100,34 @@ await t.test('an author in a hurry learns of --emergency where a rule allows it'
   t.notMatch(await said(`${scale} --title More`), '--emergency')
   t.notMatch(await said('propose --set /sys/cluster/featureLevel=16'), '--emergency')
   t.match(await said(`${scale} --emergency --reason Overload`), 'OPEN')
+})
+
+await t.test('a use shows the old value, and its rollback the harmless alternative', async (t) => {
+  const { carry, client, json, said, valueOf } = await shopTeam(t)
+  await carry('allow pool --by alice --set /prod/shop/POOL=5..15')
+  const use = 'propose --set /prod/shop/POOL=12'
+  const text = await said(use)
+  t.match(text, /"12"\n +was "10"[^]*takes effect at once/)
+  const { stderr } = await run(['rollback', /rollback (\w{8})\n/.exec(text)?.[1] ?? '', '--as=alice'], {
+    workingDirectory: t.testdirName,
+    client,
+    answers: ['n'],
+  })
+  t.match(stderr, /suspends these standing approvals[^]*suspends nothing/)
+  await said(/To switch back: countersign (.*)/.exec(stderr)?.[1] ?? '')
+  t.equal(await valueOf('POOL'), '10')
+  await said(`rollback ${String((await json(use)).result['changeId'])}`)
+  t.match(await said(use), /allow pool --renew[^]*--title[^]*--emergency/)
+  t.match(await said(`${use} --emergency --reason Overload`), 'OPEN')
+})
+
+await t.test('a new flag and its standing approval are approved together', async (t) => {
+  const { json, said } = await shopTeam(t)
+  const set = '--set /prod/shop/new_search'
+  const ids = [
+    await json(`propose ${set}=false --title Flag`),
+    await json(`allow new-search --by developers ${set}=true,false --until 90d`),
+  ].map(({ result }) => String(result['changeId']))
+  for (const person of ['bob', 'carol']) await said(`approve ${ids.join(' ')} --as ${person}`)
+  t.match((await json(`propose ${set}=true`)).result, { state: 'ACTIVE', standing: 'new-search' })
 })
