@@ -134,6 +134,8 @@ interface Decider {
   readonly word: DecisionWord
   readonly author: Author
   readonly signer: AsyncSigner
+  /** True if several changes are named for approval. One that colleagues have made active is then no failure. */
+  readonly skipsActive: boolean
 }
 
 export async function decide(
@@ -152,9 +154,10 @@ export async function decide(
   const author = await session.author()
   const client = await session.client()
   const asks = session.options.yes !== true
-  const reader: Decider = { session, client, word: asked, author, signer }
-
   const ids = await changesNamed(session, client, texts)
+  const skipsActive = asked === 'approve' && ids.length > 1
+  const reader: Decider = { session, client, word: asked, author, signer, skipsActive }
+
   // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
   const selector: Selector = {
@@ -198,7 +201,12 @@ export async function decide(
   if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
 
   const outcomes: Outcome[] = []
+  const active: OpenChange[] = []
   for (const found of agreed) {
+    if (skipsActive && found.change.state === 'ACTIVE') {
+      active.push(found)
+      continue
+    }
     const before = outcomes.at(-1)?.result
     const isUnavailable = before instanceof CountersignError && errorTable[before.code].retryable
     // After a retryable error, skip the remaining changes: they would wait for the same nodes.
@@ -207,22 +215,21 @@ export async function decide(
       : await signOne(decider, found, { ...signatory, ...(comment !== undefined && { comment }) })
     const isClosed = result instanceof CountersignError && result.code === 'NOT_OPEN'
     // A rejection that comes too late must fail, because the change may be active.
-    if (isClosed && selection.isGathered && word === 'approve')
+    if (isClosed && isSkipped(decider, result)) active.push(found)
+    else if (isClosed && selection.isGathered && word === 'approve')
       session.output.warn(closedText(found))
     else outcomes.push({ found, result })
   }
   const [only] = outcomes
   if (only === undefined || read.length > 1 || options.all)
-    reportDecisions(session, word, outcomes, selection.leftOut)
+    reportDecisions(session, word, outcomes, selection.leftOut, active)
   else if (only.result instanceof CountersignError) throw only.result
   else await reportOne(decider, only.found, only.result)
-  return outcomes.map(
-    ({
-      found: {
-        change: { changeId },
-      },
-    }) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }),
-  )
+  return [...outcomes.map(({ found }) => found), ...active].map(({ change: { changeId } }) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }))
+}
+
+function isSkipped({ skipsActive }: Decider, { code, details }: CountersignError): boolean {
+  return skipsActive && code === 'NOT_OPEN' && details['state'] === 'ACTIVE'
 }
 
 function closedText({ change }: OpenChange): string {
@@ -349,6 +356,7 @@ async function confirmUnchanged(
     await checkAll(decider, now, isGathered)
     const moved = now.flatMap((found, at) => {
       if (isGathered && !isOpen(found.change)) return []
+      if (decider.skipsActive && found.change.state === 'ACTIVE') return []
       const before = shown[at]
       const moves = before === undefined ? [] : movedSince(before, found, word, timeText)
       return moves.length === 0 ? [] : [{ found, moves }]
@@ -380,7 +388,7 @@ async function checkAll(
   const check = async (found: OpenChange) => ({ found, error: await checkOne(decider, found) })
   const checked = await mapInGroups(changes, check, changesAtOnce)
   const refused = checked.flatMap(({ found, error }) =>
-    error === null || (isGathered && error.code === 'NOT_OPEN') ? [] : [{ found, error }],
+    error === null || isSkipped(decider, error) || (isGathered && error.code === 'NOT_OPEN') ? [] : [{ found, error }],
   )
   const [first] = refused
   if (first === undefined) return

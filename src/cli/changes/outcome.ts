@@ -142,7 +142,10 @@ export function reportDecisions(
   word: DecisionWord,
   outcomes: readonly Outcome[],
   skipped?: readonly Skipped<OpenChange>[],
+  active: readonly OpenChange[] = [],
 ): void {
+  output.note(active.map((one) => `Change ${nameOf(one)} is active already, and needs no further approval.`))
+  const alreadyActive = active.length === 0 ? undefined : active.map(({ change }) => change.changeId)
   const leftOut = skipped?.flatMap(({ group, why }) =>
     group.map(({ change: { changeId } }) => ({ changeId, why })),
   )
@@ -159,7 +162,7 @@ export function reportDecisions(
         ],
   )
   if (first === undefined) {
-    output.result({ changes, ...definedFields({ leftOut }) }, () => lines)
+    output.result({ changes, ...definedFields({ leftOut, alreadyActive }) }, () => lines)
     const open = outcomes
       .filter(({ result }) => 'state' in result && result.state === 'OPEN')
       .map(({ found }) => found.change.changeId)
@@ -186,6 +189,7 @@ export function reportDecisions(
       cause: first.error,
       details: {
         changes,
+        ...definedFields({ alreadyActive }),
         next: `See why it failed: countersign show ${shortId(first.found.change.changeId)}`,
       },
     },
