@@ -265,6 +265,8 @@ export interface Explanation {
 export interface ReviewSummary {
   /** `overdue`: it was not ratified in time, and could not be rolled back. */
   readonly state: 'open' | 'overdue' | 'ratified'
+  /** Later changes have replaced all its values, so the deadline raises an alarm and rolls nothing back. */
+  readonly isOverwritten?: boolean
   /** The deadline in log time. Absent until the first Tick after the activation. */
   readonly until?: Ms
 }

@@ -170,14 +170,15 @@ const verbs: Readonly<Record<WaitingListed['needs'] | RolloutNeed, string>> = {
 const dueWords = {
   expires: ['expires', 'has expired'],
   reverts: ['rolls back', 'overdue'],
+  alarms: ['due', 'overdue'],
   opens: ['can go live', 'can go live'],
   closes: ['window closes', 'window has closed'],
 } as const
 
-function dueText({ due, isUrgent }: WaitingListed, nowMs: number, style: Style): string {
+function dueText({ due, isUrgent, review }: WaitingListed, nowMs: number, style: Style): string {
   const mark = (text: string): string => (isUrgent ? style.red(`! ${text}`) : text)
   if (due === undefined) return isUrgent ? mark('emergency') : '-'
-  const [ahead, past] = dueWords[due.what]
+  const [ahead, past] = dueWords[review?.isOverwritten === true ? 'alarms' : due.what]
   return mark(due.atMs <= nowMs ? past : `${ahead} ${distanceText(due.atMs, nowMs)}`)
 }
 
@@ -186,6 +187,7 @@ function markLines(change: WaitingListed, style: Style): string[] {
   const names = (people: readonly string[]): string => people.map(escapeLine).join(', ')
   const marks = [
     ...trialMarks(change, style),
+    ...(change.review?.isOverwritten === true ? ['was overwritten, so nothing will be rolled back; unless it is ratified, it raises an alarm'] : []),
     ...(rejectedBy.length === 0 ? [] : [style.red(`rejected by ${names(rejectedBy)}`)]),
     ...(askedBy.length === 0 ? [] : [style.yellow(`unanswered question from ${names(askedBy)}`)]),
   ]

@@ -298,7 +298,7 @@ interface Options {
 
 /** Returns a phrase such as "must be ratified by ...", to follow the name of the change. */
 export function ratificationText(
-  { state, until }: ReviewSummary,
+  { state, until, isOverwritten }: ReviewSummary,
   { style, nowMs }: Options,
 ): string {
   const when = until === undefined ? '' : `${timeText(until)} (${distanceText(until, nowMs)})`
@@ -308,6 +308,9 @@ export function ratificationText(
     case 'overdue':
       return style.red(`was not ratified by ${when} and could not be rolled back (UNRATIFIED)`)
     case 'open':
+      if (isOverwritten === true) {
+        return style.yellow(`was overwritten, so nothing will be rolled back; ratify it${when === '' ? '' : ` by ${when}`}, or it raises an alarm`)
+      }
       return until === undefined
         ? style.yellow('must be ratified, or it will be rolled back; the time limit starts now')
         : style.yellow(`must be ratified by ${when}, or it will be rolled back`)

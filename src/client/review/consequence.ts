@@ -277,7 +277,7 @@ function ofRatification(asked: Signing): Consequence {
     )
   }
   const deadline =
-    state === 'open' && until !== undefined
+    state === 'open' && until !== undefined && change.review?.isOverwritten !== true
       ? [`Otherwise it is rolled back at ${timeText(until)}.`]
       : []
   return consequence(

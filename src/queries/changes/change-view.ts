@@ -17,6 +17,8 @@ import {
 import type { Activation } from '../../state-machine/events.js'
 import { deadlineOf } from '../../state-machine/guard.js'
 import { lastUsedSeq } from '../../state-machine/replay-protection.js'
+import { findUnsettledOver } from '../../state-machine/rollback/lapse.js'
+import { findTemporaryBefore, stillRestsOn } from '../../state-machine/rollback/rests-on.js'
 import { evaluateWaiver, isWaivable, waivingRules } from '../../state-machine/stages/waiver.js'
 import { isRollingOut, isUnderReview } from '../../state-machine/state/change-index.js'
 import {
@@ -52,7 +54,7 @@ import { trialSummaries, trialViews } from './trials-view.js'
 
 export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummary {
   const activation = context.state.activationOf(change)
-  const review = reviewSummary(change)
+  const review = reviewSummary(context.state, change)
   const rollout = rolloutSummary(context, change)
   const checks = checkViews(context, change).map(({ name, state }) => ({ name, state }))
   const trials = trialSummaries(context, change)
@@ -343,17 +345,32 @@ function decisionView(
 }
 
 /** Returns undefined except for an activated emergency change that was not rolled back before its ratification. */
-function reviewSummary(change: ChangeRow): ReviewSummary | undefined {
+function reviewSummary(state: State, change: ChangeRow): ReviewSummary | undefined {
   const { review } = change
   if (review === undefined) return undefined
   const until = review.until === undefined ? {} : { until: review.until }
   if (review.ratified !== undefined) return { state: 'ratified', ...until }
   if (!isUnderReview(change)) return undefined
-  return { state: review.overdue === undefined ? 'open' : 'overdue', ...until }
+  if (review.overdue !== undefined) return { state: 'overdue', ...until }
+  return { state: 'open', ...until, ...(isOverwritten(state, change) && { isOverwritten: true }) }
+}
+
+/** Each path costs reads from the disk, at every status of the node. */
+const overwrittenPathsMax = 16
+
+/** A value under a rollout, another emergency or a temporary change may return, and then lapse. */
+function isOverwritten(state: State, change: ChangeRow): boolean {
+  if (change.paths.length > overwrittenPathsMax) return false
+  const activation = state.activationOf(change)
+  return (
+    activation !== undefined &&
+    change.paths.every((path) => !stillRestsOn(state, activation, path) && findTemporaryBefore(state, path, Infinity) === undefined) &&
+    findUnsettledOver(state, change).length === 0
+  )
 }
 
 function reviewView(context: ReadContext, change: ChangeRow): ReviewView | undefined {
-  const summary = reviewSummary(change)
+  const summary = reviewSummary(context.state, change)
   if (summary === undefined) return undefined
   const { ratified, overdue } = change.review ?? {}
   if (ratified !== undefined) {
@@ -388,10 +405,11 @@ function waiverView(context: ReadContext, change: ChangeRow): ChangeView['waiver
 const shownMax = 100
 
 /** Returns the pending reviews by deadline, so overdue ones come first. */
-export function waitingReviews({ changeIndex, changes }: State): readonly WaitingReview[] {
+export function waitingReviews(state: State): readonly WaitingReview[] {
+  const { changeIndex, changes } = state
   const waiting = [...changeIndex.underReview].flatMap((changeId): readonly WaitingReview[] => {
     const change = changes.get(changeId)
-    const review = change && reviewSummary(change)
+    const review = change && reviewSummary(state, change)
     return review === undefined ? [] : [{ changeId, title: change?.title ?? '', ...review }]
   })
   const end = ({ until = Infinity }: WaitingReview): number => until

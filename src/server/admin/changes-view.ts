@@ -70,6 +70,7 @@ export interface ChangeRow {
   readonly ratification: {
     readonly by: readonly string[]
     readonly missing: ChangeRow['missing']
+    readonly isOverwritten?: true
   } | null
   /** The checks that an open change requires. */
   readonly checks: readonly CheckSummary[]
@@ -182,7 +183,7 @@ function changeRow(reads: ConfigReads, change: ChangeOutline): ChangeRow {
     rejectedBy: change.rejectedBy,
     missing: explanation === undefined ? [] : missingApprovals(explanation),
     ratification:
-      review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review) },
+      review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review), ...(review.isOverwritten === true && { isOverwritten: true }) },
     checks: isOpen(change) ? (change.checks ?? []) : [],
     ...(isOpen(change) && change.trials && { trials: change.trials }),
     risk: riskRow(change),

@@ -187,7 +187,7 @@ export function Deadline({
   if (review?.state === 'open' && review.until !== undefined) {
     return (
       <Due at={review.until} isLoss>
-        Rolled back <Age ms={review.until} /> unless it is ratified
+        {review.isOverwritten === true ? 'Overwritten since. Raises an alarm' : 'Rolled back'} <Age ms={review.until} /> unless it is ratified
       </Due>
     )
   }

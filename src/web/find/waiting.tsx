@@ -209,14 +209,15 @@ function Marks({ row: { askedBy, rejectedBy } }: { readonly row: WaitingRow }) {
 const words = {
   expires: ['expires', 'has expired'],
   reverts: ['rolls back', 'overdue'],
+  alarms: ['overwritten, due', 'overdue'],
   opens: ['can go live', 'can go live'],
   closes: ['window closes', 'window has closed'],
 } as const
 
-function Due({ row: { due, isUrgent } }: { readonly row: WaitingRow }) {
+function Due({ row: { due, isUrgent, ratification } }: { readonly row: WaitingRow }) {
   const isPast = useNow((nowMs) => due !== null && due.atMs - nowMs <= 5000)
   if (due === null) return <span class="quiet">–</span>
-  const [ahead, past] = words[due.what]
+  const [ahead, past] = words[ratification?.isOverwritten === true ? 'alarms' : due.what]
   const text = isPast ? (
     past
   ) : (

@@ -1,6 +1,7 @@
 /** Break glass at the terminal: `propose --emergency`, and `ratify`. */
 import path from 'node:path'
 import t from 'tap'
+import { exampleTeam } from '../example-team.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
@@ -74,4 +75,20 @@ await t.test('one that nobody ratifies is shown as rolled back', async (t) => {
     /Rolled back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,
   )
   t.match((await cs('history /prod/')).stdout, / lapsed .* Slow.*\n.* emergency .* Slow/)
+})
+
+await t.test('one that is overwritten for good threatens no rollback', async (t) => {
+  const team = await exampleTeam(t)
+  const said = async (line: string): Promise<string> => (await team.cs(line)).stdout
+  const id = await team.carry('propose --emergency --set /prod/size=6 --reason Full')
+  await team.pass(1000)
+  t.match(await said('inbox --as bob'), 'rolls back in')
+  await team.carry('propose --set /prod/size=8 --title Brief --for 2h')
+  t.match(await said('inbox --as bob'), 'rolls back in')
+  await team.carry('propose --set /prod/size=9 --title More')
+  t.match(await said('inbox --as bob'), /due in[^]*nothing will be rolled back/)
+  t.match(await said(`show ${id}`), 'was overwritten')
+  await team.pass(24 * 60 * 60 * 1000)
+  t.match(await said(`show ${id}`), 'UNRATIFIED')
+  t.equal(await said('get /prod/size'), '9\n')
 })
