@@ -48,3 +48,4 @@ export {
   powerText,
   standingText,
 } from './standing.js'
+export { isTrueCopyText, trueCopyText } from './true-copy.js'

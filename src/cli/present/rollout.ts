@@ -16,6 +16,7 @@ import {
   waiverNeedsText,
   type Phrase,
 } from '../../client/review/index.js'
+import { isTrueCopyText } from '../../describe/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type {
   ChangeView,
@@ -176,7 +177,7 @@ export function nodeWarningLines(
   const said = new Set(readReport(risk)?.findings.map(startWarningOf))
   const warnings = (view?.warnings ?? [])
     .filter((text) => !said.has(text))
-    .map((text) => `${style.yellow('warning')}: ${escapeLine(text)}`)
+    .map((text) => `${isTrueCopyText(text) ? 'Checked' : style.yellow('warning')}: ${escapeLine(text)}`)
   const timing = view && timingText(view)
   return timing === undefined ? warnings : [`Timing: ${timing}`, ...warnings]
 }

@@ -98,8 +98,18 @@ function rowOf({
       names(by),
     ],
     title,
-    difference: kind === 'rollback' && difference !== '' ? `undoes ${difference}` : difference,
+    difference: kind === 'rollback' && difference !== '' ? undoneText(difference) : difference,
   }
+}
+
+/** Matches the difference of one plain value, such as `DEBUG "off" -> "on"`. */
+const oneValue = /^(\S+) ("[^"]*"|[\w.-]+) -> ("[^"]*"|[\w.-]+)$/
+
+/** The difference is that of the change. It is not simply turned round, because a rollback plan may write other values. */
+function undoneText(difference: string): string {
+  return oneValue.test(difference)
+    ? difference.replace(oneValue, '$1 $3 undone (before it: $2)')
+    : `the undone change was: ${difference}`
 }
 
 /** Stands in for a service that is not registered, as `/prod/shop/` does. */

@@ -1,5 +1,6 @@
 /** A renamed service's settings look like new ones, so the node tells the approvers whether they equal the old ones. */
 import { counted } from '../../base/wording.js'
+import { trueCopyText } from '../../describe/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { equalsOriginals, findRename } from '../../state-machine/services/unread.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
@@ -16,5 +17,5 @@ export function warnOfCopies(context: ReadContext, change: ChangeRow): readonly 
   }
   const secrets = body.ops.filter((op) => 'sealed' in op).length
   const except = secrets === 0 ? '' : `, but cannot compare ${counted(secrets, 'secret')}`
-  return [`The node finds each of these values unchanged in ${rename.from}${except}.`]
+  return [trueCopyText(rename.from, except)]
 }

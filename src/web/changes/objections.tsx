@@ -1,6 +1,7 @@
 import { isOpen } from '../../approval/index.js'
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
 import { escapeLine, revokedKeyText, shownReport } from '../../client/review/index.js'
+import { isTrueCopyText } from '../../describe/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -37,7 +38,7 @@ export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
     <>
       {revoked !== undefined && <Notice tone="warn">{revoked}</Notice>}
       {change.warnings?.map((text) => (
-        <Notice key={text} tone="warn">
+        <Notice key={text} tone={isTrueCopyText(text) ? undefined : 'warn'}>
           {escapeLine(text)}
         </Notice>
       ))}

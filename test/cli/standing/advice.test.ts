@@ -117,6 +117,7 @@ await t.test('a use shows the old value, and its rollback the harmless alternati
   await said(/To switch back: countersign (.*)/.exec(stderr)?.[1] ?? '')
   t.equal(await valueOf('POOL'), '10')
   await said(`rollback ${String((await json(use)).result['changeId'])}`)
+  t.match(await said('history /prod/shop/'), 'POOL "12" undone (before it: "10")')
   t.match(await said(use), /allow pool --renew[^]*--title[^]*--emergency/)
   t.match(await said(`${use} --emergency --reason Overload`), 'OPEN')
 })

@@ -148,3 +148,7 @@ await t.test(
     }
   },
 )
+
+await t.test('changes --since points to history', async (t) => {
+  t.match(await terminal.cs(['changes', '--since', '1h']), { exit: 2, stderr: 'history / --since' })
+})

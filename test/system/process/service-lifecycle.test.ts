@@ -110,6 +110,7 @@ await t.test('the parts are one row of the inbox, and are withdrawn together', a
   t.equal((await run('inbox --as bob')).match(/Rename shop to store/g)?.length, 1)
   const copy = /Change (\w+) .*copy \/prod\//.exec(proposed)?.[1] ?? ''
   const approved = await run(`approve ${copy} --as bob`)
+  t.match(approved, 'Checked: The node finds')
   t.match(approved, 'unchanged in /prod/shop/, but cannot compare 1 secret')
   t.match(approved, `${copy.slice(0, 8)}  config: /prod/store`)
   t.notMatch(approved, `change ${id}`, 'with --yes, a setting takes no keys along')
