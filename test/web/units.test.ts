@@ -5,7 +5,9 @@ import { checkedCluster } from '../cli/checked-cluster.js'
 import { adoption, straggler } from '../support/adoptions.js'
 import { IncidentScene } from '../support/incident-scene.js'
 import { FakeNode } from '../support/fake-admin-node.js'
+import { json as asJson, policy, rule } from '../support/state-machine/harness.js'
 import { faultsOf, pageHarness, picture } from './browser.js'
+import { checkOnPhone, go, onPhone, shop } from './routine-harness.js'
 
 const { client, signed, propose } = await checkedCluster(t)
 
@@ -81,3 +83,24 @@ await t.test(
     t.strictSame(await faultsOf(page), [])
   },
 )
+
+await t.test('a promotion leads with the units that fail, and is no routine', async (t) => {
+  const harness = shop()
+  const promote = { from: '/prod/try/', to: '/prod/live/', stood: '1h' }
+  const rules = asJson(policy(rule('live', ['/prod/live/**'], { promote })))
+  harness.carry({ by: 'alice', kind: 'policy', set: { '/sys/policies/live': rules } }, ['bob', 'carol'])
+  const source = harness.propose({ by: 'alice', set: { '/prod/try/a': 1 } }).changeId
+  for (const person of ['bob', 'carol']) harness.approve(person, source)
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/live/a': 1 } })
+  const { page } = await onPhone(t, harness, '/key')
+  const json = adoption(3, [straggler('try-1', 'failing', 'no database')], { changeId: source })
+  await page.route(`**/changes/${source}/adoption`, (route) => route.fulfill({ json }))
+  const warning = 'Units fail with these values in /prod/try/'
+  await go(page, `/changes/${changeId}`)
+  t.match(await page.getByRole('alert').filter({ hasText: warning }).innerText(), 'no database')
+  await checkOnPhone(t, page, 'source-failure')
+  await page.getByRole('button', { name: /^Approve/ }).click()
+  await page.getByRole('dialog').getByText(warning).waitFor()
+  await go(page, '/review')
+  await page.getByText(`${warning}.`).waitFor()
+})

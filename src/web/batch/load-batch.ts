@@ -7,6 +7,7 @@ import { nodeChanges } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { readVersions, type Versions } from '../changes/previous-versions.js'
+import { readSourceUnits } from '../changes/source-failure.js'
 import { waitingShownMax } from '../find/waiting.js'
 import { fetchJson } from '../http.js'
 import type { Signer } from '../keys/signer.js'
@@ -73,10 +74,11 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
 async function withObjections(
   { changeId }: WaitingRow,
   { person, clusterId }: Signer,
-): Promise<OpenedChange & { readonly objections: readonly unknown[] }> {
+): Promise<OpenedChange & Readonly<Record<'objections' | 'sourceUnits', readonly unknown[]>>> {
   const found = valueIn(await readOpened({ changeId, clusterId }, person))
   return {
     ...found,
+    sourceUnits: await readSourceUnits(found.change),
     objections: await earlierObjections(nodeChanges, found.change, found.opened.body),
   }
 }

@@ -11,6 +11,7 @@ import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { listChanges, nodeValues, useSettled, valueIn } from '../values/node-values.js'
 import { changeIn, changePath, type OpenedChange } from './open-answer.js'
+import { SourceFailure } from './source-failure.js'
 
 export const nodeChanges: ObjectionSource = {
   history: nodeValues.history,
@@ -25,6 +26,7 @@ export const nodeChanges: ObjectionSource = {
 export function Objections({ shown }: { readonly shown: OpenedChange }) {
   return (
     <>
+      {isOpen(shown.change) && shown.change.sources !== undefined && <SourceFailure change={shown.change} />}
       <NodeWarnings change={shown.change} />
       <EarlierObjections shown={shown} />
     </>

@@ -1,0 +1,35 @@
+/** Warns that units fail with the values that a change promotes. */
+import { adoptionText, findSourceFailure } from '../../client/review/index.js'
+import type { Adoption } from '../../incidents/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import { fetchJson } from '../http.js'
+import { Notice } from '../parts/layout.js'
+import { useBeat } from '../parts/time.js'
+import { shortTimeText } from '../parts/units.js'
+import { useRefreshed } from '../values/node-values.js'
+
+const sourcesAskedMax = 20
+const refreshMs = 5000
+
+/** Leaves out the sources of which the node cannot say. */
+export async function readSourceUnits({ sources = [] }: ChangeView): Promise<readonly Adoption[]> {
+  const found: Adoption[] = []
+  for (const { changeId } of sources.slice(0, sourcesAskedMax)) {
+    const answer = await fetchJson<Adoption>(`/changes/${changeId}/adoption`)
+    if (answer.kind === 'ready') found.push(answer.value)
+  }
+  return found
+}
+
+export function SourceFailure({ change }: { readonly change: ChangeView }) {
+  const version = [change.contentDigest, useBeat(refreshMs)].join()
+  const answer = useRefreshed(() => readSourceUnits(change), version)
+  const failure = findSourceFailure({ change, sourceUnits: answer.kind === 'ready' ? answer.value : [] })
+  if (failure === undefined) return null
+  return (
+    <Notice tone="bad">
+      <strong>{failure.text}</strong>
+      {failure.units && <p>{adoptionText(failure.units, shortTimeText)}</p>}
+    </Notice>
+  )
+}
