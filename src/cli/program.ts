@@ -201,7 +201,10 @@ function asFailure(thrown: unknown, command: string): CountersignError {
     .replace(/\n/g, ' ')
     .replace(/\.$/, '')
   if (command === 'changes' && message.startsWith("unknown option '--since")) {
-    return usage("Unknown option '--since'.", 'To see what took effect in a period: `countersign history / --since 1h`.')
+    return usage(
+      "Unknown option '--since'.",
+      'To see what took effect in a period: `countersign history / --since 1h`.',
+    )
   }
   // Commander's message is `(outputHelp)` if the subcommand is missing, as in `countersign key`.
   if (message !== '(outputHelp)') return usage(`${capital(message)}.`, seeHelp)

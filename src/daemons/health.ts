@@ -70,7 +70,12 @@ export class Health {
   }
 
   /** Follows one start or reload. Yields undefined when the program becomes healthy, and a problem when it fails. */
-  async *watch({ ask, revision, signal, setUnready }: WatchOptions): AsyncGenerator<DatedProblem | undefined> {
+  async *watch({
+    ask,
+    revision,
+    signal,
+    setUnready,
+  }: WatchOptions): AsyncGenerator<DatedProblem | undefined> {
     const { pause, steadyMs } = this.#time
     const [beganMs, beganWith, startMs] = [steadyMs(), revision(), this.#patienceMs()]
     let dueMs = beganMs + startMs

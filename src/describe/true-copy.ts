@@ -1,6 +1,7 @@
 /** A node confirms a renamed service's copy among its warnings, which all versions show. It is good news, though. */
 const lead = 'The node finds each of these values unchanged in '
 
-export const trueCopyText = (folder: string, exception: string): string => `${lead}${folder}${exception}.`
+export const trueCopyText = (folder: string, exception: string): string =>
+  `${lead}${folder}${exception}.`
 
 export const isTrueCopyText = (text: string): boolean => text.startsWith(lead)

@@ -22,7 +22,12 @@ function program() {
       return Promise.resolve(checks[asked++] === '+' ? null : 'failed: secret')
     }
     const said: string[] = []
-    for await (const one of health.watch({ ask, revision: () => revision, signal: over.signal, setUnready })) {
+    for await (const one of health.watch({
+      ask,
+      revision: () => revision,
+      signal: over.signal,
+      setUnready,
+    })) {
       const verdict = one ? `${one.revision} fails since ${Number(one.since) / 1000}` : 'well'
       said.push(`${nowMs / 1000}: ${verdict}`)
     }

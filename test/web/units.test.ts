@@ -88,7 +88,10 @@ await t.test('a promotion leads with the units that fail, and is no routine', as
   const harness = shop()
   const promote = { from: '/prod/try/', to: '/prod/live/', stood: '1h' }
   const rules = asJson(policy(rule('live', ['/prod/live/**'], { promote })))
-  harness.carry({ by: 'alice', kind: 'policy', set: { '/sys/policies/live': rules } }, ['bob', 'carol'])
+  harness.carry({ by: 'alice', kind: 'policy', set: { '/sys/policies/live': rules } }, [
+    'bob',
+    'carol',
+  ])
   const source = harness.propose({ by: 'alice', set: { '/prod/try/a': 1 } }).changeId
   for (const person of ['bob', 'carol']) harness.approve(person, source)
   const { changeId } = harness.propose({ by: 'alice', set: { '/prod/live/a': 1 } })

@@ -225,7 +225,10 @@ export async function decide(
     reportDecisions(session, word, outcomes, selection.leftOut, active)
   else if (only.result instanceof CountersignError) throw only.result
   else await reportOne(decider, only.found, only.result)
-  return [...outcomes.map(({ found }) => found), ...active].map(({ change: { changeId } }) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }))
+  return [...outcomes.map(({ found }) => found), ...active].map(({ change: { changeId } }) => ({
+    changeId,
+    of: word === 'rollback' ? 'rollback' : 'change',
+  }))
 }
 
 function isSkipped({ skipsActive }: Decider, { code, details }: CountersignError): boolean {
@@ -388,7 +391,9 @@ async function checkAll(
   const check = async (found: OpenChange) => ({ found, error: await checkOne(decider, found) })
   const checked = await mapInGroups(changes, check, changesAtOnce)
   const refused = checked.flatMap(({ found, error }) =>
-    error === null || isSkipped(decider, error) || (isGathered && error.code === 'NOT_OPEN') ? [] : [{ found, error }],
+    error === null || isSkipped(decider, error) || (isGathered && error.code === 'NOT_OPEN')
+      ? []
+      : [{ found, error }],
   )
   const [first] = refused
   if (first === undefined) return
@@ -492,7 +497,8 @@ async function show(
   const only = changes.length === 1 ? first?.reviewed : undefined
   for (const found of changes) {
     output.note(decisionSheet(found, options))
-    if (word === 'rollback') output.note(await insteadOfRollbackLines(session, author.person, found))
+    if (word === 'rollback')
+      output.note(await insteadOfRollbackLines(session, author.person, found))
     const meaning = meaningOf(word, found.change)
     output.note(meaning === 'end' && earlyEndText, meaning === 'suspend' && suspensionText)
     if (only === undefined) output.note(codeLines(found.reviewed, options), '')

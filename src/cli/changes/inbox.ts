@@ -187,7 +187,11 @@ function markLines(change: WaitingListed, style: Style): string[] {
   const names = (people: readonly string[]): string => people.map(escapeLine).join(', ')
   const marks = [
     ...trialMarks(change, style),
-    ...(change.review?.isOverwritten === true ? ['was overwritten, so nothing will be rolled back; unless it is ratified, it raises an alarm'] : []),
+    ...(change.review?.isOverwritten === true
+      ? [
+          'was overwritten, so nothing will be rolled back; unless it is ratified, it raises an alarm',
+        ]
+      : []),
     ...(rejectedBy.length === 0 ? [] : [style.red(`rejected by ${names(rejectedBy)}`)]),
     ...(askedBy.length === 0 ? [] : [style.yellow(`unanswered question from ${names(askedBy)}`)]),
   ]

@@ -144,8 +144,11 @@ export function reportDecisions(
   skipped?: readonly Skipped<OpenChange>[],
   active: readonly OpenChange[] = [],
 ): void {
-  output.note(active.map((one) => `Change ${nameOf(one)} is active already, and needs no further approval.`))
-  const alreadyActive = active.length === 0 ? undefined : active.map(({ change }) => change.changeId)
+  output.note(
+    active.map((one) => `Change ${nameOf(one)} is active already, and needs no further approval.`),
+  )
+  const alreadyActive =
+    active.length === 0 ? undefined : active.map(({ change }) => change.changeId)
   const leftOut = skipped?.flatMap(({ group, why }) =>
     group.map(({ change: { changeId } }) => ({ changeId, why })),
   )

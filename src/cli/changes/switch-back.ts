@@ -1,7 +1,12 @@
 /** Says how to undo a choice without a rollback, which would suspend its standing approval. */
 import { coversOps } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { isChoice, standingIfKnown, type ComposedChange, type OpenChange } from '../../client/changes/index.js'
+import {
+  isChoice,
+  standingIfKnown,
+  type ComposedChange,
+  type OpenChange,
+} from '../../client/changes/index.js'
 import { switchBackText, type ShownDiff } from '../../client/review/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Session } from '../session.js'
@@ -26,7 +31,8 @@ export async function insteadOfRollbackLines(
   { change, rollbackWrites }: OpenChange,
 ): Promise<readonly string[]> {
   const { changeId, standing, wayBack: rollback, rollout, mayEnd = [] } = change
-  if (standing === undefined || rollback?.suspends === undefined || rollbackWrites === undefined) return []
+  if (standing === undefined || rollback?.suspends === undefined || rollbackWrites === undefined)
+    return []
   if (rollout !== undefined && rollout.state !== 'everywhere') return []
   const line = mayEnd.includes(person)
     ? `To switch back: countersign withdraw ${shortId(changeId)}${session.dirOption}`

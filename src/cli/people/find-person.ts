@@ -164,5 +164,8 @@ export function groupNamed(
 export function findSponsor(found: Governance, text: string): Person {
   const sponsor = findPerson(found, text)
   if (sponsor.kind === 'human' && sponsor.status === 'active') return sponsor
-  throw badInput(`${sponsor.id} is not an active human.`, 'Choose another sponsor: see `countersign people`.')
+  throw badInput(
+    `${sponsor.id} is not an active human.`,
+    'Choose another sponsor: see `countersign people`.',
+  )
 }

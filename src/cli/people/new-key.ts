@@ -35,7 +35,7 @@ export const keyFileOption = [
 ] as const
 
 /** Proposes an additional key for a person. The keys that `instead` returns are revoked in the same change. */
-export function proposeNewKey(
+export async function proposeNewKey(
   session: Session,
   text: string,
   options: KeySource & TextOptions,
@@ -45,7 +45,7 @@ export function proposeNewKey(
     request: FoundRequest,
   ) => readonly PersonKey[] = () => [],
 ): Promise<void> {
-  return proposeIdentity(session, options, async (found) => {
+  await proposeIdentity(session, options, async (found) => {
     const person = findPerson(found, text)
     const { id } = person
     if (person.status === 'removed') {

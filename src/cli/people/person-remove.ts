@@ -44,9 +44,16 @@ one change. The id cannot be used again. For a temporary absence use
 \`countersign person suspend\`. If they sponsor pipelines or AI agents, a second
 change gives those a new sponsor. One command approves both.`
 
-function chooseSponsor(found: Governance, leaving: Person, author: string, named: string | undefined): string | undefined {
+function chooseSponsor(
+  found: Governance,
+  leaving: Person,
+  author: string,
+  named: string | undefined,
+): string | undefined {
   if (named === undefined)
-    return author !== leaving.id && found.governed.person(author)?.kind === 'human' ? author : undefined
+    return author !== leaving.id && found.governed.person(author)?.kind === 'human'
+      ? author
+      : undefined
   const { id } = findSponsor(found, named)
   if (id !== leaving.id) return id
   throw badInput(`${id} is the person who leaves.`, 'Give --sponsor somebody who stays.')
@@ -81,9 +88,10 @@ function planOf(
     ops,
     title: `Remove ${id}`,
     remarks: [
-      ...agents.map(
-        (agent) =>
-          sponsor !== undefined ? `${id} is the sponsor of ${agent.id}. A second change hands it over to ${sponsor}. --sponsor chooses who takes over.` : `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
+      ...agents.map((agent) =>
+        sponsor !== undefined
+          ? `${id} is the sponsor of ${agent.id}. A second change hands it over to ${sponsor}. --sponsor chooses who takes over.`
+          : `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
       ),
       ...kept.map(
         ({ name }) =>

@@ -141,9 +141,14 @@ export async function proposeIdentity(
     losers: [...new Set(first.ops.flatMap((op) => whoLosesRights(found.governed, op as Op)))],
   })
   // `approve` signs in the given order, so the renewals take effect first.
-  const ids = [...renewals.flatMap((one) => one.changeId ?? []), changeId, ...(further?.changeIds ?? [])]
+  const ids = [
+    ...renewals.flatMap((one) => one.changeId ?? []),
+    changeId,
+    ...(further?.changeIds ?? []),
+  ]
   if (ids.length > 1) output.note(approveAllLine(session, ids))
-  if (output.json) output.result({ ...json, ...further?.json, renewals: renewalsJson(renewals) }, () => [])
+  if (output.json)
+    output.result({ ...json, ...further?.json, renewals: renewalsJson(renewals) }, () => [])
   return changeId
 }
 

@@ -177,7 +177,10 @@ export function nodeWarningLines(
   const said = new Set(readReport(risk)?.findings.map(startWarningOf))
   const warnings = (view?.warnings ?? [])
     .filter((text) => !said.has(text))
-    .map((text) => `${isTrueCopyText(text) ? 'Checked' : style.yellow('warning')}: ${escapeLine(text)}`)
+    .map(
+      (text) =>
+        `${isTrueCopyText(text) ? 'Checked' : style.yellow('warning')}: ${escapeLine(text)}`,
+    )
   const timing = view && timingText(view)
   return timing === undefined ? warnings : [`Timing: ${timing}`, ...warnings]
 }

@@ -309,7 +309,9 @@ export function ratificationText(
       return style.red(`was not ratified by ${when} and could not be rolled back (UNRATIFIED)`)
     case 'open':
       if (isOverwritten === true) {
-        return style.yellow(`was overwritten, so nothing will be rolled back; ratify it${when === '' ? '' : ` by ${when}`}, or it raises an alarm`)
+        return style.yellow(
+          `was overwritten, so nothing will be rolled back; ratify it${when === '' ? '' : ` by ${when}`}, or it raises an alarm`,
+        )
       }
       return until === undefined
         ? style.yellow('must be ratified, or it will be rolled back; the time limit starts now')

@@ -103,7 +103,10 @@ function factLines(cell: ServiceCell): Lines {
 function renewalLines({ switches }: ServiceCell, nowMs: number): Lines {
   return switches.map((one) => {
     const [name, warning] = [escapeLine(one.name), switchWarning(one, nowMs)]
-    return warning !== undefined && fact('warning', `${name} ${warning}. To renew it: countersign allow ${name} --renew`)
+    return (
+      warning !== undefined &&
+      fact('warning', `${name} ${warning}. To renew it: countersign allow ${name} --renew`)
+    )
   })
 }
 

@@ -229,7 +229,14 @@ export {
   shownCounts,
   shownState,
 } from './change-state.js'
-export { endText, keptText, standingStateText, standingWarning, switchBackText, switchWarning } from './standing-state.js'
+export {
+  endText,
+  keptText,
+  standingStateText,
+  standingWarning,
+  switchBackText,
+  switchWarning,
+} from './standing-state.js'
 export { findSourceFailure, stoodSentences } from './source-texts.js'
 export { whyRulesApply } from './why-rules-apply.js'
 export { currentFiles, type CurrentFile } from './files/current-files.js'

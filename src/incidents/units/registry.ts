@@ -231,7 +231,10 @@ export class UnitRegistry {
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
     const entry = heard(known, report, { run, ...arrival }, { now, tick })
     // A relay passes these labels on at once. They leave `changedAt` alone, which decides between the reports of a unit.
-    const isNews = known !== undefined && (hasDrifted(known.report) !== hasDrifted(report) || whyUnready(known.report) !== whyUnready(report))
+    const isNews =
+      known !== undefined &&
+      (hasDrifted(known.report) !== hasDrifted(report) ||
+        whyUnready(known.report) !== whyUnready(report))
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
       Object.assign(known, entry)

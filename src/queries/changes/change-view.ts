@@ -364,7 +364,11 @@ function isOverwritten(state: State, change: ChangeRow): boolean {
   const activation = state.activationOf(change)
   return (
     activation !== undefined &&
-    change.paths.every((path) => !stillRestsOn(state, activation, path) && findTemporaryBefore(state, path, Infinity) === undefined) &&
+    change.paths.every(
+      (path) =>
+        !stillRestsOn(state, activation, path) &&
+        findTemporaryBefore(state, path, Infinity) === undefined,
+    ) &&
     findUnsettledOver(state, change).length === 0
   )
 }

@@ -132,7 +132,13 @@ function* cellOf(
   const waiting = activity.waiting.under(reads)
   const temporary = activity.temporary.under(reads)
   // The list is cut short, which must not hide a switch that needs a renewal.
-  const standing = activity.standing.under(reads).toSorted((a, b) => Number(a.state === 'in-force') - Number(b.state === 'in-force') || a.document.until - b.document.until)
+  const standing = activity.standing
+    .under(reads)
+    .toSorted(
+      (a, b) =>
+        Number(a.state === 'in-force') - Number(b.state === 'in-force') ||
+        a.document.until - b.document.until,
+    )
   const source = isRestricted ? undefined : yield* compareWithSource(scene, row, member)
   const health = isRestricted
     ? 'restricted'

@@ -183,7 +183,13 @@ function changeRow(reads: ConfigReads, change: ChangeOutline): ChangeRow {
     rejectedBy: change.rejectedBy,
     missing: explanation === undefined ? [] : missingApprovals(explanation),
     ratification:
-      review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review), ...(review.isOverwritten === true && { isOverwritten: true }) },
+      review === undefined
+        ? null
+        : {
+            by: review.floor.by,
+            missing: missingApprovals(review),
+            ...(review.isOverwritten === true && { isOverwritten: true }),
+          },
     checks: isOpen(change) ? (change.checks ?? []) : [],
     ...(isOpen(change) && change.trials && { trials: change.trials }),
     risk: riskRow(change),

@@ -187,7 +187,8 @@ export function Deadline({
   if (review?.state === 'open' && review.until !== undefined) {
     return (
       <Due at={review.until} isLoss>
-        {review.isOverwritten === true ? 'Overwritten since. Raises an alarm' : 'Rolled back'} <Age ms={review.until} /> unless it is ratified
+        {review.isOverwritten === true ? 'Overwritten since. Raises an alarm' : 'Rolled back'}{' '}
+        <Age ms={review.until} /> unless it is ratified
       </Due>
     )
   }

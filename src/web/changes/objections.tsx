@@ -26,7 +26,9 @@ export const nodeChanges: ObjectionSource = {
 export function Objections({ shown }: { readonly shown: OpenedChange }) {
   return (
     <>
-      {isOpen(shown.change) && shown.change.sources !== undefined && <SourceFailure change={shown.change} />}
+      {isOpen(shown.change) && shown.change.sources !== undefined && (
+        <SourceFailure change={shown.change} />
+      )}
       <NodeWarnings change={shown.change} />
       <EarlierObjections shown={shown} />
     </>

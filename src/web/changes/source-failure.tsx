@@ -24,7 +24,10 @@ export async function readSourceUnits({ sources = [] }: ChangeView): Promise<rea
 export function SourceFailure({ change }: { readonly change: ChangeView }) {
   const version = [change.contentDigest, useBeat(refreshMs)].join()
   const answer = useRefreshed(() => readSourceUnits(change), version)
-  const failure = findSourceFailure({ change, sourceUnits: answer.kind === 'ready' ? answer.value : [] })
+  const failure = findSourceFailure({
+    change,
+    sourceUnits: answer.kind === 'ready' ? answer.value : [],
+  })
   if (failure === undefined) return null
   return (
     <Notice tone="bad">

@@ -73,10 +73,13 @@ function Renewals({ person }: { readonly person: string }) {
     const { name, people, approvers, maySuspend } = view
     const warning = standingWarning(view, Date.now())
     const isOwn = [people, approvers, maySuspend].some((ids) => ids.includes(person))
-    return isOwn && warning !== undefined && (
-      <Notice key={name} tone="warn">
-        {warning} To renew it: <code>countersign allow {name} --renew</code>
-      </Notice>
+    return (
+      isOwn &&
+      warning !== undefined && (
+        <Notice key={name} tone="warn">
+          {warning} To renew it: <code>countersign allow {name} --renew</code>
+        </Notice>
+      )
     )
   })
 }

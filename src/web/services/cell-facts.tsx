@@ -114,7 +114,8 @@ export function CellFacts({ name, cell, isBrief = false }: Props) {
 }
 
 function SwitchTag({ of: one }: { readonly of: ServiceSwitch }) {
-  const text = one.state === 'in-force' ? switchWarning(one, Date.now()) : one.state.replace('-', ' ')
+  const text =
+    one.state === 'in-force' ? switchWarning(one, Date.now()) : one.state.replace('-', ' ')
   return text === undefined ? null : <span class="tag warn">{text}</span>
 }
 

@@ -75,7 +75,7 @@ const waiver = message(() => v1.Waiver, {
 const reviewState = {
   state: named('review.state', word('open', 'overdue', 'ratified')),
   until: optional(uint64),
-  isOverwritten: optional(bool),
+  isOverwritten: optional(flag),
 }
 
 const reviewSummary = message(() => v1.Review, reviewState) satisfies Converts<ReviewSummary>

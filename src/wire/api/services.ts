@@ -41,7 +41,8 @@ const state = word<UnitState>(
   'drifted',
   'behind',
   'updating',
-  'unready', 'starting',
+  'unready',
+  'starting',
   'healthy',
   'unreporting',
 )

@@ -128,23 +128,28 @@ await t.test('one reason rejects several; each short code is held against them',
   t.match(result, { changes: [{ changeId: ids[0] }, { changeId: ids[1] }] })
 })
 
-await t.test('a change that colleagues have made active fails only if it is named alone', async (t) => {
-  const early = await propose('early', '/prod/early=1')
-  const raced = await propose('raced', '/prod/raced=1')
-  const open = await propose('open', '/prod/open=1')
-  await json(`approve ${early} ${raced} --as bob`)
-  await json(`approve ${early} --as carol`)
-  const overtaken: typeof client = {
-    ...client,
-    async decide(...given) {
-      await json(`approve ${raced} --as carol --comment elsewhere`)
-      return client.decide(...given)
-    },
-  }
-  const ran = await cs(`approve ${early} ${raced} ${open} --as bob --json --yes`, { client: overtaken })
-  t.match(ran.json.result, { changes: [{ changeId: open }], alreadyActive: [early, raced] })
-  const asked = await cs(`approve ${early} ${open} --as carol`, { answers: ['y'] })
-  t.match(asked, { exit: 0, stdout: `${open}  ACTIVE`, stderr: '"early" is active already' })
-  t.equal((await cs(`approve ${early} --as bob --yes`)).exit, 4)
-  t.equal((await cs(`reject ${early} ${open} --as bob --reason late --yes`)).exit, 4)
-})
+await t.test(
+  'a change that colleagues have made active fails only if it is named alone',
+  async (t) => {
+    const early = await propose('early', '/prod/early=1')
+    const raced = await propose('raced', '/prod/raced=1')
+    const open = await propose('open', '/prod/open=1')
+    await json(`approve ${early} ${raced} --as bob`)
+    await json(`approve ${early} --as carol`)
+    const overtaken: typeof client = {
+      ...client,
+      async decide(...given) {
+        await json(`approve ${raced} --as carol --comment elsewhere`)
+        return client.decide(...given)
+      },
+    }
+    const ran = await cs(`approve ${early} ${raced} ${open} --as bob --json --yes`, {
+      client: overtaken,
+    })
+    t.match(ran.json.result, { changes: [{ changeId: open }], alreadyActive: [early, raced] })
+    const asked = await cs(`approve ${early} ${open} --as carol`, { answers: ['y'] })
+    t.match(asked, { exit: 0, stdout: `${open}  ACTIVE`, stderr: '"early" is active already' })
+    t.equal((await cs(`approve ${early} --as bob --yes`)).exit, 4)
+    t.equal((await cs(`reject ${early} ${open} --as bob --reason late --yes`)).exit, 4)
+  },
+)

@@ -108,11 +108,14 @@ await t.test('a use shows the old value, and its rollback the harmless alternati
   const use = 'propose --set /prod/shop/POOL=12'
   const text = await said(use)
   t.match(text, /"12"\n +was "10"[^]*takes effect at once/)
-  const { stderr } = await run(['rollback', /rollback (\w{8})\n/.exec(text)?.[1] ?? '', '--as=alice'], {
-    workingDirectory: t.testdirName,
-    client,
-    answers: ['n'],
-  })
+  const { stderr } = await run(
+    ['rollback', /rollback (\w{8})\n/.exec(text)?.[1] ?? '', '--as=alice'],
+    {
+      workingDirectory: t.testdirName,
+      client,
+      answers: ['n'],
+    },
+  )
   t.match(stderr, /suspends these standing approvals[^]*suspends nothing/)
   await said(/To switch back: countersign (.*)/.exec(stderr)?.[1] ?? '')
   t.equal(await valueOf('POOL'), '10')

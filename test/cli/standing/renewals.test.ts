@@ -105,7 +105,10 @@ await t.test('only those that expire soon are renewed', async (t) => {
   t.match(await said('inbox'), 'Nothing waits')
 })
 
-for (const [option, sponsor] of [['', 'alice'], [' --sponsor dave', 'dave']] as const) {
+for (const [option, sponsor] of [
+  ['', 'alice'],
+  [' --sponsor dave', 'dave'],
+] as const) {
   await t.test(`the removal of a sponsor hands the agent over to ${sponsor}`, async (t) => {
     const { approve, carry, cs, json, said } = await withSwitches(t)
     await carry('person sponsor agent carol')

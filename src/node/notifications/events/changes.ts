@@ -247,7 +247,10 @@ function ratificationStepsOf(
       type: 'ratification.expiring',
       at: reminderAt(activatedAt, until, nowMs),
       word: (name, subject) => ({
-        sentence: review.isOverwritten === true ? say`${name} was overwritten, but raises an alarm at ${timeOf(until)} unless it is ratified.` : say`${name} is rolled back at ${timeOf(until)} unless it is ratified.`,
+        sentence:
+          review.isOverwritten === true
+            ? say`${name} was overwritten, but raises an alarm at ${timeOf(until)} unless it is ratified.`
+            : say`${name} is rolled back at ${timeOf(until)} unless it is ratified.`,
         data: data(subject),
         to: [...subject.authors, ...neededPeople(subject)],
       }),
