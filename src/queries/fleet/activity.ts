@@ -75,7 +75,7 @@ export function* gatherActivity(
     const { holds = [] } = yield* paced(() => temporaryFacts(current(), change))
     yield* activity.temporary.add({ changeId, title, end }, holds)
   }
-  for (const view of standing.filter(({ state }) => state !== 'expired')) {
+  for (const view of standing) {
     yield* activity.standing.add(view, pathsOfStanding(view.document))
     yield 0
   }

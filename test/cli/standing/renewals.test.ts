@@ -120,7 +120,10 @@ for (const [option, sponsor] of [
     await approve(approveLine(stderr))
     t.match(await said('get /sys/people/carol'), 'removed')
     t.match(await said('get /sys/people/agent'), sponsor)
-    t.match(await said('propose --as agent --title Next --set /staging/shop/tag=2'), 'OPEN')
+    t.match(
+      await said('propose --as agent --model none --title Next --set /staging/shop/tag=2'),
+      'OPEN',
+    )
     t.match(await said('allow'), renewed)
   })
 }

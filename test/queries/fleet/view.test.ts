@@ -218,3 +218,34 @@ await t.test('long lists are cut with trouble first, and the rest is counted', (
   t.strictSame([cell?.waiting.length, cell?.counts.waiting], [cellItemsMax, cellItemsMax + 1])
   t.end()
 })
+
+await t.test('a restricted source does not tell whether it equals an open value', (t) => {
+  const scene = new FleetScene()
+  scene.describe('shop', '/prod/shop/**', '/staging/shop/**')
+  scene.write({ '/staging/shop/a': 1, '/staging/shop/closed/a': 'canary' })
+  scene.set({ 'shop/a': 1, 'shop/closed/a': 1 })
+  const readers = {
+    paths: ['/staging/shop/closed/**'],
+    people: ['alice', 'bob', 'carol'],
+    groups: [],
+  }
+  scene.harness.carry(
+    { by: 'alice', kind: 'policy', set: { '/sys/readers/closed': json(readers) } },
+    ['bob', 'carol'],
+  )
+  t.equal(scene.cell().source?.differing, 1)
+  scene.reads = publicReads(scene.harness.machine.reads)
+  t.equal(scene.cell().source?.differing, 0)
+  t.notMatch(JSON.stringify(scene.service()), 'canary')
+  t.end()
+})
+
+await t.test('a unit with several reporters counts once, and none hides its problem', (t) => {
+  const scene = new FleetScene()
+  scene.set({ 'shop/a': 1 })
+  scene.start('one', { signer: 'edge-1' })
+  scene.start('one', { problem: { kind: 'failing', revision: 1, since: 1 } })
+  scene.start('one', { signer: 'edge-2' })
+  t.strictSame(scene.cell().states, { failing: 1 })
+  t.end()
+})

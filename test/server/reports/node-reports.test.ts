@@ -118,6 +118,21 @@ await t.test('every node hears a signed report, and counts it for the change', a
   await until(() => atOnce(b.units()).every((one) => one.problem?.kind === 'silent'))
 })
 
+await t.test('a failed check of a start is no failure, and is told only to readers', async (t) => {
+  const { a, b, until, signed } = twoNodes()
+  const labels = [{ name: 'countersign/unready', value: 'timed out' }]
+  const units = [unit('slow', { revision: revision - 1, labels })]
+  await (await clientOf(t, a)).report(signed('bob', { units }))
+  await until(() => atOnce(b.units()).length === 1)
+  const reasons = { alice: 'it is starting, and its last health check timed out', bob: undefined }
+  for (const [person, why] of Object.entries(reasons)) {
+    const client = await clientOf(t, b, person)
+    const [seen] = (await client.adoption({ changeIds: [changeId] }, { local: true })).value
+    t.hasStrict(seen, { failed: 0, states: { pending: 1 } })
+    t.equal(seen?.stragglers[0]?.why, why)
+  }
+})
+
 await t.test('a report that proves nothing is refused, and says why', async (t) => {
   const { a, b, clock, signed } = twoNodes()
   const client = await clientOf(t, a)
