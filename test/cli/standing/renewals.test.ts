@@ -121,7 +121,7 @@ for (const [option, sponsor] of [
     t.match(await said('get /sys/people/carol'), 'removed')
     t.match(await said('get /sys/people/agent'), sponsor)
     t.match(
-      await said('propose --as agent --model none --title Next --set /staging/shop/tag=2'),
+      await said('propose --as agent --model none --title Next --set /prod/shop/tag=2'),
       'OPEN',
     )
     t.match(await said('allow'), renewed)
