@@ -222,7 +222,8 @@ await t.test('long lists are cut with trouble first, and the rest is counted', (
 await t.test('a restricted source does not tell whether it equals an open value', (t) => {
   const scene = new FleetScene()
   scene.describe('shop', '/prod/shop/**', '/staging/shop/**')
-  scene.write({ '/staging/shop/a': 1, '/staging/shop/closed/a': 'canary' })
+  scene.write({ '/staging/shop/a': 1 })
+  scene.write({ '/staging/shop/closed/a': 'canary' })
   scene.set({ 'shop/a': 1, 'shop/closed/a': 1 })
   const readers = {
     paths: ['/staging/shop/closed/**'],
