@@ -3,6 +3,7 @@ import type { Place, Scalar } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding, Severity } from '../subject.js'
 import { hasAny, wordSet, type ChangedField } from './changed-fields.js'
+import { holdsCredentials } from './credentials.js'
 import { randomRuns } from './random-text.js'
 import { isIndirect, isStoredElsewhere, withoutReferences } from './references.js'
 
@@ -30,6 +31,8 @@ export function findSecret(
   if (isNamedSecret(field) && texts.some(canBeSecret)) {
     return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')
   }
+  if (texts.some((text) => holdsCredentials(field.name, text)))
+    return secretAt(field, 'security.secret', 'high', 'looks like credentials in plain text')
   // Documents under /sys/ contain public keys and signatures, which look random.
   if (field.path.startsWith('/sys/') || isPublic(field)) return null
   const runs = texts.flatMap((text) => randomRuns(withoutReferences(text)))

@@ -140,3 +140,89 @@ await t.test('references, placeholders and empty values stand for a secret', asy
   const real: readonly Json[] = [...secrets, ...addresses, secret, 123456, ['', secret]]
   t.same(real.filter(standsForSecret), [])
 })
+
+/** Gives each variable as a setting, and as a field of one. */
+const settingsOf = (lines: readonly string[]): readonly Place[] =>
+  lines.flatMap((line): Place[] => {
+    const [name = '', value = ''] = line.split(/=(.*)/)
+    return [
+      [`/prod/shop/${name}`, value],
+      ['/prod/shop/web', { [name]: value }],
+    ]
+  })
+
+await t.test(
+  'credentials under other names are sealed and reported, but not refused',
+  async (t) => {
+    const places = settingsOf([
+      `WEB_AUTH=admin:${secret}`,
+      'AUTH=admin:admin',
+      'AUTH=ann:hunter2',
+      'AUTH=ann:p@ss,w0rd!',
+      'basicAuth=ann:sunshine',
+      'SMTP_LOGIN=ann@example.com:sunshine',
+      `CREDS_2=ann:${secret}`,
+      `USERS=ann:${secret},ben:${secret}`,
+      `REDIS_AUTH=${secret}`,
+      'auth=YW5uOnN1bnNoaW5l',
+      `AUTH_HEADER=Bearer ${secret}`,
+      'UPSTREAM=Basic YW5uOnN1bnNoaW5l',
+      'DSN=shop:sunshine@db:5432/shop',
+      'DB_URL=jdbc:oracle:thin:shop/sunshine@//db:1521/shop',
+      'SENTRY_DSN=https://0a1b2c3d0a1b2c3d@errors.example/1',
+    ])
+    t.same(
+      where(places, (...place) => !isSealed(...place)),
+      [],
+    )
+    t.same(
+      where(places, (...place) => !isReported(...place)),
+      [],
+    )
+    t.same(
+      where(
+        places,
+        (path, value) => !JSON.stringify(maskedValue(path, value)).includes('(secret)'),
+      ),
+      [],
+    )
+    t.same(where(places, isRefused), [])
+  },
+)
+
+await t.test('modes, addresses and images under those names stay plain', async (t) => {
+  const values = [
+    'none',
+    'basic',
+    'scram-sha-256',
+    'OAuth2Bearer',
+    'auth:8080',
+    'admin:8080',
+    'sso.example:8443/check',
+    'a:8080,b:8080',
+    'https://sso.example/login',
+    'keycloak:24.0.1',
+    'auth:latest',
+    'auth:16-alpine',
+    'acme/auth:edge',
+    'admin:${PASSWORD}',
+    'Bearer ${TOKEN}',
+    'Basic authentication',
+    'vault:shop/auth1',
+    'ann@example.com',
+  ]
+  const places = settingsOf([
+    ...values.flatMap((value) => [`AUTH=${value}`, `LOGIN=${value}`]),
+    'AUTH=oidc:google',
+    'AUTH_IMAGE=auth:rc1b2',
+    'AUTH_SCOPE=user:email',
+    'USER=1000:1000',
+    'USER=www-data:www-data',
+    'ADMIN=mailto:anna@example.com',
+    'DSN=mysql:host=db;dbname=shop',
+    'DB_URL=postgres://shop@db/shop',
+    'DB_URL=jdbc:oracle:thin:@db:1521',
+  ])
+  t.same(where(places, isSealed), [])
+  t.same(where(places, isReported), [])
+})
