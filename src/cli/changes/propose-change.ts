@@ -78,7 +78,6 @@ export async function proposeChange(
     switchBack: () => switchBackLine(session, agreed),
   })
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
-  session.output.note(await rotationLines(client, message.body))
   return [{ changeId: message.body.changeId, of: 'change' }]
 }
 
@@ -168,6 +167,7 @@ async function confirmUnchanged(
       ...nodeWarningLines(preview, style, preview?.risk),
       ...(isAtOnce ? [] : riskLines(preview, reviewed, output)),
       ...(shown.remarks ?? []).map(style.yellow),
+      ...(await rotationLines(client, reviewed.body, reviewed.diff, preview)).map(style.yellow),
       ...useLines(shown.use, reviewed.body).map(style.bold),
       ...droppedLines(shown, style),
       ...(news.length === 0 ? [] : ['', ...news]),

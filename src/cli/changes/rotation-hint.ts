@@ -1,26 +1,37 @@
-/** Tells the author of a new secret that a rollback would bring the old one back. */
+/** Tells the author of a new secret, before they sign, what becomes of the value that it replaces. */
 import { hasFeature, type ProposeBody } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { readLevel, type CountersignClient } from '../../client/index.js'
+import { readLevel, type CountersignClient, type Preview } from '../../client/index.js'
+import type { DiffView } from '../../queries/index.js'
+import { namesOf } from '../present/diff.js'
 
-/** It names `revise`, which also serves after a command that has no `--rollback`. */
+/** The hint names `revise`, which also serves after a command that has no `--rollback`. */
 export async function rotationLines(
   client: CountersignClient,
   body: ProposeBody,
+  diff: readonly DiffView[],
+  preview: Preview | undefined,
 ): Promise<readonly string[]> {
-  const replacesSecret = body.ops.some(
-    (op, at) => 'sealed' in op && body.base[at]?.modRevision !== 0,
-  )
-  if (!replacesSecret || body.kind !== 'config' || body.rollback !== undefined) return []
-  // The change is proposed already, so a failed read must not fail the command.
-  const [change, level = 0] = await Promise.all([
-    client.getChange(body.changeId),
-    readLevel(client),
-  ]).catch(() => [] as const)
-  if (change?.value.wayBack?.state !== 'planned') return []
-  if (body.stages !== undefined && !hasFeature(level, 'rotations')) return []
-  return [
+  const replaced = diff.filter(({ before, after }) => before && after?.kind === 'sealed')
+  if (replaced.length === 0) return []
+  const plain = replaced.flatMap(({ path, before }) => (before?.kind === 'sealed' ? [] : path))
+  const history = `The old plain text of ${namesOf(plain)} stays readable in the history for ever. If it was a real secret, seal a new one, and revoke the old one.`
+  const rollback = [
     'This replaces a secret, and a rollback would bring the old one back.',
-    `  If the old one will stop working: countersign revise ${shortId(body.changeId)} --rollback none`,
+    `  If the old one will stop working, run this right after proposing: countersign revise ${shortId(body.changeId)} --rollback none`,
   ]
+  return [
+    ...(plain.length > 0 ? [history] : []),
+    ...((await canDropRollback(client, body, preview)) ? rollback : []),
+  ]
+}
+
+async function canDropRollback(
+  client: CountersignClient,
+  body: ProposeBody,
+  preview: Preview | undefined,
+): Promise<boolean> {
+  if (body.kind !== 'config' || body.rollback !== undefined) return false
+  if (preview !== undefined && preview.wayBack?.state !== 'planned') return false
+  return body.stages === undefined || hasFeature(await readLevel(client), 'rotations')
 }

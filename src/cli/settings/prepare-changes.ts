@@ -15,6 +15,7 @@ import {
   type ChangeRequest,
 } from '../../client/changes/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
+import { rotationLines } from '../changes/rotation-hint.js'
 import { joinStages, type PromptedChange } from '../present/review.js'
 import { gistIn } from '../present/risk.js'
 import { nodeWarningLines } from '../present/rollout.js'
@@ -204,6 +205,7 @@ export async function prepareChanges(
         ...marks.map((line) => `${remarkStyle.yellow('warning')}: ${escapeLine(line)}`),
         ...joinStages(terms).map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
         ...nodeWarningLines(preview, remarkStyle, risk),
+        ...(await rotationLines(client, message.body, written, preview)).map(remarkStyle.yellow),
       ],
     })
   }

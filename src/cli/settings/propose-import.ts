@@ -29,7 +29,6 @@ import {
   type ImportProgress,
   type ProposedChange,
 } from './import-report.js'
-import { rotationLines } from '../changes/rotation-hint.js'
 import type { ImportTask } from './import-task.js'
 import { leftOutText } from './placing-options.js'
 import type { PreparedChange } from './prepare-changes.js'
@@ -96,7 +95,6 @@ export async function proposeImport(
   const trials = await addTrials(output, client, prepared, done.changes)
   output.result(result(), () => [done.changes.length === 0 && nothing, doneLines(done)])
   output.note(trials, approvalLines(done))
-  for (const { message } of prepared) output.note(await rotationLines(client, message.body))
   return plan
 }
 
