@@ -7,7 +7,7 @@ import { auditedDays, hostileTitle, period, ticket } from '../support/state-mach
 import { downloaded, faultsOf, pageHarness, picture } from './browser.js'
 import { serve } from './serve-harness.js'
 
-await t.test('three files that an auditor verifies', async (t) => {
+await t.test('four files that an auditor verifies', async (t) => {
   const { harness } = auditedDays()
   const node = new FakeNode()
   node.machine = harness.machine
@@ -39,6 +39,7 @@ await t.test('three files that an auditor verifies', async (t) => {
   const folder = t.testdir()
   const report = await downloaded(page, 'Page to print', folder)
   await downloaded(page, 'List for a spreadsheet', folder)
+  await downloaded(page, 'Old and new values', folder)
   await downloaded(page, 'Proof and receipts', folder)
   const { verdict, evidence } = await verifyEvidence(folder, harness.trust)
   t.equal(verdict, 'valid')

@@ -67,8 +67,9 @@ Each line has the index and hash of its leaf, and a hash chain over all leaves
 so far. This lets a collector detect gaps. --check names the first line that is
 missing or altered, and exits with 9 (EXPORT_ALTERED).
 
---evidence writes changes.csv, report.html and proof.jsonl instead. An auditor
-checks them offline: countersign audit verify FOLDER --genesis genesis.json`
+--evidence writes changes.csv, differences.csv, report.html and proof.jsonl
+instead. An auditor checks them offline:
+  countersign audit verify FOLDER --genesis genesis.json`
 
 async function write(session: Session, place: string | undefined, options: Options): Promise<void> {
   const { output, environment, resolve } = session

@@ -102,7 +102,7 @@ async function sourceOf(session: Session, place: string | undefined): Promise<Ev
   }
 }
 
-/** Returns the folder if `name` is one, or is one of the three files of evidence. */
+/** Returns the folder if `name` is one, or is one of the files of evidence. */
 export function evidenceFolderAt({ resolve }: Session, name: string): string | null {
   const isOwn = Object.values<string>(evidenceFiles).includes(path.basename(name))
   if (isOwn) return path.dirname(name)

@@ -5,6 +5,7 @@ import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { worstVerdict, type Finding } from '../../audit/index.js'
 import type { Trust } from '../../audit/receipt/index.js'
+import { exists } from '../../base/durable-files.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, outputFailure, readFailure } from '../../base/failures.js'
 import { streamLines } from '../../base/text.js'
@@ -14,6 +15,7 @@ import {
   buildName,
   checkProofLines,
   csvLines,
+  differenceCsvLines,
   evidenceFiles,
   finding,
   isUnder,
@@ -23,7 +25,7 @@ import {
 } from '../evidence/index.js'
 
 /**
- * Writes the proof, verifies it as an auditor would, and derives the other two files from it. Leaves no file behind if
+ * Writes the proof, verifies it as an auditor would, and derives the other files from it. Leaves no file behind if
  * it throws or the proof is invalid. Throws INPUT_INVALID, and what `lines` throws.
  */
 export async function writeEvidence(
@@ -40,6 +42,7 @@ export async function writeEvidence(
     const check = await checkProofLines(linesIn(fileOf('proof')), trust)
     if (check.evidence === null || check.verdict === 'invalid') return check
     await pipeline(csvLines(check.evidence), createWriteStream(fileOf('csv')))
+    await pipeline(differenceCsvLines(check.evidence), createWriteStream(fileOf('differences')))
     await pipeline(reportLines(check.evidence), createWriteStream(fileOf('report')))
     isKept = true
     return check
@@ -98,8 +101,17 @@ export async function verifyEvidence(
       reportLines(evidence),
       evidence,
     ),
+    await checkDifferences(folder, evidence),
   ]
   return { ...check, findings, verdict: worstVerdict(findings) }
+}
+
+/** Earlier releases did not write this file, and the list is complete without it. */
+async function checkDifferences(folder: string, evidence: Evidence): Promise<Finding<string>> {
+  const name = evidenceFiles.differences
+  const file = path.join(folder, name)
+  if (await exists(file)) return compare('values', file, differenceCsvLines(evidence), evidence)
+  return finding('values', 'valid', `the folder has no ${name}. A new export would have it`)
 }
 
 function checkAsked({ scope }: Evidence, reached: number, asked: Asked): Finding<string>[] {

@@ -252,10 +252,10 @@ async function readRows(
     if (fault !== null) {
       faults.push(finding('receipts', fault[0], `change ${shortId(write.changeId)}: ${fault[1]}`))
     }
-    // The row of a rollback has no difference, because released builds must derive the same list.
-    const end =
-      receipt && fault === null && write.event === 'end' ? provenRollback(receipt, log.trust) : null
-    rows.push(maker.rowOf(write, fault?.[0] === 'invalid' ? null : receipt, end))
+    const isUndoing = write.event === 'end' || write.event === 'rollback'
+    const undone =
+      receipt && fault === null && isUndoing ? provenRollback(receipt, log.trust) : null
+    rows.push(maker.rowOf(write, fault?.[0] === 'invalid' ? null : receipt, undone))
   }
   if ((await next()) !== null) {
     faults.push(finding('receipts', 'invalid', 'the proof has more receipts than rows'))

@@ -75,3 +75,12 @@ export function* csvLines({ rows, hasReasons }: Evidence): Generator<string> {
   yield `\uFEFF${lineOf(shown.map(([name]) => name))}`
   for (const row of rows) yield lineOf(shown.map(([, cell]) => cell(row)))
 }
+
+/** Yields a line for each path of each row. It is a file of its own, because released builds must derive the same list. */
+export function* differenceCsvLines({ rows }: Evidence): Generator<string> {
+  yield `\uFEFF${lineOf(['change', 'event', 'effective_at', 'path', 'before', 'after'])}`
+  for (const { changeId, event, at, writes } of rows) {
+    for (const { path, before, after } of writes)
+      yield lineOf([change(changeId), event, time(at), asText(path), asText(before), asText(after)])
+  }
+}

@@ -1,6 +1,6 @@
 /** Evidence for an auditor: the changes of a period with the proof that none is missing. Terminal and page share it. */
 export { checkProofLines, finding, type Evidence, type EvidenceCheck } from './check-proof.js'
-export { csvLines } from './csv.js'
+export { csvLines, differenceCsvLines } from './csv.js'
 export { isWithoutReceipt, proofLines, type EvidenceSource } from './make-proof.js'
 export { omissionTexts, omittedFrom } from './omissions.js'
 export { buildName, evidenceFiles } from './proof-format.js'

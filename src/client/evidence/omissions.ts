@@ -27,6 +27,6 @@ export function omissionTexts(evidence: Evidence): readonly string[] {
     deployments > 0 &&
       `This prefix leaves out ${counted(deployments, 'write')} of deployments in the period. To list deployments, export again with --prefix ${deploymentsPrefix}, or with / for everything.`,
     differences > 0 &&
-      `The difference is shortened in ${counted(differences, 'row')}. ${evidenceFiles.csv} names all paths, and ${evidenceFiles.proof} has the signed changes. To read one in full, run: countersign show ID --verbose`,
+      `The list sums up the difference in ${counted(differences, 'row')}. The whole values are in ${evidenceFiles.differences}.`,
   ].filter((text) => text !== false)
 }

@@ -13,6 +13,7 @@ export const evidenceFormat = 'countersign.evidence.v1'
 
 export const evidenceFiles = {
   csv: 'changes.csv',
+  differences: 'differences.csv',
   report: 'report.html',
   proof: 'proof.jsonl',
 } as const

@@ -6,6 +6,7 @@ import { differenceLine, escapeLine, writtenAt, type WrittenContent } from '../r
 import type { Write } from './period-writes.js'
 import { openParts } from '../signed-content.js'
 import type { StandingRow } from './standing-approvals.js'
+import { WholeDifferences, type PathWrite, type WholeDifference } from './whole-differences.js'
 
 /** Characters of a value, as JSON. Exceeded: the next row lacks it as the old value. See docs/limits.md#evidence. */
 const rememberedLengthMax = 2048
@@ -25,6 +26,7 @@ export interface Row extends Pick<
   /** The reason given for the change. For other events, the reason of those who asked for them. */
   readonly reason: string
   readonly difference: string
+  readonly writes: readonly WholeDifference[]
   readonly author: string
   /** The proposers of earlier revisions, sponsors, and the people who requested the change. */
   readonly otherAuthors: readonly string[]
@@ -54,15 +56,11 @@ interface Activated {
   readonly counted: readonly { readonly person: string }[]
 }
 
-interface PathWrite {
-  readonly path: string
-  readonly content: WrittenContent
-  readonly previousModRevision: number | undefined
-}
-
 export class RowMaker {
   /** The latest listed value of each path. A receipt has no old values, so they are known only within the list. */
   readonly #values = new Map<string, { revision: number; content: WrittenContent }>()
+
+  readonly #whole = new WholeDifferences()
 
   /** By a digest that is computed here, so a reason that nobody signed is never found. */
   readonly #reasons: ReadonlyMap<string, Json> | undefined
@@ -76,7 +74,7 @@ export class RowMaker {
   }
 
   /** `receipt` must have been checked. */
-  rowOf(write: Write, receipt: Receipt | null, end: ProvenRollback | null = null): Row {
+  rowOf(write: Write, receipt: Receipt | null, undone: ProvenRollback | null = null): Row {
     const bare = { ...bareRow(write), ...this.#standingOf(write) }
     if (receipt === null) return bare
     const body = JSON.parse(new TextDecoder().decode(receipt.revision.body)) as ProposeBody
@@ -101,13 +99,18 @@ export class RowMaker {
       proposedAt: record.openedAt ?? null,
       approvedAt: record.approvedAt ?? null,
     }
-    if (end !== null) return { ...row, difference: this.#noteWrites(end.written, end.index) }
+    if (undone !== null) {
+      // The row of a rollback has no difference, because released builds must derive the same list.
+      return write.event === 'end'
+        ? { ...row, ...this.#noteWrites(undone.written, undone.index) }
+        : { ...row, writes: this.#whole.add(undone.written, undone.index) }
+    }
     if (write.event !== 'change') return row
     return {
       ...row,
       kind: body.kind,
       ...(body.lasts !== undefined && { lasts: body.lasts }),
-      difference: this.#difference(body, receipt, index),
+      ...this.#difference(body, receipt, index),
       ratification: body.kind === 'emergency' ? row.ratification || 'not ratified yet' : '',
       rollsBack: body.target?.changeId ?? null,
     }
@@ -133,7 +136,11 @@ export class RowMaker {
       .join('; ')
   }
 
-  #difference({ ops, base }: ProposeBody, { parts }: Receipt, revision: number): string {
+  #difference(
+    { ops, base }: ProposeBody,
+    { parts }: Receipt,
+    revision: number,
+  ): Pick<Row, 'difference' | 'writes'> {
     const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
     const written = [...writtenAt(ops, openParts(parts))].map(([path, content]) => ({
       path,
@@ -144,7 +151,7 @@ export class RowMaker {
   }
 
   /** Returns their difference, and remembers them as the old values of later rows. */
-  #noteWrites(written: readonly PathWrite[], revision: number): string {
+  #noteWrites(written: readonly PathWrite[], revision: number): Pick<Row, 'difference' | 'writes'> {
     const writes = written.map(({ path, content: after, previousModRevision }) => {
       const known = this.#values.get(path)
       const isKnown = known !== undefined && known.revision === previousModRevision
@@ -154,7 +161,7 @@ export class RowMaker {
       }
       return { path, before, after }
     })
-    return differenceLine({ writes })
+    return { difference: differenceLine({ writes }), writes: this.#whole.add(written, revision) }
   }
 }
 
@@ -186,6 +193,7 @@ function bareRow(write: Write): Row {
     kind: '',
     title: '',
     difference: '',
+    writes: [],
     author: '',
     otherAuthors: [],
     rules: [],

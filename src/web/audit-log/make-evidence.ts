@@ -1,4 +1,4 @@
-/** Makes the three files of evidence in the browser, with the code of `countersign audit export --evidence`. */
+/** Makes the files of evidence in the browser, with the code of `countersign audit export --evidence`. */
 import { standingPrefix, type Readers } from '../../approval/index.js'
 import { tileAt, tileWidthMax } from '../../audit/index.js'
 import { isErrorCode } from '../../base/error-table.js'
@@ -6,6 +6,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   checkProofLines,
   csvLines,
+  differenceCsvLines,
   isWithoutReceipt,
   proofLines,
   readersFolder,
@@ -63,6 +64,7 @@ export async function makeEvidence(scope: Scope, making: Making): Promise<MadeEv
   }
   const files = {
     csv: new Blob([...csvLines(evidence)]),
+    differences: new Blob([...differenceCsvLines(evidence)]),
     report: new Blob([...reportLines(evidence)]),
     proof: new Blob([...blobs, ...batch]),
   }

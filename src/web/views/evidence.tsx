@@ -125,6 +125,7 @@ function ScopeFields({ query }: { readonly query: Query }) {
 const downloads = [
   ['report', 'Page to print'],
   ['csv', 'List for a spreadsheet'],
+  ['differences', 'Old and new values'],
   ['proof', 'Proof and receipts'],
 ] as const
 
@@ -166,7 +167,7 @@ function Result({ made }: { readonly made: MadeEvidence }) {
         ))}
       </div>
       <p>
-        Save all three in one folder, under these names. This page is only as honest as its node, so
+        Save all four in one folder, under these names. This page is only as honest as its node, so
         the auditor checks them with <code>countersign audit verify FOLDER</code>.
       </p>
       <p>

@@ -1,5 +1,5 @@
 /** Evidence for an auditor: what it lists, and that the auditor notices every way of making it say something else. */
-import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parse } from 'csv-parse/sync'
 import t, { type Test } from 'tap'
@@ -77,8 +77,8 @@ async function office(t: Test, harness: ReceiptHarness) {
     /** The auditor has no cluster folder and no client. */
     verifying: (...argv: string[]) =>
       run(['audit', 'verify', '--dir', 'none', ...argv], { workingDirectory }),
-    rowsIn: async (folder: string): Promise<Rows> =>
-      parse(await readFile(at(folder, 'changes.csv')), { bom: true, columns: true }),
+    rowsIn: async (folder: string, file = 'changes.csv'): Promise<Rows> =>
+      parse(await readFile(at(folder, file)), { bom: true, columns: true }),
   }
 }
 
@@ -92,6 +92,11 @@ await t.test('the changes of a period', async (t) => {
   t.equal(made.exit, 0, made.stderr)
   t.match(made.stdout, /cannot show what went around Countersign/)
   const rows = await rowsIn('q')
+  t.has((await rowsIn('q', 'differences.csv')).slice(0, 3), [
+    { before: "'(not in this list)", after: "'1500" },
+    { before: "'1500", after: "'2500" },
+    { event: 'rollback', before: "'2500", after: "'1500" },
+  ])
   t.strictSame(
     rows.map(({ event, kind }) => `${event} ${kind}`),
     [
@@ -169,6 +174,7 @@ await t.test('the changes of a period', async (t) => {
     ['a dropped last row', 'changes.csv', (all) => all.slice(0, -1), /line 8 of changes.csv/],
     ['an added row', 'changes.csv', (all) => [...all, all[1]!], /line 9 of changes.csv/],
     ['an edited row', 'changes.csv', replacing('bob, carol', 'bob, dave'), /line 2 of changes/],
+    ['an edited value', 'differences.csv', replacing('2500', '2400'), /of differences/],
     ['an edited report', 'report.html', replacing('not ratified in time', 'ratified'), /of report/],
     ['a dropped leaf', 'proof.jsonl', (all) => all.toSpliced(line, 1), /signed root/],
     ['an added leaf', 'proof.jsonl', (all) => all.toSpliced(line, 0, all[line]!), /signed root/],
@@ -456,7 +462,8 @@ await t.test('exporter and auditor are told what the list leaves out', async (t)
   const since = ['--since', '2026-01-05']
   const told = {
     exit: 0,
-    stdout: /leaves out 1 write of deployments.*--prefix \/deployments\/.*\n.*shortened in 1 row\./,
+    stdout:
+      /leaves out 1 write of deployments.*--prefix \/deployments\/.*\n.*difference in 1 row\./,
   }
   t.match(await exporting('q', ...since, '--prefix', '/prod/'), told)
   t.match(await verifying('q', ...trust), told)
@@ -464,8 +471,27 @@ await t.test('exporter and auditor are told what the list leaves out', async (t)
     json: { result: { omitted: { deployments: 1, differences: 1 } } },
   })
   const report = await readFile(at('q', 'report.html'), 'utf8')
-  t.notMatch(report, /leaves out|shortened/, 'released builds must derive the same report')
+  t.notMatch(report, /leaves out|sums up/, 'released builds must derive the same report')
   const { stdout } = await exporting('d', ...since, '--prefix', '/deployments/')
   t.match(stdout, 'Changes: 1.')
-  t.notMatch(stdout, /leaves out|shortened/)
+  t.notMatch(stdout, /leaves out|sums up/)
+})
+
+await t.test('an auditor gets every value whole', async (t) => {
+  const harness = new ReceiptHarness()
+  const long = 'A line.\n'.repeat(400)
+  harness.tick(minute)
+  harness.activated({ '/prod/a': 1, '/prod/b': 2, '/prod/c': -3, '/prod/d': long })
+  harness.activated({ '/prod/a': null, '/prod/d': 'a\u202Eb' })
+  const { exporting, verifying, rowsIn, at } = await office(t, harness)
+  await exporting('q', '--since', '2026-01-05', '--prefix', '/prod/')
+  t.match((await rowsIn('q', 'differences.csv')).slice(2), [
+    { path: '/prod/c', before: "'(not set)", after: "'-3" },
+    { path: '/prod/d', after: JSON.stringify(long) },
+    { path: '/prod/a', before: "'1", after: "'(not set)" },
+    { path: '/prod/d', before: JSON.stringify(long), after: /a\\u202eb/i },
+  ])
+  t.match(await verifying('q', ...trust), { exit: 0, stdout: 'differences.csv is exactly' })
+  await rm(at('q', 'differences.csv'))
+  t.match(await verifying('q', ...trust), { exit: 0, stdout: 'has no differences.csv' })
 })
