@@ -72,7 +72,9 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
     ...named.assumed,
     ...files.flatMap((one) => (one.isAssumed === true ? one.spelling : [])),
   ]
-  const countOf = (some: typeof files): number => new Set(some.map((one) => one.spelling)).size
+  const stores = trustStoresIn(texts)
+  const countOf = (some: typeof files): number =>
+    new Set(some.flatMap(({ spelling }) => (stores.has(spelling) ? [] : spelling))).size
   const certificates = countOf(files.filter(({ text }) => text.includes('BEGIN CERTIFICATE')))
   const isSeen = await Promise.all(named.scratch.map((folder) => host.isVisible(folder)))
   return {
@@ -94,6 +96,14 @@ export async function findStandIns(request: StandInsRequest): Promise<StandIns> 
       folders: isSeen.filter((seen) => !seen).length,
     },
   }
+}
+
+const trustVariable =
+  /^(?:(?:NIX_)?SSL_CERT_FILE|PIP_CERT|[A-Z\d_]{1,40}_(?:CA_BUNDLE|CA_CERTS(?:_FILE)?|CAINFO|ROOTS_FILE_PATH))=(\S+)$/
+
+/** Many machines tell every program where their trusted authorities are. Those are no certificates of the service. */
+function trustStoresIn(texts: readonly string[]): ReadonlySet<string> {
+  return new Set(texts.flatMap((text) => trustVariable.exec(text)?.[1] ?? []))
 }
 
 /** A file agent in a container of its own may not have the volumes of its service. */

@@ -142,3 +142,10 @@ await t.test('a huge text gives a bounded result', async (t) => {
   const { hosts, scratch, files } = await find(lines.join('\n') + 'a.'.repeat(5e6))
   t.same([hosts.length, scratch.length, files.length], [5000, 200, 500])
 })
+
+await t.test("the machine's trust store is not counted as a certificate", async (t) => {
+  const countsOf = async (name: string) => (await find(`${name}=${shop}/shop.crt`)).counts
+  t.has(await countsOf('SSL_CERT_FILE'), { certificates: 0, files: 0 })
+  t.has(await countsOf('TLS_CERT_FILE'), { certificates: 1 })
+  t.has(await countsOf('ssl_cert_file'), { certificates: 1 }, 'the setting of PostgreSQL')
+})
