@@ -18,6 +18,7 @@ import {
   type Restriction,
   type ServiceRecord,
   overlay,
+  partOf,
 } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { membersOf } from '../../base/unknown-json.js'
@@ -36,6 +37,7 @@ import { first } from './surroundings.js'
 import { choicesToTry, type TriedChoice, type TriedChoices } from '../../risk/index.js'
 import { checkFiles } from '../../state-machine/files/check-files.js'
 import type { Refusal } from '../../base/errors.js'
+import { findServicesOf } from '../../state-machine/services/pending.js'
 import { areLeftovers } from '../../state-machine/services/unread.js'
 
 export interface ReaderRights {
@@ -55,6 +57,8 @@ export interface ChangeScene {
   readonly stateMark: string
   /** True for an emergency, a rollback, a choice, and a change that locks out a key or a person. */
   readonly isUrgent: boolean
+  /** Set for a part of a retirement or a rename. `removed` are the services that earlier parts remove. */
+  readonly part: { readonly isManual: boolean; readonly removed: readonly Id[] } | undefined
   /** For a standing approval, one value for each path of its choices. */
   readonly writes: Writes
   readonly choices: TriedChoices | undefined
@@ -98,6 +102,12 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
       body.kind === 'emergency' ||
       body.kind === 'rollback' ||
       body.ops.some(locksOut),
+    part: partOf(body.changeId) && {
+      isManual: body.activate === 'manual',
+      removed: findServicesOf(current(), body).flatMap(({ id, status }) =>
+        status === 'removed' ? id : [],
+      ),
+    },
     // A retired service is not meant to start again.
     writes: writesOf(areLeftovers(current(), body) ? [] : (choices?.tried.flat() ?? body.ops)),
     choices,

@@ -20,6 +20,7 @@ import {
 import { ServiceReview } from '../../../src/node/analysis/services/service-review.js'
 import { performDryRun, type DryRun } from '../../../src/node/analysis/services/dry-run.js'
 import type { WatchMode } from '../../../src/node/ports/index.js'
+import { partIds } from '../../../src/approval/change-parts.js'
 import { assess } from '../../../src/risk/index.js'
 import type { Json } from '../../../src/signing/index.js'
 import { ManualClock } from '../../support/manual-clock.js'
@@ -67,7 +68,7 @@ const restriction = (glob: string, ...people: string[]): Fields => ({
   set: { '/sys/readers/some': { paths: [glob], people, groups: [] } },
 })
 
-const scoped = (glob: string, status: 'active' | 'suspended' = 'active'): Fields => ({
+const scoped = (glob: string, status: 'active' | 'suspended' | 'removed' = 'active'): Fields => ({
   set: { '/sys/people/shop': json(person('shop', { kind: 'service', scope: [glob], status })) },
 })
 
@@ -215,6 +216,19 @@ await t.test('a secret must be for the service, and text unless it is a file', a
     rating: 'high',
     findings: [{ ruleId: 'service.cannot-start' }],
   })
+})
+
+await t.test('a retirement is a risk only while units run', async (t) => {
+  const { said, rated, clock } = cluster(exec, {}, 16)
+  const removal = scoped('/prod/shop/**', 'removed')
+  const part: Fields = { ...removal, changeId: partIds('0123456789abcdef', 2)[1]! }
+  const waiting: Fields = { ...part, activate: 'manual' }
+  t.match(await said(part), stops)
+  t.match(await said(waiting), /^Units of shop still run/)
+  t.strictSame(await rated(waiting), [], 'the report outlives the units')
+  clock.pass(10 * minute)
+  t.strictSame([await said(part), await said(waiting)], ['', ''])
+  t.match(await said(removal), stops)
 })
 
 await t.test('keys, status, scope and recipient', async (t) => {

@@ -16,11 +16,30 @@ import { whoIs, type Cause, type Fault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
 import type { StoredValues } from './stored-values.js'
 
+const isRemoved = ({ person }: KnownReader, { after }: ChangeScene): boolean =>
+  after.person(person ?? '')?.status === 'removed'
+
+/** A retired service is not meant to start again. Anybody can call a change a part, so running units still count. */
+export function isRetired(reader: KnownReader, scene: ChangeScene): boolean {
+  if (scene.part === undefined) return false
+  if (scene.part.removed.includes(reader.person ?? '')) return true
+  return isRemoved(reader, scene) && reader.isRunning !== true
+}
+
 export function findLockOut(
   reader: KnownReader,
   scene: ChangeScene,
   shown: ReadFilter,
 ): Fault | undefined {
+  // A risk report is kept, and would still be shown when the old units of a rename have long stopped.
+  if (scene.part?.isManual === true && isRemoved(reader, scene)) {
+    return {
+      who: whoIs(reader, scene),
+      certainty: 'if-running',
+      why: 'The nodes would refuse its key.',
+      advice: 'Stop its units first, and then run `countersign services retire` with its name.',
+    }
+  }
   const cause = findLostKey(reader, scene) ?? findLostPlace(reader, scene, shown)
   // The library goes on with the values that are open to everybody.
   const certainty = reader.mode?.kind === 'library' ? 'likely' : 'certain'

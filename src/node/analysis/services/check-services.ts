@@ -22,7 +22,13 @@ import { firstFew } from '../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter, Writes } from '../../../queries/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
 import { checkParts } from './check-parts.js'
-import { findLockOut, findStrandedSecrets, findUnverifiable, lostAccess } from './check-rights.js'
+import {
+  findLockOut,
+  findStrandedSecrets,
+  findUnverifiable,
+  isRetired,
+  lostAccess,
+} from './check-rights.js'
 import { checkSecret, checkUnplacedSecret, type Sealed } from './check-secrets.js'
 import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
@@ -99,6 +105,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const reached: (readonly [KnownReader, readonly FileInput[]])[] = []
   await turns.run(
     eachInSteps(readers, (reader) => {
+      if (isRetired(reader, scene)) return
       const inputs = inputsOf(reader, scene).filter(
         (one) => !(isPlain && one.as === 'any') && isReached(one),
       )

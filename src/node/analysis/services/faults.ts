@@ -14,8 +14,11 @@ export interface Cause {
 
 export interface Fault extends Cause {
   readonly who: string
-  /** `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads. */
-  readonly certainty: 'certain' | 'likely' | 'if-environment'
+  /**
+   * `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads.
+   * `if-running`: the change waits to be activated, and its units are meant to stop before.
+   */
+  readonly certainty: 'certain' | 'likely' | 'if-environment' | 'if-running'
   readonly isInPlan?: boolean
   /** Names the choice of a standing approval that has this fault. */
   readonly choice?: string
@@ -64,13 +67,15 @@ function findingOf(
   who: string,
 ): Finding {
   const what = isInPlan === true ? "this change's rollback plan" : (choice ?? 'this')
-  const head =
-    certainty === 'if-environment'
-      ? `No unit has said how ${who} reads. Under exec, it could not start with ${what}`
-      : `${who} ${certainty === 'likely' ? 'might' : 'could'} not start with ${what}`
+  const head = {
+    certain: `${who} could not start with ${what}`,
+    likely: `${who} might not start with ${what}`,
+    'if-environment': `No unit has said how ${who} reads. Under exec, it could not start with ${what}`,
+    'if-running': `Units of ${who} still run, and must stop before this is activated`,
+  }[certainty]
   return {
     ruleId: 'service.cannot-start',
-    severity: certainty === 'if-environment' ? 'low' : 'high',
+    severity: certainty === 'certain' || certainty === 'likely' ? 'high' : 'low',
     ...(path !== undefined && { path }),
     message: fitted(isUnused ? `${who} would not get this secret: ${why}` : `${head}: ${why}`),
     advice: fitted(advice, adviceLengthMax),

@@ -27,6 +27,8 @@ export interface KnownReader {
   readonly reads: readonly string[]
   /** Undefined if it does not say. */
   readonly mode: ReadMode | undefined
+  /** True if one of them still reports. */
+  readonly isRunning?: boolean
 }
 
 interface Heard extends KnownReader {
@@ -105,7 +107,7 @@ export class KnownReaders {
         if (isOutdated(heard, ways.values(), now)) {
           ways.delete(key)
           this.#count(heard.signer, -1)
-        } else listed.push(heard)
+        } else listed.push({ ...heard, isRunning: now < heard.untilMs })
       }
       if (ways.size === 0) this.#services.delete(service)
     }

@@ -108,7 +108,8 @@ export class ServiceReview implements ServiceReviewPort {
     const watching = isTrusted ? [] : watchModes()
     if (!isTrusted && heard.length + watching.length === 0) return Promise.resolve(nothing)
     const key = `${whose} ${scene.digest}`
-    const mark = hashOf([scene.stateMark, heard.map(({ serial }) => serial), watching])
+    const running = scene.part && heard.map(({ isRunning }) => isRunning)
+    const mark = hashOf([scene.stateMark, heard.map(({ serial }) => serial), watching, running])
     const kept = this.#kept.get(key)
     if (kept?.mark === mark) return kept.review
     if (this.#running[whose] >= runningMax && !isNeeded) return Promise.resolve(unfinished)
