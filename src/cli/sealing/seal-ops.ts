@@ -20,18 +20,8 @@ export async function sealOps(
 ): Promise<readonly ProposedOp[]> {
   if (seal.length === 0) return []
   const next = 'Write --seal <path> --for <service>.'
-  const places = seal.map((text) => {
-    const at = text.indexOf('=')
-    return at < 0 ? { path: text } : { path: text.slice(0, at), from: text.slice(at + 1) }
-  })
-  if (places.filter(({ from }) => from === undefined || from === '-').length > 1) {
-    throw usage(
-      'Only one secret can come from stdin.',
-      'Read the others from files: --seal <path>=<file>.',
-    )
-  }
   const ops: ProposedOp[] = []
-  for (const { path, from } of places) {
+  for (const { path, from } of parseSealPlaces(seal)) {
     const targets = await findSealTargets(session, path, names)
     if (targets.length === 0) throw usage(`No service was invited to read ${path}.`, next)
     const secret = await readSecret(session, path, from)
@@ -45,11 +35,27 @@ export async function sealOps(
   return ops
 }
 
+export function parseSealPlaces(
+  seal: readonly string[],
+): readonly { readonly path: string; readonly from?: string | undefined }[] {
+  const places = seal.map((text) => {
+    const at = text.indexOf('=')
+    return at < 0 ? { path: text } : { path: text.slice(0, at), from: text.slice(at + 1) }
+  })
+  if (places.filter(({ from }) => from === undefined || from === '-').length > 1) {
+    throw usage(
+      'Only one secret can come from stdin.',
+      'Read the others from files: --seal <path>=<file>.',
+    )
+  }
+  return places
+}
+
 /**
  * Reads a secret, which is never taken from the command line. `from` is a file or `-` for stdin. If stdin is a
  * terminal, it prompts.
  */
-async function readSecret(
+export async function readSecret(
   { environment, resolve }: Session,
   path: string,
   from: string | undefined,

@@ -2,6 +2,7 @@ import t from 'tap'
 import type { GovernedDocument, ServiceRecord } from '../../../src/approval/index.js'
 import { substituteAll, type Substitution } from '../../../src/cli/services/lifecycle/documents.js'
 import { NewNames } from '../../../src/cli/services/lifecycle/new-names.js'
+import { refuseLostProtection } from '../../../src/cli/services/lifecycle/renaming.js'
 import { leavingOut } from '../../../src/cli/services/lifecycle/retirement.js'
 
 const record = (name: string, prefix: string): ServiceRecord => ({
@@ -87,4 +88,17 @@ await t.test('documents lose the service or follow it, and keep all else', async
     const found = [leavingOut(shop), names.substitution].map((by) => after(kind, before, by))
     t.strictSame(found, [retired, renamed], `${kind} ${JSON.stringify(before)}`)
   }
+})
+
+await t.test('a rename does not escape a rule or a restriction', async (t) => {
+  const renaming = (kind: string, value: object) => () =>
+    refuseLostProtection(
+      { entries: [], documents: [{ kind, name: 'one', value } as GovernedDocument] },
+      names,
+    )
+  const lost = { paths: ['/prod/sh*/**'] }
+  t.throws(renaming('policy', { rules: [lost] }), /would not cover \/prod\/store\//)
+  t.throws(renaming('readers', lost), /would not cover \/prod\/store\//)
+  for (const glob of ['/prod/shop/**', '/*/shop/**', '/prod/**'])
+    t.doesNotThrow(renaming('readers', { paths: [glob] }), glob)
 })

@@ -1,6 +1,6 @@
 // @slow
 /** Renames a running service with secrets, rules and a standing approval, and then retires it (docs/service-lifecycle.md). */
-import { writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
@@ -125,6 +125,12 @@ await t.test('the parts are one row of the inbox, and are withdrawn together', a
 
 await t.test('one approval from each person renames it, and the old unit runs on', async (t) => {
   await approve(await run(rename))
+  const keysIn = (file: string) => readFileSync(file, 'utf8').match(/AGE-SECRET-KEY-\w+/g)
+  t.strictSame(
+    keysIn(at('team', 'store-staging-keys/sealed/store-staging.identity')),
+    keysIn(at('shop-staging', 'c/sealed/shop-staging.identity')),
+    'staging does not get the identity of production',
+  )
   t.match(await run('exec --once -- env', 'store-keys'), /^DB_PASSWORD=kT9vq2LmX4wz8Rb1$/m)
   t.match(await run('exec --once -- env', 'store-staging-keys'), /^POOL=12$/m)
   t.match(
@@ -152,7 +158,10 @@ await t.test('one approval from each person renames it, and the old unit runs on
   await unit.kill('SIGTERM')
   t.equal((await unit.ended).text.match(/started with 5/g)?.length, 1)
   await awaitView((json) => !json.includes('unreporting'))
-  await run('services retire shop --as alice')
+  t.notMatch(
+    await run('services retire shop --as alice'),
+    /Risk: high|not start|is missing|since the rename/,
+  )
   t.strictSame(await tracesOf('shop'), [])
 })
 
@@ -188,4 +197,47 @@ await t.test('it also clears up after `person remove`', async (t) => {
   await carry('person remove post')
   await carry('services retire post')
   t.strictSame(await tracesOf('post'), ['/sys/readers/private'])
+})
+
+await t.test('a rename needs no private key, and names the edits that stay behind', async (t) => {
+  await put('/sys/policies/lab', {
+    format: 1,
+    rules: [{ id: 'lab', paths: ['/lab/**'], propose: { groups: ['operators'] }, need }],
+  })
+  await join('cart', '/lab/cart/')
+  await carry('propose --set /lab/cart/GONE=1 --set /lab/cart/AHEAD=1 --title More')
+  const old = start('cart', 'exec -- sleep 600')
+  await awaitView((json) => json.includes('"health":"healthy"'))
+  const line = 'services rename cart basket --as alice'
+  const seal = '--seal /lab/cart/DB_PASSWORD=password'
+  writeFileSync(at('team', 'password'), 'given-again\n')
+  await t.rejects(run(line), /no private key: --seal \/lab\/cart\/DB_PASSWORD=FILE/)
+  await t.rejects(run(`${line} --seal /lab/cart/POOL=password`), /is no secret of this service/)
+  const proposed = await run(`${line} ${seal}`)
+  await carry('propose --set /lab/cart/DURING=1 --title During')
+  await approve(proposed)
+  t.notOk(existsSync(at('team', 'basket-keys/sealed/basket.identity')))
+  const [, from, to] = /copy (\S+) from the old key folder to (\S+)/.exec(proposed)!
+  copyFileSync(at('cart', `c/${from!}`), at('team', `basket-keys/${to!}`))
+  t.match(await run('exec --once -- env', 'basket-keys'), /^DB_PASSWORD=given-again$/m)
+
+  await old.kill('SIGTERM')
+  await old.ended
+  await carry(`propose --set /lab/cart/POOL=8 --delete /lab/cart/GONE ${seal} --title After`)
+  await carry('propose --set /lab/basket/AHEAD=2 --set /lab/basket/OWN=1 --title Ahead')
+  const namedIn = (text: string) => text.match(/\w+ (is missing|has changed|was deleted)/g)
+  const edits = [
+    'DB_PASSWORD has changed',
+    'DURING is missing',
+    'POOL has changed',
+    'GONE was deleted',
+  ]
+  const { text: repeated } = await start('team', line).ended
+  t.strictSame(namedIn(repeated), edits)
+  t.match(repeated, 'now differs from its original', 'a secret that has moved is not asked for')
+  await carry(
+    'propose --set /lab/basket/POOL=8 --seal /lab/basket/DB_PASSWORD=password --title Follow',
+  )
+  t.strictSame(namedIn(await carry('services retire cart')), [edits[1], edits[3]])
+  t.strictSame(await tracesOf('cart'), [])
 })

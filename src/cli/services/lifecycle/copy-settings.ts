@@ -1,6 +1,6 @@
 /** Plans the settings of a renamed service. A secret is bound to its path and names its services, so it is sealed again. */
 import { readSealedFor, type Id } from '../../../approval/index.js'
-import { badInput, usage } from '../../../base/failures.js'
+import { badInput } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
 import {
   readTemporaryValues,
@@ -8,8 +8,10 @@ import {
   temporaryChangeText,
 } from '../../../client/changes/index.js'
 import { opOf, readFalseAlarms } from '../../../client/import/index.js'
+import { sealJson, sealValue } from '../../../client/index.js'
 import { isSameWritten } from '../../../client/review/index.js'
 import type { DiffView, EntryView } from '../../../queries/index.js'
+import type { Json } from '../../../signing/index.js'
 import { readTargets, refuseUnverified } from '../../sealing/plan-reseal.js'
 import type { SealedValue } from '../../sealing/seal-status.js'
 import type { Session } from '../../session.js'
@@ -41,13 +43,18 @@ export async function readSecrets(
   })
 }
 
-export function refuseMissingIdentity(secrets: readonly Secret[], lacking: readonly Id[]): void {
-  const needed = lacking.filter((id) => secrets.some(({ services }) => services.includes(id)))
-  if (needed.length === 0) return
-  throw usage(
-    `The secrets of ${needed.join(' and ')} must be sealed again for the new name, and only the service's identity opens them.`,
-    `Copy the file from the service's key folder, and add ${needed.map((id) => `--identity sealed/${id}.identity`).join(' ')}`,
+/** Leaves out the secrets that the new folder has already. Those stay as they are. */
+export async function withoutMoved(
+  session: Session,
+  secrets: readonly Secret[],
+  names: NewNames,
+): Promise<readonly Secret[]> {
+  const client = await session.client()
+  const listed = await Promise.all(
+    [...names.folders.values()].map((folder) => client.list(folder, { reader: 'tree' })),
   )
+  const there = new Set(listed.flatMap(({ value }) => value).map(({ path }) => path))
+  return secrets.filter(({ entry }) => !there.has(names.inGlob(entry.path)))
 }
 
 /** A copy would give all units for good what only some have, or what is about to end. */
@@ -83,6 +90,8 @@ export async function refuseUnsettled(
 
 interface Sealing {
   readonly secrets: readonly Secret[]
+  /** By the old paths. */
+  readonly given: ReadonlyMap<string, Uint8Array | Json>
   /** The text of all identity files. */
   readonly identities: string
   /** By the new ids. */
@@ -154,7 +163,7 @@ function withoutCopied(
 async function sealForNewNames(
   session: Session,
   names: NewNames,
-  { secrets, identities, keys }: Sealing,
+  { secrets, given, identities, keys }: Sealing,
 ): Promise<ReadonlyMap<string, EntryView['content']>> {
   const sealed = new Map<string, EntryView['content']>()
   if (secrets.length === 0) return sealed
@@ -170,10 +179,14 @@ async function sealForNewNames(
         const name = names.ids.get(target.name) ?? target.name
         return { name, recipient: (keys.get(name) ?? target).recipient }
       })
-    sealed.set(path, {
-      kind: 'sealed',
-      ...(await resealValue(path, content, identities, targets, names.inGlob(path))),
-    })
+    const [secret, to] = [given.get(path), names.inGlob(path)]
+    const sealing =
+      secret === undefined
+        ? resealValue(path, content, identities, targets, to)
+        : secret instanceof Uint8Array
+          ? sealValue(to, secret, targets)
+          : sealJson(to, secret, targets)
+    sealed.set(path, { kind: 'sealed', ...(await sealing) })
   }
   return sealed
 }

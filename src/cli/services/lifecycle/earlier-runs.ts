@@ -11,8 +11,8 @@ import { badInput } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
 import type { ChangeSummary } from '../../../queries/index.js'
 import { decide } from '../../changes/decide.js'
+import { namesOf } from '../../present/diff.js'
 import type { Session } from '../../session.js'
-import { escapeLine } from '../../terminal-text.js'
 import type { Holdings } from './holdings.js'
 import { withdrawParts } from './propose-parts.js'
 
@@ -41,15 +41,15 @@ export async function findOpenRun(
     const awaited = folders.filter((folder) =>
       all.some(({ state, paths }) => state !== 'ACTIVE' && paths[0]?.startsWith(folder)),
     )
-    const late = entries.find(
+    const late = entries.filter(
       ({ path, modRevision }) => modRevision > openedIndex && isWithin(awaited, path),
     )
-    if (late !== undefined) {
+    if (late.length > 0) {
       session.output.warn(
-        `${escapeLine(late.path)} was written after change ${shortId(changeId)} was proposed. If that was a rename, its copy lacks this value.`,
+        `${namesOf(late.map(({ path }) => path))} ${late.length === 1 ? 'was' : 'were'} written after change ${shortId(changeId)} was proposed, so that change is out of date.`,
       )
     }
-    if (parts.length < ids.length || late !== undefined) {
+    if (parts.length < ids.length || late.length > 0) {
       await withdrawParts(
         session,
         parts.flatMap((one) => (isOpen(one) ? one.changeId : [])),

@@ -22,6 +22,7 @@ interface Wanted {
   readonly prefix: string | undefined
   /** The text of the old identity file. It is kept, because it also opens the secrets in shared folders. */
   readonly identity: string | undefined
+  /** The verified public key of the old identity. */
   readonly recipient: string | undefined
 }
 
@@ -77,6 +78,8 @@ async function findOrMakeKey(
 
 async function findOrMakeIdentity(file: string, { identity, recipient }: Wanted): Promise<string> {
   await makeSecretFolder(path.dirname(file))
+  // The private key stays on the service's machines, where its operator copies it into this folder.
+  if (identity === undefined && recipient !== undefined) return recipient
   const earlier = (await exists(file)) ? await readTextFile(file) : ''
   const added = identity ?? (earlier === '' ? (await generateIdentity()).secret : '')
   const text = earlier.includes(added) ? earlier : `${earlier}${added}\n`

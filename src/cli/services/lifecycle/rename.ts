@@ -6,20 +6,24 @@ import { badInput } from '../../../base/failures.js'
 import { recipientsIn } from '../../../client/changes/index.js'
 import type { OpenSession } from '../../command-module.js'
 import { readIdentities } from '../../sealing/identities.js'
+import { readTargets } from '../../sealing/plan-reseal.js'
 import type { Session } from '../../session.js'
 import { addTextOptions, gather, type TextOptions } from '../../shared-options.js'
 import { escapeLine, shortPath } from '../../terminal-text.js'
-import { planCopies, readSecrets, refuseMissingIdentity, refuseUnsettled } from './copy-settings.js'
+import { planCopies, readSecrets, refuseUnsettled, withoutMoved } from './copy-settings.js'
 import { valuesOf } from './documents.js'
 import { continueRun, findOpenRun, writersOf } from './earlier-runs.js'
+import { readGivenSecrets, refuseUnopened } from './given-secrets.js'
 import { readHoldings, type Holdings } from './holdings.js'
 import { findOrMakeKeyFolder, keyFolderOf } from './key-folder.js'
+import { findLeftBehind } from './left-behind.js'
 import { NewNames } from './new-names.js'
 import { proposeParts } from './propose-parts.js'
 import { planPreparation, planRenaming, refuseLostProtection, type NewKeys } from './renaming.js'
 import { whatStays } from './retirement.js'
 
 interface RenameOptions extends TextOptions {
+  readonly seal?: readonly string[]
   readonly identity?: readonly string[]
 }
 
@@ -27,9 +31,10 @@ export function define(command: Command, open: OpenSession): void {
   command
     .argument('<service>', 'its name, or its prefix for one environment')
     .argument('<new-name>', 'the name that it gets')
+    .option('--seal <path[=file]>', 'give a secret again, by its old path; repeatable', gather)
     .option(
       '--identity <file>',
-      "the service's identity file, if it has secrets; repeat it for each environment",
+      "the service's identity file, to open the other secrets; repeat it for each environment",
       gather,
     )
   addTextOptions(command)
@@ -49,6 +54,8 @@ async function rename(
   options: RenameOptions,
 ): Promise<void> {
   const holdings = await readHoldings(session, name)
+  for (const text of await findLeftBehind(await session.client(), holdings))
+    session.output.warn(escapeLine(text))
   const earlier = await findOpenRun(session, holdings)
   if (earlier !== undefined) return continueRun(session, holdings, earlier)
   const records = holdings.records.filter(({ status }) => status === 'active')
@@ -83,9 +90,11 @@ async function proposeRename(
     (options.identity ?? []).map((file) => readIdentities(session, file)),
   )
   const identities = await byOwner(holdings, texts)
-  const secrets = await readSecrets(session, holdings)
-  refuseMissingIdentity(
-    secrets,
+  const all = await readSecrets(session, holdings)
+  const given = await readGivenSecrets(session, all, options.seal ?? [])
+  const secrets = await withoutMoved(session, all, names)
+  refuseUnopened(
+    secrets.filter(({ entry }) => !given.has(entry.path)),
     records.flatMap((one) => (identities.has(one.name) ? [] : one.name)),
   )
   const whole = {
@@ -107,10 +116,14 @@ async function proposeRename(
   const keys = await makeKeys(session, holdings, names, identities)
   const copies = await planCopies(session, holdings, names, {
     secrets,
+    given,
     identities: texts.join('\n'),
     keys,
   })
   const parts = planRenaming(holdings, names, { keys, copies, nowMs: environment.wallMs() })
+  const elsewhere = records.flatMap((one) =>
+    one.recipient === undefined || identities.has(one.name) ? [] : one.name,
+  )
   const keyFolders = ids.map((id) => keyFolderOf(session, id))
   await proposeParts(session, holdings, {
     ...whole,
@@ -121,11 +134,20 @@ async function proposeRename(
         (id) =>
           `The new name keeps the identity of ${id}, which this machine has now seen. To replace it later: docs/sealed-values.md#rotate-an-identity`,
       ),
+      ...elsewhere.map(
+        (id) => `The new name keeps the identity of ${id}, which is not in the new key folder.`,
+      ),
       ...whatStays(holdings, parts),
     ],
     json: { keyFolders },
   })
   const steps = [
+    ...[...names.ids]
+      .filter(([id]) => elsewhere.includes(id))
+      .map(
+        ([old, id]) =>
+          `On the service's machines, copy sealed/${old}.identity from the old key folder to sealed/${id}.identity in the new one.`,
+      ),
     ...ids.map(
       (id) =>
         `Start ${id} with the key folder ${shortPath(environment, keyFolderOf(session, id))}. Keep that folder secret.`,
@@ -174,7 +196,9 @@ async function makeKeys(
   identities: ReadonlyMap<Id, string>,
 ): Promise<ReadonlyMap<Id, NewKeys>> {
   const made = new Map<Id, NewKeys>()
-  for (const { name, prefixes: before, recipient } of holdings.records) {
+  // A node that could make up a recipient would get the secrets.
+  const targets = await readTargets(session, [{ services: [...names.ids.keys()] }])
+  for (const { name, prefixes: before } of holdings.records) {
     const id = names.ids.get(name) ?? name
     const prefixes = before.map((prefix) => names.inGlob(prefix)).sort()
     const own = before
@@ -185,7 +209,7 @@ async function makeKeys(
       id,
       prefixes,
       prefix,
-      recipient,
+      recipient: targets.find((one) => one.name === name)?.recipient,
       identity: identities.get(name),
     })
     const isOurs = keys.keys.every(({ keyId }) => holdings.governed.key(keyId)?.status === 'active')

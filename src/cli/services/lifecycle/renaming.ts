@@ -100,7 +100,10 @@ const putPolicies = (copies: ReadonlyMap<Id, readonly Rule[]>): readonly Propose
   )
 
 /** Returns each path that moves, with its new place. A made-up one stands for the settings that come later. */
-function movesOf({ entries }: Holdings, names: NewNames): readonly (readonly [Path, Path])[] {
+function movesOf(
+  { entries }: Pick<Holdings, 'entries'>,
+  names: NewNames,
+): readonly (readonly [Path, Path])[] {
   const paths = [
     ...entries.map(({ path }) => path),
     ...[...names.folders.keys()].map((folder) => `${folder}SETTING`),
@@ -111,7 +114,10 @@ function movesOf({ entries }: Holdings, names: NewNames): readonly (readonly [Pa
 }
 
 /** A glob such as `/prod/sh*` has no counterpart that could be derived. */
-export function refuseLostProtection(holdings: Holdings, names: NewNames): void {
+export function refuseLostProtection(
+  holdings: Pick<Holdings, 'entries' | 'documents'>,
+  names: NewNames,
+): void {
   const moves = movesOf(holdings, names)
   for (const { kind, name, value } of holdings.documents) {
     if (value === 'deleted' || (kind !== 'policy' && kind !== 'readers')) continue

@@ -8,6 +8,7 @@ import { escapeLine } from '../../terminal-text.js'
 import { readSecrets } from './copy-settings.js'
 import { continueRun, findOpenRun, refuseRunning, writersOf } from './earlier-runs.js'
 import { readHoldings } from './holdings.js'
+import { findLeftBehind } from './left-behind.js'
 import { proposeParts } from './propose-parts.js'
 import { planRetirement, whatStays } from './retirement.js'
 
@@ -30,7 +31,11 @@ async function retire(
   const holdings = await readHoldings(session, name)
   refuseRunning(holdings)
   const earlier = await findOpenRun(session, holdings)
-  if (earlier !== undefined) return continueRun(session, holdings, earlier)
+  const leftBehind = await findLeftBehind(await session.client(), holdings)
+  if (earlier !== undefined) {
+    for (const text of leftBehind) session.output.warn(escapeLine(text))
+    return continueRun(session, holdings, earlier)
+  }
   const parts = planRetirement(holdings, session.environment.wallMs())
   const secrets = (await readSecrets(session, holdings)).filter(
     ({ entry }) => !isWithin(holdings.folders, entry.path),
@@ -53,7 +58,7 @@ async function retire(
     title: title ?? `Retire ${name}`,
     reason,
     parts,
-    remarks: stays,
+    remarks: [...stays, ...leftBehind],
     dependsOn: writersOf(holdings, removed),
   })
 }
