@@ -98,7 +98,7 @@ export const steps = [
     tools: ['nginx', 'haproxy'], paths: under('src', 'daemons/file-agent/ client/unit/') }),
   slowTests('services', cost.medium, processes('service-record service-keys services-review stopped-readers turns routine-units'), {
     paths: under('src', 'cli/daemons/ cli/join/ node/analysis/services/ server/reports/') }),
-  slowTests('retiring and renaming', cost.medium, processes('service-lifecycle'), {
+  slowTests('retiring and renaming', cost.long, processes('service-lifecycle'), {
     paths: under('src', 'cli/services/ state-machine/services/') }),
   slowTests('the view of services', cost.short, processes('services-view'), {
     paths: under('src', 'queries/fleet/ cli/services/ server/reports/') }),
