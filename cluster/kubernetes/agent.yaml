@@ -76,7 +76,7 @@ spec:
             - /plan/plan.yaml
             - --dir=/cluster
             - --unit=$(POD).$(NAMESPACE)
-            # With edge.yaml, these let a new pod start while the nodes are down. Keep the edge first.
+            # With edge.yaml, these let a new pod start while the nodes are down.
             # - --address=countersign-edge.countersign.svc:7600
             # - --address=countersign-0.countersign.countersign.svc:7200
             # - --address=countersign-1.countersign.countersign.svc:7200

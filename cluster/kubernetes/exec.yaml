@@ -45,7 +45,7 @@ spec:
             - --unit=$(POD).$(NAMESPACE)
             - --health=http://127.0.0.1:8080/health
             - --ready=0.0.0.0:7400
-            # With edge.yaml, these let a new pod start while the nodes are down. Keep the edge first.
+            # With edge.yaml, these let a new pod start while the nodes are down.
             # - --address=countersign-edge.countersign.svc:7600
             # - --address=countersign-0.countersign.countersign.svc:7200
             # - --address=countersign-1.countersign.countersign.svc:7200

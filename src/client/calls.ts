@@ -79,12 +79,18 @@ export async function callUntilAnswered<Request, Response>(
     const leftMs = endAtMs - performance.now()
     // An attempt with almost no time left could only turn a known outcome into an unknown one.
     if (leftMs <= (failures.isEmpty ? 0 : attemptMsMin)) throw outOfTime()
-    const address = addressFor(plan, search)
+    const due = addressFor(plan, search)
+    const reached = failures.hasLost
+      ? await passOverSilent({ connections, search }, due, plan, Math.min(attemptMs, leftMs))
+      : due
+    throwIfAborted(plan.signal)
+    const address = reached ?? due
     const client = connections.to(address)
     const isReached =
-      isPinned(plan) ||
-      search.isGiven(address) ||
-      (await connections.settled(client, Math.min(hintMs, leftMs)))
+      reached !== undefined &&
+      (isPinned(plan) ||
+        search.isGiven(address) ||
+        (await connections.settled(client, Math.min(hintMs, leftMs))))
     const beganAtMs = performance.now()
     const outcome = await connections.callerOn(client).attempt(method.path, bytes, {
       address,
@@ -167,6 +173,31 @@ function addressFor(plan: CallPlan, search: LeaderSearch): string {
   return plan.target.address
 }
 
+/**
+ * Returns `due`, or another address that connects while `due` is silent, or undefined if none connects in time. Tried
+ * one by one, three machines that drop all packets would use up a deadline before an edge is asked. A first attempt does
+ * without this, or a starting fleet would multiply the handshakes of nodes that are only busy.
+ */
+async function passOverSilent(
+  { connections, search }: Pick<Attempts, 'connections' | 'search'>,
+  due: string,
+  plan: CallPlan,
+  waitMs: number,
+): Promise<string | undefined> {
+  if (plan.isWrite || search.isOneAddress || due === search.leader) return due
+  const { signal } = plan
+  const headStartMs = Math.min(hintMs, waitMs / 4)
+  if (await connections.settled(connections.to(due), headStartMs, signal)) return due
+  const others = search.watchOrder(due).filter((address) => address !== due)
+  const first = await connections.firstReached(due, others, {
+    waitMs: waitMs - headStartMs,
+    signal,
+  })
+  if (first === undefined || first === due) return first
+  search.skipTo(first, due)
+  return addressFor(plan, search)
+}
+
 function isPinned(plan: CallPlan): boolean {
   return typeof plan.target === 'object'
 }
@@ -212,6 +243,10 @@ export class FailureLog {
 
   get isEmpty(): boolean {
     return this.#texts.size === 0
+  }
+
+  get hasLost(): boolean {
+    return this.#lost !== null
   }
 
   /** Retrying is pointless if no address has a certificate that matches the cluster. */

@@ -17,7 +17,7 @@ import { isLoopback, splitAddress } from '../base/address.js'
 import { caches } from '../base/caches.js'
 import { CountersignError } from '../base/errors.js'
 import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../wire/index.js'
-import { refusalIn } from './attempt.js'
+import { onAbort, refusalIn } from './attempt.js'
 import { Caller } from './call-stream.js'
 import { isClockSkew, ReadTokens, TokenClocks } from './read-token.js'
 import { tunnelledClient } from './tunnelled-client.js'
@@ -138,19 +138,42 @@ export class Connections {
    * Waits until the connection is up or has failed, and returns false if neither happens within `waitMs`. Nothing has
    * been sent yet, so an address that drops all packets costs only that time.
    */
-  async settled(client: Client, waitMs: number): Promise<boolean> {
+  async settled(client: Client, waitMs: number, signal?: AbortSignal): Promise<boolean> {
     const deadline = Date.now() + waitMs
     const channel = client.getChannel()
     for (;;) {
-      const state = channel.getConnectivityState(true)
+      const state = channel.getConnectivityState(false)
       const isOpen = state !== connectivityState.IDLE && state !== connectivityState.CONNECTING
-      if (isOpen || Date.now() >= deadline) return isOpen
+      if (isOpen || signal?.aborted === true || Date.now() >= deadline) return isOpen
       await new Promise<void>((resolve) => {
+        const stopListening = signal && onAbort(signal, resolve)
         channel.watchConnectivityState(state, deadline, () => {
+          stopListening?.()
           resolve()
         })
+        // This comes after the check above, because grpc-js would also dial again for a channel that was closed.
+        channel.getConnectivityState(true)
       })
     }
+  }
+
+  /**
+   * Dials the others beside `slow`, and returns the first of them that connects. Returns `slow` if that connects or
+   * fails before, and undefined if nothing of this happens within `waitMs`.
+   */
+  firstReached(
+    slow: string,
+    others: readonly string[],
+    { waitMs, signal }: { readonly waitMs: number; readonly signal: AbortSignal },
+  ): Promise<string | undefined> {
+    const reach = async (address: string): Promise<string> => {
+      const client = this.to(address)
+      const isSettled = await this.settled(client, waitMs, signal)
+      const isUp = client.getChannel().getConnectivityState(false) === connectivityState.READY
+      if (address === slow ? isSettled : isUp) return address
+      throw new CountersignError('UNREACHABLE', `${address} did not connect.`)
+    }
+    return Promise.any([slow, ...others].map(reach)).catch(() => undefined)
   }
 
   /** Closes a failed channel. Another call may have replaced it already. */

@@ -149,6 +149,12 @@ export class LeaderSearch {
     if (this.addresses[this.#next % this.addresses.length] === address) this.rotate()
   }
 
+  /** Makes `address` the next one to call, in place of `skipped`. */
+  skipTo(address: string, skipped: string): void {
+    this.skip(skipped)
+    this.#next = Math.max(0, this.addresses.indexOf(address))
+  }
+
   failed(address: string): void {
     this.#silent.set(address, this.#highestTerm)
     this.skip(address)

@@ -48,7 +48,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
 
   if (proofs !== null && !(yield* begin(plan, cursor, backoff, signal))) return
   for (;;) {
-    address = await nextAddress(attempts, address, unverified, skipping)
+    address = await nextAddress(attempts, address, unverified, { skipping, signal })
     attempts.search.lastWatched = address
     const failure = yield* followOne(plan, address, {
       cursor,
@@ -184,12 +184,13 @@ async function nextAddress(
   { connections, search }: Attempts,
   last: string | undefined,
   unverified: ReadonlySet<string>,
-  skipping: Skipping | undefined,
+  { skipping, signal }: Pick<Following, 'skipping' | 'signal'>,
 ): Promise<string> {
   const all = search.watchOrder(last)
   const usable = all.filter((address) => !unverified.has(address))
   for (const address of usable.length > 1 ? usable : []) {
-    if (await connections.settled(connections.to(address), hintMs)) return address
+    const isSettled = await connections.settled(connections.to(address), hintMs, signal)
+    if (isSettled || signal.aborted) return address
     skipping?.failed(address)
   }
   return usable[0] ?? all[0] ?? ''

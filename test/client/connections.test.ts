@@ -1,29 +1,16 @@
-import { once } from 'node:events'
-import net from 'node:net'
 import tls from 'node:tls'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { Connections } from '../../src/client/connections.js'
-
-/** An address that says when it is dialled. */
-async function listener(t: Test): Promise<{ address: string; dialled: Promise<unknown> }> {
-  const sockets = new Set<net.Socket>()
-  const server = net.createServer((socket) => {
-    sockets.add(socket.on('error', () => socket.destroy()))
-  })
-  t.teardown(() => {
-    server.close()
-    for (const socket of sockets) socket.destroy()
-  })
-  server.listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as net.AddressInfo
-  return { address: `127.0.0.1:${port}`, dialled: once(server, 'connection') }
-}
+import { silentListener } from './silent-listener.js'
 
 await t.test(
   'the others are dialled before anybody calls there, the lost one is not',
   async (t) => {
-    const [lost, other, third] = [await listener(t), await listener(t), await listener(t)]
+    const [lost, other, third] = [
+      await silentListener(t),
+      await silentListener(t),
+      await silentListener(t),
+    ]
     const connections = new Connections({ plaintext: true })
     t.teardown(() => {
       connections.close()
@@ -39,7 +26,7 @@ await t.test(
 )
 
 await t.test('an address that may not be dialled hinders nobody', async (t) => {
-  const other = await listener(t)
+  const other = await silentListener(t)
   const connections = new Connections({ plaintext: true })
   t.teardown(() => {
     connections.close()

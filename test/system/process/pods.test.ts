@@ -71,6 +71,8 @@ const recipe = (name: string): string => readRepositoryFile(`cluster/kubernetes/
 const withEdge = (name: string): string =>
   recipe(name)
     .replaceAll('# - --address', '- --address')
+    // The edge goes last, where it is hardest to find.
+    .replace(/( +- --address=countersign-edge.*\n)((?: +- --address.*\n)+)/, '$2$1')
     .replace(
       /countersign-(\d)\.countersign\.countersign\.svc/g,
       (_, n: string) => silentHosts[Number(n)] ?? '',
