@@ -203,7 +203,7 @@ export async function decide(
   const outcomes: Outcome[] = []
   const active: OpenChange[] = []
   for (const found of agreed) {
-    if (skipsActive && found.change.state === 'ACTIVE') {
+    if (isSkipped(decider, found)) {
       active.push(found)
       continue
     }
@@ -215,7 +215,7 @@ export async function decide(
       : await signOne(decider, found, { ...signatory, ...(comment !== undefined && { comment }) })
     const isClosed = result instanceof CountersignError && result.code === 'NOT_OPEN'
     // A rejection that comes too late must fail, because the change may be active.
-    if (isClosed && isSkipped(decider, result)) active.push(found)
+    if (isClosed && isSkipped(decider, found, result)) active.push(found)
     else if (isClosed && selection.isGathered && word === 'approve')
       session.output.warn(closedText(found))
     else outcomes.push({ found, result })
@@ -231,8 +231,15 @@ export async function decide(
   }))
 }
 
-function isSkipped({ skipsActive }: Decider, { code, details }: CountersignError): boolean {
-  return skipsActive && code === 'NOT_OPEN' && details['state'] === 'ACTIVE'
+/** An active emergency is not skipped, because it may still need this person's ratification. */
+function isSkipped(
+  { skipsActive }: Decider,
+  { change }: OpenChange,
+  error?: CountersignError,
+): boolean {
+  if (!skipsActive || change.kind === 'emergency') return false
+  if (error === undefined) return change.state === 'ACTIVE'
+  return error.code === 'NOT_OPEN' && error.details['state'] === 'ACTIVE'
 }
 
 function closedText({ change }: OpenChange): string {
@@ -359,7 +366,7 @@ async function confirmUnchanged(
     await checkAll(decider, now, isGathered)
     const moved = now.flatMap((found, at) => {
       if (isGathered && !isOpen(found.change)) return []
-      if (decider.skipsActive && found.change.state === 'ACTIVE') return []
+      if (isSkipped(decider, found)) return []
       const before = shown[at]
       const moves = before === undefined ? [] : movedSince(before, found, word, timeText)
       return moves.length === 0 ? [] : [{ found, moves }]
@@ -391,7 +398,7 @@ async function checkAll(
   const check = async (found: OpenChange) => ({ found, error: await checkOne(decider, found) })
   const checked = await mapInGroups(changes, check, changesAtOnce)
   const refused = checked.flatMap(({ found, error }) =>
-    error === null || isSkipped(decider, error) || (isGathered && error.code === 'NOT_OPEN')
+    error === null || isSkipped(decider, found, error) || (isGathered && error.code === 'NOT_OPEN')
       ? []
       : [{ found, error }],
   )

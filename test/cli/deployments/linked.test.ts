@@ -483,3 +483,10 @@ await inNewCluster(
     t.same(seen, ['WITHDRAWN WITHDRAWN', 'WITHDRAWN WITHDRAWN OPEN'])
   },
 )
+
+await inNewCluster('an emergency that awaits ratification is not called done', async (t) => {
+  for (const set of ['a=1 --emergency', 'b=1'])
+    await as('alice', `propose --reason why --set /prod/${set}`)
+  await as('bob', `approve ${id(0)}`)
+  t.match(await typed('carol', `approve ${id(0)} ${id(1)} --yes`), { exit: 4 })
+})
