@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type * as Library from '../../../src/client/config/index.js'
 import {
@@ -23,6 +24,8 @@ import { freshPath } from '../messages.js'
 const changes = 20
 const valuesPerChange = 10
 const startsAtOnce = 20
+const settleMs = 3000
+const idleMs = 5000
 
 interface Fleet {
   readonly name: string
@@ -43,6 +46,8 @@ interface Build {
 
 interface Figures {
   readonly msPerReader: number
+  /** The part of `msPerReader` that the nodes would also have used without any reader. */
+  readonly idleMsPerReader: number
   readonly seconds: number
   readonly elections: number
 }
@@ -57,8 +62,8 @@ export async function runFleet(flags: BenchFlags): Promise<number> {
   }
   progress('')
   const lines = rows.map(
-    ({ name, msPerReader, seconds, elections }) =>
-      `${name}: ${readers} readers started in ${seconds.toFixed(1)} s, and each cost the nodes ${msPerReader.toFixed(1)} ms; elections: ${elections}`,
+    ({ name, msPerReader, idleMsPerReader, seconds, elections }) =>
+      `${name}: ${readers} readers started in ${seconds.toFixed(1)} s, and each cost the nodes ${msPerReader.toFixed(1)} ms, of which ${idleMsPerReader.toFixed(1)} ms are their idle cost; elections: ${elections}`,
   )
   console.log(flags.json === true ? JSON.stringify({ cores, readers, rows }) : lines.join('\n'))
   return 0
@@ -107,15 +112,21 @@ async function measure(
     const { running } = cluster
     const used = (): number =>
       running.file.nodes.reduce((sum, { id }) => sum + cpuSeconds(running.node(id).pid ?? 0), 0)
+    await delay(settleMs)
+    const usedAtRest = used()
+    await delay(idleMs)
+    const idleShare = ((used() - usedAtRest) * 1000) / idleMs
     const { term } = await client.status()
     const [usedBefore, beganMs] = [used(), performance.now()]
     for (let first = 0; first < readers; first += startsAtOnce) {
       const starts = Array.from({ length: startsAtOnce }, (_, n) => start(first + n))
       await Promise.all([...starts, ...(fleet.isBusy ? [write({ [freshPath()]: 1 })] : [])])
     }
+    const tookMs = performance.now() - beganMs
     return {
       msPerReader: ((used() - usedBefore) * 1000) / readers,
-      seconds: (performance.now() - beganMs) / 1000,
+      idleMsPerReader: (idleShare * tookMs) / readers,
+      seconds: tookMs / 1000,
       elections: (await client.status()).term - term,
     }
   } finally {
