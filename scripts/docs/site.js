@@ -171,6 +171,7 @@ try {
     navigation: { includeCategories: true, includeGroups: false, includeFolders: false },
     githubPages: false,
     highlightLanguages: [
+      'dockerfile',
       'console',
       'ini',
       'javascript',
