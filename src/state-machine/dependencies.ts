@@ -13,6 +13,7 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import { shortId } from '../base/short-id.js'
 import type { ApplyContext, ReadContext } from './apply-context.js'
 import { signerBefore } from './readers/rewrites.js'
+import { writeBefore } from './rollback/rests-on.js'
 import { isRollingOut, isUnderReview } from './state/change-index.js'
 import { indexOfActivationRowId, type ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
@@ -27,15 +28,19 @@ export function findDependencies(
 ): Hex16[] {
   const asserted = asserts
     .filter(({ path }) => !isRevocable(path))
-    .flatMap(({ path }) => findSigner(state, path, index) ?? [])
+    .flatMap(({ path }) => findSigners(state, path, index))
     .filter((change) => change.state === 'ACTIVE')
   return [...new Set([...dependsOn, ...asserted.map(({ changeId }) => changeId)])]
 }
 
-/** Returns the change that approved what the path had before this index, also if a rollback has brought that back. */
-function findSigner(state: State, path: Path, index: number): ChangeRow | undefined {
-  const activation = state.activations.get(signerBefore(state, path, index))
-  return activation && state.changes.get(activation.changeId)
+/**
+ * Returns the change that approved what the path had before this index, also if a rollback has brought that back. What a
+ * proposed rollback restores still ends with the emergency or temporary change that it came from, so that counts too.
+ */
+function findSigners(state: State, path: Path, index: number): readonly ChangeRow[] {
+  const signer = state.activations.get(signerBefore(state, path, index))?.changeId
+  const origin = writeBefore(state, path, index)?.restsOn
+  return [signer, origin].flatMap((id) => (id === undefined ? [] : (state.changes.get(id) ?? [])))
 }
 
 /** Every dependency must be ACTIVE and fully rolled out. Only an emergency builds on one that may still lapse. */

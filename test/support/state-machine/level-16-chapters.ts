@@ -2,6 +2,7 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { abortOnlyPlan } from '../../../src/approval/index.js'
 import { schemaAt } from './file-stories.js'
+import { asserting } from './gate-stories.js'
 import { group, hour, json, minute, outcome, policy, rule, second } from './harness.js'
 import { digest, following, promote } from './linked-deployments.js'
 import { MoveScene } from './move-stories.js'
@@ -120,6 +121,13 @@ function holdLinkedChange(scene: TrialScene): void {
   deepStrictEqual(harness.state(next), 'ACTIVE')
 }
 
+function assertRestoredEmergency(scene: TrialScene): void {
+  scene.emergency({ a: 2 })
+  scene.undo(scene.emergency({ a: 3 }), { a: 2 })
+  const dependent = scene.set({ b: 2 }, asserting(scene, 'a'))
+  deepStrictEqual([scene.value('a'), scene.standing(dependent)], [2, 'DEP_NOT_READY'])
+}
+
 function giveFirstValues(scene: TrialScene): void {
   scene.withServices().rules(usualRule({ stages }))
   deepStrictEqual(scene.propose({ 'shop/port': 1 }), 'STAGES_REQUIRED')
@@ -158,4 +166,5 @@ export const chapters: readonly ((scene: TrialScene, harness: ReceiptHarness) =>
     deepStrictEqual(play(scene.withServices()), expected)
   }),
   holdLinkedChange,
+  assertRestoredEmergency,
 ]
