@@ -6,7 +6,8 @@ import { durationMs } from '../approval/forms/duration.js'
 import { atPath } from '../approval/forms/path-list.js'
 import { limits } from '../approval/limits.js'
 import { isRestrictedBy, restrictionsAgainst } from '../approval/read-rights.js'
-import { Effect, findMembers, type Members } from '../approval/rules/effect.js'
+import { isLayoutPath } from '../approval/layout-path.js'
+import { Effect, findMembers, findMembersAt, type Members } from '../approval/rules/effect.js'
 import {
   boundBy,
   matchPolicies,
@@ -247,19 +248,20 @@ export class ChangeReader {
     const isBlind = change === undefined ? isBlindWrite(this.state, body) : change.isBlind === true
     const { governance, writes } = this.state
     // The effect is cached, so it must not hold on to the large values themselves.
-    let inParts: ReadonlyMap<Hex32, Members> | undefined
+    const inParts: Partial<Record<'layout' | 'value', ReadonlyMap<Hex32, Members>>> = {}
     const membersAfter = (op: Op): Members => {
-      if (!('detached' in op)) return findMembers(op)
-      inParts ??= new Map([...partsOf()].map(([digest, value]) => [digest, findMembers({ value })]))
-      return inParts.get(op.detached.digest) ?? 'unknown'
+      if (!('detached' in op)) return findMembersAt(op.path, op)
+      const byDigest = (inParts[isLayoutPath(op.path) ? 'layout' : 'value'] ??= new Map(
+        [...partsOf()].map(([digest, value]) => [digest, findMembersAt(op.path, { value })]),
+      ))
+      return byDigest.get(op.detached.digest) ?? 'unknown'
     }
     const membersAt = (path: Path): readonly Members[] => {
       const { modRevision = 0 } = atPath(base, path) ?? {}
       const before = modRevision === 0 ? undefined : writes.get(writeRowId(path, modRevision))
       const own = [ops, rollback?.ops ?? []].flatMap((list) => atPath(list, path) ?? [])
-      const old = isBlind
-        ? membersKnownTo(this.state, person, before)
-        : findMembers(before?.content)
+      const isHidden = isBlind && hidesMembersFrom(this.state, person, before)
+      const old = isHidden ? 'any' : findMembersAt(path, before?.content)
       return [old, ...own.map(membersAfter)]
     }
     const approval = standingWrittenBy(ops)
@@ -352,12 +354,12 @@ export function isBlindWrite({ governance }: State, { person, ops }: ProposeBody
 }
 
 /** The rules of a change would tell its author the names in a hidden mapping. So one by somebody else can have any. */
-function membersKnownTo(state: State, person: Id, write: WriteRow | undefined): Members {
+function hidesMembersFrom(state: State, person: Id, write: WriteRow | undefined): boolean {
   const members = findMembers(write?.content)
-  if (write === undefined || typeof members === 'string' || members.size === 0) return members
+  if (write === undefined || typeof members === 'string' || members.size === 0) return false
   const writer = state.changes.get(write.changeId)
   const isOwn = writer?.author === person && state.activationOf(writer)?.index === write.modRevision
-  return isOwn ? members : 'any'
+  return !isOwn
 }
 
 const sharedMax = 64

@@ -133,6 +133,8 @@ export const features = {
   promotedDeployments: 16,
   /** Writing a secret of a list or mapping reaches the rules for that value's members. */
   sealedParts: 16,
+  /** A layout reaches the rules for other spellings of the settings that it marks as floats or quotes. */
+  markedSpellings: 16,
   /** Values are not the first of a service if the settings around its folder show that others may read them. */
   unreadFirstValues: 16,
   /** A quorum approves choices in advance, and one named person then makes them. */

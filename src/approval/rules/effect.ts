@@ -10,6 +10,7 @@ import { aside } from '../../base/pacing.js'
 import { mapInSteps } from '../../base/steps.js'
 import { commonStart } from '../../base/text.js'
 import { sha256OfText } from '../../signing/hash.js'
+import type { Json } from '../../signing/json.js'
 import { hasFeature } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { Rule, PolicyDocument } from '../documents/types.js'
@@ -31,6 +32,7 @@ import {
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
+import { namesOfPlace, parseLayout } from '../layouts/layout.js'
 import { limits } from '../limits.js'
 import { listOfPart } from '../part-path.js'
 import { holdsSealedJson } from '../sealed-json.js'
@@ -77,7 +79,7 @@ export class Effect {
   readonly #ofUses: Effect | undefined
 
   /**
-   * `membersAt` applies {@link findMembers} to a path's old and new content. It is asked only if that matters. `passed`
+   * `membersAt` applies {@link findMembersAt} to a path's old and new content. It is asked only if that matters. `passed`
    * has the read restrictions that a written document lets somebody past. It reaches them as if it wrote them too.
    * A standing approval also reaches all that its uses can, which is `ofUses`.
    */
@@ -189,7 +191,10 @@ export class Effect {
     const { name, below, isForFolder } = setting
     const matched = matchBeginning(flat.whole, name)
     if (matched >= 0 && matched >= this.#ownNameLength(path)) return true
-    if (isForFolder) return globsOverlap(glob, below)
+    if (isForFolder) {
+      if (globsOverlap(glob, below)) return true
+      if (!isLayoutPath(path) || !hasFeature(this.#governed, 'markedSpellings')) return false
+    }
     // This spares reading the old value for most globs.
     const start = flat.whole[0] ?? ''
     if (!start.startsWith(name) && (flat.whole.length === 1 || !name.startsWith(start)))
@@ -199,6 +204,8 @@ export class Effect {
       this.#membersAt(path).filter((one) => typeof one === 'string' || one.size > 0)
     this.#members.set(path, all)
     return all.some((members) => {
+      // Readers ignore a sealed layout.
+      if (isForFolder && members === 'unknown') return false
       const splits = flat.splits.filter(
         ({ before }) => matchBeginning(before, name) === name.length,
       )
@@ -271,6 +278,14 @@ export function findMembers(content: object = {}): Members {
   return ['sealed', 'ciphertext', 'detached'].some((field) => field in content)
     ? 'unknown'
     : new Set()
+}
+
+/** The members of a layout are the settings whose text it alters in flat files too, where other spellings meet them. */
+export function findMembersAt(path: Path, content: object = {}): Members {
+  if (!isLayoutPath(path) || !('value' in content)) return findMembers(content)
+  const layout = parseLayout(content.value as Json)
+  const places = layout === undefined ? [] : [...layout.float, ...layout.quotes.keys()]
+  return new Set(places.flatMap(namesOfPlace).flatMap(splitWords))
 }
 
 function addWords(value: unknown, words: Set<string>): Set<string> {

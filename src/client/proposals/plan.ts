@@ -8,7 +8,7 @@ import {
   stagingRules,
   Effect,
   features,
-  findMembers,
+  findMembersAt,
   type EffectiveRule,
   type Stage,
   type Tier,
@@ -34,7 +34,9 @@ export async function readStagingRules(
   if (list === undefined || emergency || target !== undefined || !paths.some(isRolledOut)) return []
   const [governed, { entries }] = await Promise.all([readPolicies({ list }), current])
   const membersAt = (path: string): readonly Members[] =>
-    [entries.get(path)?.content, ops.find((op) => op.path === path)].map((one) => findMembers(one))
+    [entries.get(path)?.content, ops.find((op) => op.path === path)].map((one) =>
+      findMembersAt(path, one),
+    )
   const rulesAt = (featureLevel: number): readonly EffectiveRule[] => {
     const effect = new Effect(paths, { ...governed, featureLevel }, membersAt)
     return stagingRules(effectiveRules(governed, { kind: 'config', paths, effect }), effect)

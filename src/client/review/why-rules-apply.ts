@@ -32,6 +32,9 @@ export function whyRulesApply({
     const path =
       byName ??
       new Effect(paths, governed, () => ['unknown']).pathsReaching(rule.paths)[0] ??
+      new Effect(paths.filter(isLayoutPath), governed, () => ['any']).pathsReaching(
+        rule.paths,
+      )[0] ??
       'one of its values'
     const how = isLayoutPath(path)
       ? 'decides the names, types and order of settings that it covers'

@@ -1,7 +1,13 @@
 /** What a write reaches, by a table, and against the real writers of flat files. */
 import fc from 'fast-check'
 import t from 'tap'
-import { Effect, findMembers, pathOfName, type Rule } from '../../../src/approval/index.js'
+import {
+  Effect,
+  findMembers,
+  findMembersAt,
+  pathOfName,
+  type Rule,
+} from '../../../src/approval/index.js'
 import { generateIdentity, sealJson } from '../../../src/client/index.js'
 import { treeOf } from '../../../src/formats/settings/tree.js'
 import { variablesOf } from '../../../src/formats/settings/write/write-env.js'
@@ -61,6 +67,39 @@ await t.test('a write reaches what a reader can take it for', async (t) => {
     t.equal(reaches(glob, path, value), expected, `${path} = ${JSON.stringify(value)}, ${glob}`)
   }
 })
+
+await t.test(
+  'from level 16 on, a layout reaches the other spellings of what it marks',
+  async (t) => {
+    const rows: readonly (readonly [
+      glob: string,
+      folder: string,
+      value: Json,
+      expected: boolean,
+    ])[] = [
+      ['/p/db.port', '/p/db', { float: ['/port'] }, true],
+      ['/p/DB_PORT', '/p/db', { float: ['/port/=1'] }, true],
+      ['/p/db.port', '/p/db', { quotes: { '/port': '"' } }, true],
+      ['/p/db.port', '/p/db', { float: ['/weight'] }, false],
+      ['/p/db.port', '/p/db', { float: '/port' }, false],
+      ['/p/shop-admin/**', '/p/shop', { float: ['/admin/share'] }, true],
+      [
+        '/p/shop-admin/**',
+        '/p/shop',
+        { order: { '': ['share', 'admin'] }, float: ['/share'] },
+        false,
+      ],
+      ['/p/shop-order/**', '/p/shop', { order: { '': ['b', 'a'] } }, false],
+    ]
+    for (const [glob, folder, value, expected] of rows) {
+      const reachesAt = (featureLevel: number): boolean =>
+        new Effect([`${folder}/~layout`], { featureLevel, policies: () => [] }, (path) => [
+          findMembersAt(path, { value }),
+        ]).reaches([glob])
+      t.same([15, 16].map(reachesAt), [false, expected], `${JSON.stringify(value)}, ${glob}`)
+    }
+  },
+)
 
 await t.test('a sealed mapping reaches all that a plain one could', async (t) => {
   const { recipient } = await generateIdentity()

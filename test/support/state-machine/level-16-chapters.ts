@@ -128,6 +128,16 @@ function assertRestoredEmergency(scene: TrialScene): void {
   deepStrictEqual([scene.value('a'), scene.standing(dependent)], [2, 'DEP_NOT_READY'])
 }
 
+function markOtherSpelling(scene: TrialScene): void {
+  const { harness } = scene
+  scene.set({ 'db/port': 1, 'mail/port': 1, 'mail/~layout': { float: ['/port'] } })
+  scene.rules(usualRule(), { id: 'ports', paths: ['db.port', 'mail.port'], need: three })
+  harness.tick(3 * hour)
+  deepStrictEqual(harness.state(scene.set({ 'db/~layout': { float: ['/port'] } })), 'OPEN')
+  deepStrictEqual(harness.state(scene.set({ 'mail/~layout': null })), 'OPEN')
+  deepStrictEqual(harness.state(scene.set({ 'db/~layout': { float: ['/share'] } })), 'ACTIVE')
+}
+
 function giveFirstValues(scene: TrialScene): void {
   scene.withServices().rules(usualRule({ stages }))
   deepStrictEqual(scene.propose({ 'shop/port': 1 }), 'STAGES_REQUIRED')
@@ -167,4 +177,5 @@ export const chapters: readonly ((scene: TrialScene, harness: ReceiptHarness) =>
   }),
   holdLinkedChange,
   assertRestoredEmergency,
+  markOtherSpelling,
 ]
