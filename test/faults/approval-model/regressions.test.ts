@@ -5,6 +5,7 @@ import { day, monday } from '../../support/state-machine/harness.js'
 import type { Run } from './driver/run.js'
 import { replay } from './explore.js'
 import type { Step } from './history.js'
+import { mark } from './model/secrecy.js'
 import type { Json, Proposal } from './model/terms.js'
 import { detectors } from './world.js'
 
@@ -227,4 +228,21 @@ await t.test('an end does not bring back an emergency that is overdue', async (t
   )
   t.strictSame(run.model.faults, [])
   t.strictSame(run.model.ledger.views(), [{}])
+})
+
+await t.test('a value that is written again is shown with its new name', async (t) => {
+  const run = await play(
+    [prod],
+    [
+      ...approved(1, 'config', { [port]: mark(4) }),
+      ...approved(2, 'config', {
+        [port]: mark(4),
+        '/prod/~layout': {
+          order: { '': ['shop/db', 'shop'], '/shop': ['db'], '/shop/db': ['port'] },
+        },
+        '/prod/shop/~layout': { order: { '': ['db'], '/db': ['host'] } },
+      }),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
 })

@@ -80,8 +80,10 @@ async function compare(
   const differences: Difference[] = []
   for (const [name, setting] of new Map([...was, ...is])) {
     if (isSame(was.get(name)?.value, is.get(name)?.value)) continue
-    const what =
-      setting.source in written ? 'value' : was.has(name) && is.has(name) ? 'type' : 'name'
+    // A value that is written again as it was is not new, so the review must tell of its name or type.
+    const { source } = setting
+    const isNew = source in written && !isSame(written[source], before[source])
+    const what = isNew ? 'value' : was.has(name) && is.has(name) ? 'type' : 'name'
     differences.push({ what, setting })
   }
   // A position is relative to the settings that stay.
