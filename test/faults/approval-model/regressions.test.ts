@@ -246,3 +246,22 @@ await t.test('a value that is written again is shown with its new name', async (
   )
   t.strictSame(run.model.faults, [])
 })
+
+await t.test('a lapse follows at the tick after the emergency over it is ratified', async (t) => {
+  const timeout = '/prod/shop/timeout'
+  const run = await play(
+    [prod, glass],
+    [
+      ...approved(3, 'emergency', { [port]: 1, [host]: 'a' }),
+      ...pass('1s'),
+      ...approved(4, 'emergency', { [port]: 2, [timeout]: 2 }),
+      ...pass('6m'),
+      ...approved(8, 'emergency', { [timeout]: 3 }),
+      ...pass('6m'),
+      ...['carol', 'dave'].map((by): Step => ({ word: 'ratify', by, change: 4 })),
+      ...pass('1s'),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame(run.model.ledger.views(), [{ [port]: { value: 2 }, [timeout]: { value: 2 } }])
+})

@@ -49,7 +49,7 @@ export function* carryOut(it: Case, { what, stage = 0, extended }: Deed): Object
     if (isUnratified(change)) yield* checkLeftovers(it)
   } else if (what === 'ratify') {
     yield* checkQuorum({ ...it, touches: change.activated?.touches ?? [] }, 'ratify')
-    change.isRatified = true
+    change.ticksWhenRatified = it.ledger.ticks.length
   } else if (what === 'alarm') {
     yield* checkLeftovers(it)
     change.isOverdue = true

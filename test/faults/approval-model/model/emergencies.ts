@@ -82,8 +82,11 @@ function isLate({ changes, ticks, now, government }: Ledger, change: Change): bo
   if (missed === 0) return false
   const isShared = (other: Change): boolean =>
     other !== change && [...writes.keys()].some((path) => other.writes.has(path))
+  // One that was ratified since the last tick was still in the way then.
   const unsettled = [...changes.values()].filter(
-    (one) => one.activated && (isUnratified(one) || hasStagesLeft(one)),
+    (one) =>
+      one.activated &&
+      (isUnratified(one) || one.ticksWhenRatified === ticks.length || hasStagesLeft(one)),
   )
   const mayWait = unsettled.some(isShared) && missed <= 2 * (unsettled.length - 1)
   return !mayWait || !government.excuses('a lapse first ends what lies over it')

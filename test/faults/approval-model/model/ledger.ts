@@ -43,7 +43,7 @@ export interface Change {
   bakingSince?: number | undefined
   /** When one of its values was last written, or brought back. */
   writtenAt?: number
-  isRatified?: boolean
+  ticksWhenRatified?: number
   isUndone?: boolean
   /** The product has said that it could not undo this emergency, and asks people to act. */
   isOverdue?: boolean
@@ -118,7 +118,7 @@ export const isRollingOut = (change: Change | undefined): boolean =>
   change?.activated !== undefined && change.isUndone !== true && hasStagesLeft(change)
 
 export const isUnratified = (change: Change | undefined): boolean =>
-  change?.proposal.kind === 'emergency' && change.isRatified !== true
+  change?.proposal.kind === 'emergency' && change.ticksWhenRatified === undefined
 
 /** What undoing the change brings back. That is no value whose rollout never finished, or whose time is over. */
 export function replacedBy(change: Change, path: string): Write | undefined {
