@@ -12,6 +12,7 @@ import {
   type DetectionView,
   type IncidentView,
   type MachineStatus,
+  type PreviewView,
   type ReadFilter,
   type RiskReportView,
   type HistoryView,
@@ -39,6 +40,17 @@ export function filteredObstacles<
       wayBack: { ...rollback, why: filter.reason(rollback.why), ...(closes && { closes }) },
     }),
   }
+}
+
+/** A message can activate or close restricted changes, for example by lifting a freeze. No caller gets the other events. */
+export function visibleTransitions(
+  { events }: PreviewView,
+  filter: ReadFilter,
+): PreviewView['events'] {
+  return events.flatMap((event) => {
+    if (event.kind !== 'stateChanged' || !filter.seesChange(event.changeId)) return []
+    return event.message === undefined ? event : { ...event, message: filter.reason(event.message) }
+  })
 }
 
 /** The reason why an end had to keep values may lie at another path. */

@@ -44,6 +44,7 @@ import {
   filteredObstacles,
   filteredOutline,
   filteredStatus,
+  visibleTransitions,
   filteredStanding,
   withoutHiddenUse,
 } from './filtered-views.js'
@@ -362,6 +363,7 @@ function admittedPreview(preview: PreviewView, permissions: ReadPermissions): Pr
   }
   return {
     ...filteredObstacles(preview, filter),
+    events: visibleTransitions(preview, filter),
     result:
       result.kind === 'refused' ? { ...result, refusal: filter.refusal(result.refusal) } : result,
   }

@@ -265,3 +265,36 @@ await t.test('a lapse follows at the tick after the emergency over it is ratifie
   t.strictSame(run.model.faults, [])
   t.strictSame(run.model.ledger.views(), [{ [port]: { value: 2 }, [timeout]: { value: 2 } }])
 })
+
+await t.test(
+  'a preview hides the restricted changes that a lifted freeze would move',
+  async (t) => {
+    const sys: Rule = {
+      id: 'sys',
+      paths: ['/sys/**'],
+      bake: { for: '2h', overlap: 'allow' },
+      rollback: { plan: 'inverse', by: operators(1) },
+    }
+    const paths = ['/prod/**']
+    const freeze = {
+      paths,
+      from: monday,
+      until: monday + day,
+      stops: ['ordinary'],
+      reason: 'Audit',
+    }
+    const run = await play(
+      [prod, sys],
+      [
+        ...approved(1, 'policy', {
+          '/sys/readers/a': { paths, people: ['carol', 'dave'], groups: [] },
+        }),
+        ...pass('6m'),
+        ...approved(2, 'freeze', { '/sys/freezes/a': freeze }),
+        ...approved(3, 'config', { [`/prod/shop/db/${mark(0)}`]: 1 }),
+      ],
+    )
+    t.equal(run.stateOf(3), 'APPROVED')
+    t.strictSame(run.model.faults, [])
+  },
+)
