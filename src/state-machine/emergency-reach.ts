@@ -8,7 +8,7 @@ import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { oneWayAmong } from './after-state.js'
 import type { BindingRules } from './apply-context.js'
-import { Namesakes } from './promotion/namesakes.js'
+import { hasMember, Namesakes } from './promotion/namesakes.js'
 import { contentAfter, type Parts } from './state/config-tree.js'
 import { inOwnTurn } from './state/large-change.js'
 import type { State } from './state/state.js'
@@ -16,7 +16,7 @@ import type { State } from './state/state.js'
 /** Runs at proposal and before activation. */
 export function checkEmergencyReach(
   state: State,
-  { kind, ops, changeId }: ProposeBody,
+  { kind, ops, changeId, person }: ProposeBody,
   binding: BindingRules,
   partsOf: () => Parts,
 ): Refusal | null {
@@ -25,7 +25,8 @@ export function checkEmergencyReach(
     state,
     `reach of ${changeId} under ${binding.digest}`,
     ops,
-    () => checkOneWayAlone(state, ops) ?? checkWithinRules(state, ops, binding, partsOf),
+    () =>
+      checkOneWayAlone(state, ops) ?? checkWithinRules(state, { ops, person }, binding, partsOf),
   )
 }
 
@@ -42,14 +43,14 @@ function checkOneWayAlone(state: State, ops: readonly Op[]): Refusal | null {
 /** The effect finds the settings that other rules name. This finds those that merely lie beyond the emergency's rules. */
 function checkWithinRules(
   state: State,
-  ops: readonly Op[],
+  { ops, person }: Pick<ProposeBody, 'ops' | 'person'>,
   { rules }: BindingRules,
   partsOf: () => Parts,
 ): Refusal | null {
   const globs = globsOfAll(rules)
   const coversFolder = (prefix: string): boolean =>
     globs.some((glob) => globCovers(glob, parseGlob(`${prefix}**`) ?? []))
-  const namesakes = new Namesakes(state)
+  const namesakes = new Namesakes(state, person)
   let parts: Parts | undefined
   const reachesBeyond = (op: Op): boolean => {
     const { setting } = describeWrite(op.path)
@@ -58,8 +59,7 @@ function checkWithinRules(
     const folder = state.entries.has(op.path) ? op.path.slice(0, op.path.lastIndexOf('/') + 1) : '/'
     if (setting === undefined || op.action === 'delete' || coversFolder(folder)) return false
     const members = findMembers(contentAfter(op, (parts ??= partsOf())))
-    const isMember = (word: string): boolean =>
-      typeof members === 'string' || members.has(word) || (/^\d+$/.test(word) && members.has('0'))
+    const isMember = (word: string): boolean => hasMember(members, word)
     const { length } = splitWords(op.path)
     const found = namesakes.findUnder(folder, op.path.slice(folder.length), {
       hasMembers: typeof members === 'string' ? members === 'any' : members.size > 0,

@@ -135,6 +135,8 @@ export const features = {
   sealedParts: 16,
   /** A layout reaches the rules for other spellings of the settings that it marks as floats or quotes. */
   markedSpellings: 16,
+  /** An emergency, or a path that needs no promotion, cannot stand in for a member of a mapping at a shorter path. */
+  namesakesInMappings: 16,
   /** Values are not the first of a service if the settings around its folder show that others may read them. */
   unreadFirstValues: 16,
   /** A quorum approves choices in advance, and one named person then makes them. */

@@ -1,8 +1,11 @@
 /** Keeps a path in `promote.except`, or one of an emergency, from changing another setting under another spelling (docs/effects.md). */
+import { hasFeature } from '../../approval/bodies/features.js'
 import type { RulePromotion } from '../../approval/documents/types.js'
 import { splitWords } from '../../approval/forms/flat-name.js'
+import { mayRead } from '../../approval/read-rights.js'
+import { findMembers, type Members } from '../../approval/rules/effect.js'
 import { exceptsFolder, isExcepted } from '../../approval/rules/promotion.js'
-import type { Path } from '../../approval/types.js'
+import type { Id, Path } from '../../approval/types.js'
 import type { State } from '../state/state.js'
 
 /** The spellings that `splitWords` takes for a separator, and those that it ignores. */
@@ -31,13 +34,19 @@ interface Search {
   readonly skipsFolder: (prefix: string) => boolean
 }
 
+export const hasMember = (members: Members, word: string): boolean =>
+  typeof members === 'string' || members.has(word) || (/^\d+$/.test(word) && members.has('0'))
+
 /** Valid only while the state stays as it is. */
 export class Namesakes {
   readonly #state: State
   /** The first path with each beginning. The paths of a large change share most of theirs. */
   readonly #first = new Map<string, Path | undefined>()
+  readonly #members = new Map<Path, Members>()
+  readonly #author: Id
 
-  constructor(state: State) {
+  constructor(state: State, author: Id) {
+    this.#author = author
     this.#state = state
   }
 
@@ -70,7 +79,9 @@ export class Namesakes {
       const first = this.#firstAt(side + spelt)
       if (first === undefined) return undefined
       const isWhole = at === name.length - 1
-      if (isWhole && first === side + spelt && counts(first)) return first
+      const isAtPath = letter === '/' && first === side + spelt && counts(first)
+      if (isAtPath && (isWhole || this.#holds(first, name.slice(at + 1, -1).split('/'))))
+        return first
       const spellings = letter === '/' ? separators : new Set([letter, letter.toUpperCase()])
       let found: Path | undefined
       for (const text of isWhole && !hasMembers ? [] : spellings) {
@@ -80,6 +91,18 @@ export class Namesakes {
       return found
     }
     return search('', 0)
+  }
+
+  /** Reports whether the value at this path has a member with these words, as `db` can have for `db.port`. */
+  #holds(path: Path, words: readonly string[]): boolean {
+    const { governance, entries } = this.#state
+    if (!hasFeature(governance, 'namesakesInMappings')) return false
+    const members = this.#members.get(path) ?? findMembers(entries.get(path)?.content)
+    this.#members.set(path, members)
+    if (typeof members === 'string') return members === 'any'
+    // A refusal would tell the author the names in a hidden mapping, so that one can have any.
+    if (!mayRead(governance, this.#author, path)) return members.size > 0
+    return words.every((word) => hasMember(members, word))
   }
 
   #firstAt(start: string): Path | undefined {

@@ -178,11 +178,12 @@ function comparisons(context: ReadContext, change: ChangeRow): readonly Compared
   const body = reader.body(change)
   const binding = reader.binding(change)
   if (!isPromoted(context, body, binding, () => reader.parts(change))) return []
+  // Namesakes also depend on what the author may read.
   const prefixes = binding.rules
     .flatMap(({ rule }) => rule.promote ?? [])
     .concat(linkedPromotions(state, body).map(({ promote }) => promote))
     .flatMap(({ from, to, except }) =>
-      except === undefined && !to.startsWith(deploymentsPrefix) ? from : [from, to],
+      except === undefined && !to.startsWith(deploymentsPrefix) ? from : [from, to, '/sys/'],
     )
   const version = [
     state.governance.featureLevel,
@@ -222,7 +223,7 @@ function promotionsOf(
   parts: Parts,
 ): readonly Promotion[] {
   const { changeId, ops, rollback } = body
-  const namesakes = new Namesakes(state)
+  const namesakes = new Namesakes(state, body.person)
   const linked = linkedPromotions(state, body)
   const isRequired = (promotion: Promotion): boolean => {
     const { path, promote } = promotion

@@ -298,3 +298,20 @@ await t.test(
     t.strictSame(run.model.faults, [])
   },
 )
+
+await t.test('an emergency is no rival of a member in a mapping beyond its rule', async (t) => {
+  const hidden = { paths: ['/prod/shop/db'], people: ['carol', 'dave'], groups: [] }
+  const run = await play(
+    [prod, { ...glass, paths: ['/prod/shop/db.*'] }],
+    [
+      ...approved(1, 'config', { '/prod/shop/db': { port: 1 } }),
+      ...approved(2, 'emergency', { '/prod/shop/db.port': 2 }),
+      ...approved(3, 'emergency', { '/prod/shop/db.pool': 2 }),
+      ...approved(4, 'policy', { '/sys/readers/a': hidden }),
+      ...approved(5, 'emergency', { '/prod/shop/db.user': 2 }),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame([run.stateOf(2), run.stateOf(3)], [undefined, 'ACTIVE'])
+  t.equal(run.stateOf(5), undefined, 'a refusal does not tell the names in a hidden mapping')
+})

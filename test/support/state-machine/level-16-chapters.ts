@@ -138,6 +138,18 @@ function markOtherSpelling(scene: TrialScene): void {
   deepStrictEqual(harness.state(scene.set({ 'db/~layout': { float: ['/share'] } })), 'ACTIVE')
 }
 
+function exceptMemberOfMapping(scene: TrialScene): void {
+  scene.set({ 'live/db': { port: 1 } })
+  const [from, to, except] = [scene.at('test/'), scene.at('live/'), [scene.at('live/db.*')]]
+  scene.rules(usualRule(), {
+    id: 'live',
+    paths: ['live/**'],
+    promote: { from, to, stood: '1m', except },
+  })
+  deepStrictEqual(scene.propose({ 'live/db.port': 2 }), 'NOT_PROMOTED')
+  deepStrictEqual(scene.standing(scene.set({ 'live/db.host': 'a' })), 'ACTIVE')
+}
+
 function giveFirstValues(scene: TrialScene): void {
   scene.withServices().rules(usualRule({ stages }))
   deepStrictEqual(scene.propose({ 'shop/port': 1 }), 'STAGES_REQUIRED')
@@ -178,4 +190,5 @@ export const chapters: readonly ((scene: TrialScene, harness: ReceiptHarness) =>
   holdLinkedChange,
   assertRestoredEmergency,
   markOtherSpelling,
+  exceptMemberOfMapping,
 ]
