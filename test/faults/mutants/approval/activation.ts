@@ -120,7 +120,7 @@ export const activationMutants: readonly Mutant[] = [
     breaks: 'a layout lets an emergency change other settings',
     source: 'emergency',
     file: 'src/state-machine/emergency-reach.ts',
-    find: ' ?? checkWithinRules(state, ops, binding, partsOf)',
+    find: ' ?? checkWithinRules(state, { ops, person }, binding, partsOf)',
     replace: '',
   },
   {
