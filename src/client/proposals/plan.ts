@@ -7,6 +7,7 @@ import {
   requiredPlan,
   stagingRules,
   Effect,
+  featureLevelMax,
   features,
   findMembersAt,
   type EffectiveRule,
@@ -42,7 +43,7 @@ export async function readStagingRules(
     return stagingRules(effectiveRules(governed, { kind: 'config', paths, effect }), effect)
   }
   // The level rarely matters, and asking for it takes another round trip.
-  const rules = rulesAt(features.effects)
+  const rules = rulesAt(featureLevelMax)
   return rules.length === rulesAt(features.basics).length ? rules : rulesAt(await readLevel(client))
 }
 

@@ -80,6 +80,11 @@ await t.test('the plan follows the risk that the preview gives', async (t) => {
   t.equal((await bodyOf(await propose('--set /prod/mail/a=1'))).stages, undefined, 'no such rule')
 })
 
+await t.test('a layout gets the plan of a rule for another spelling of its mark', async (t) => {
+  const { propose, bodyOf } = await clusterWith(t, { paths: ['/prod/db.port'], stages: usual })
+  t.same((await bodyOf(await propose('--set /prod/db/~layout={"float":["/port"]}'))).stages, usual)
+})
+
 await t.test('propose, preview, import and MCP show the plan that they fill in', async (t) => {
   const { cs, bodyOf, mcp } = await clusterWith(t, { stages: usual })
   const shown = /first to +10 % of the units for 5m, then to all units for 15m/
