@@ -24,6 +24,7 @@ export {
   gapsIn,
   restartDueLabel,
   turnOf,
+  unreadyLabel,
   waitingLabel,
   withGaps,
   withLabel,
@@ -231,6 +232,7 @@ export {
   type ServiceRecord,
 } from './service-record.js'
 export {
+  differInOneName,
   isFolderGlob,
   isTrialKey,
   isWithin,

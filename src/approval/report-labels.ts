@@ -11,6 +11,9 @@ export const restartDueLabel = 'countersign/restart-due'
 /** Marks a unit whose files were edited or deleted, with the time at which it noticed. No rollout depends on it. */
 export const driftedLabel = 'countersign/drifted'
 
+/** Marks a unit whose program is still within its time to start, with how its health check has failed. No rollout depends on it. */
+export const unreadyLabel = 'countersign/unready'
+
 /** Adds the label only if it fits, because the nodes would refuse the whole report. */
 export function withLabel(report: UnitReport, name: string, value: string): UnitReport {
   const labels = [...(report.labels ?? []), { name, value }]

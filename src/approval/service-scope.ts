@@ -32,3 +32,11 @@ export function isTrialKey(
 export function isWithin(prefixes: readonly string[] | undefined, place: string): boolean {
   return prefixes?.some((prefix) => `${place}/`.startsWith(prefix)) === true
 }
+
+/** This is true of a service's prefix before and after a rename. */
+export function differInOneName(one: string, other: string): boolean {
+  const [names, others] = [one.split('/'), other.split('/')]
+  return (
+    names.length === others.length && names.filter((name, at) => name !== others[at]).length === 1
+  )
+}

@@ -7,6 +7,7 @@ import {
   driftedLabel,
   reasonOf,
   restartDueLabel,
+  unreadyLabel,
   waitingLabel,
   withGaps,
   withLabel,
@@ -20,7 +21,6 @@ import {
 } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
-import { unreadyLabel } from '../../base/unready-label.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../index.js'
 import {

@@ -4,6 +4,7 @@ import {
   readModeTextIn,
   restartDueLabel,
   turnOf,
+  unreadyLabel,
   type Id,
   type Revision,
   waitingLabel,
@@ -11,7 +12,6 @@ import {
   type Label,
   type UnitReport,
 } from '../../approval/index.js'
-import { unreadyLabel } from '../../base/unready-label.js'
 import type { KnownUnit } from './types.js'
 
 const processesLabel = 'countersign/processes'

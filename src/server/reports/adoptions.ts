@@ -1,10 +1,9 @@
 /** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
-import type { Hex16, Path, Revision } from '../../approval/index.js'
+import { unreadyLabel, type Hex16, type Path, type Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
-import { unreadyLabel } from '../../base/unready-label.js'
 import {
   adoptionOf,
   countingReporters,

@@ -6,7 +6,7 @@ import { isDeploymentPath } from '../../approval/deployment-path.js'
 import type { Person } from '../../approval/documents/types.js'
 import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.js'
 import { isExcepted } from '../../approval/rules/promotion.js'
-import { serviceScopeOf } from '../../approval/service-scope.js'
+import { differInOneName, serviceScopeOf } from '../../approval/service-scope.js'
 import type { Id, Op, Path, ProposeBody } from '../../approval/types.js'
 import { caches } from '../../base/caches.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
@@ -133,13 +133,6 @@ export function findRename(context: ReadContext, body: ProposeBody): Rename | un
   const kept = new Set(added.flatMap((one) => serviceScopeOf(one) ?? []))
   const from = serviceScopeOf(source)?.find((one) => !kept.has(one) && differInOneName(one, to))
   return from === undefined ? undefined : { from, to }
-}
-
-function differInOneName(one: string, other: string): boolean {
-  const [names, others] = [one.split('/'), other.split('/')]
-  return (
-    names.length === others.length && names.filter((name, at) => name !== others[at]).length === 1
-  )
 }
 
 /** Any other change would write again later, when units may run. */

@@ -1,5 +1,5 @@
 /** Finds the edits under a service's old name that its new name has not got. A rename copies only what it saw. */
-import { isLayoutPath, partOf, serviceScopeOf } from '../../../approval/index.js'
+import { differInOneName, isLayoutPath, partOf, serviceScopeOf } from '../../../approval/index.js'
 import { ignoring } from '../../../base/failures.js'
 import type { CountersignClient } from '../../../client/index.js'
 import { isSameWritten } from '../../../client/review/index.js'
@@ -57,13 +57,6 @@ async function findMoves(
     }
   }
   return moves
-}
-
-function differInOneName(one: string, other: string): boolean {
-  const [names, others] = [one.split('/'), other.split('/')]
-  return (
-    names.length === others.length && names.filter((name, at) => name !== others[at]).length === 1
-  )
 }
 
 function settingsIn(folder: string, entries: readonly EntryView[]): ReadonlyMap<string, EntryView> {
