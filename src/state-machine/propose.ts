@@ -24,6 +24,7 @@ import {
 } from './apply-context.js'
 import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
+import { checkInnerLayouts } from './check-inner-layouts.js'
 import { checkMarks } from './check-marks.js'
 import { checkSealedValues, checkValues } from './check-values.js'
 import { checkFiles, checkPlannedFiles } from './files/check-files.js'
@@ -88,6 +89,7 @@ export function propose(
     checkPlan(context, body, admitted.parts) ??
     checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
     checkMarks(context, body, admitted.parts) ??
+    checkInnerLayouts(state, body, binding.effect) ??
     checkFiles(state, body, admitted.messageDigest, () => admitted.parts) ??
     checkPlannedFiles(state, body, admitted.messageDigest, admitted.parts) ??
     (isChosen

@@ -32,7 +32,7 @@ import {
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
-import { namesOfPlace, parseLayout } from '../layouts/layout.js'
+import { namesOfPlace, parseLayout, placesWithOwnText } from '../layouts/layout.js'
 import { limits } from '../limits.js'
 import { listOfPart } from '../part-path.js'
 import { holdsSealedJson } from '../sealed-json.js'
@@ -230,7 +230,7 @@ export class Effect {
   }
 }
 
-const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'ordinary'
+export const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'ordinary'
 
 /** Decoded documents are immutable, so what follows from them is computed once. */
 const prepareGlobs = caches.memoize((globs: readonly Glob[]): readonly PreparedGlob[] =>
@@ -283,8 +283,7 @@ export function findMembers(content: object = {}): Members {
 /** The members of a layout are the settings whose text it alters in flat files too, where other spellings meet them. */
 export function findMembersAt(path: Path, content: object = {}): Members {
   if (!isLayoutPath(path) || !('value' in content)) return findMembers(content)
-  const layout = parseLayout(content.value as Json)
-  const places = layout === undefined ? [] : [...layout.float, ...layout.quotes.keys()]
+  const places = placesWithOwnText(parseLayout(content.value as Json))
   return new Set(places.flatMap(namesOfPlace).flatMap(splitWords))
 }
 

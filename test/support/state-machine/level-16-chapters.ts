@@ -150,6 +150,13 @@ function exceptMemberOfMapping(scene: TrialScene): void {
   deepStrictEqual(scene.standing(scene.set({ 'live/db.host': 'a' })), 'ACTIVE')
 }
 
+function hideOuterMark(scene: TrialScene): void {
+  scene.set({ 'app/db/port': 1, 'app/~layout': { float: ['/db/port'] } })
+  scene.rules(usualRule(), { id: 'ports', paths: ['app/db.port'], need: three })
+  scene.harness.tick(3 * hour)
+  deepStrictEqual(scene.propose({ 'app/db/~layout': {} }), 'BODY_INVALID')
+}
+
 function giveFirstValues(scene: TrialScene): void {
   scene.withServices().rules(usualRule({ stages }))
   deepStrictEqual(scene.propose({ 'shop/port': 1 }), 'STAGES_REQUIRED')
@@ -190,5 +197,6 @@ export const chapters: readonly ((scene: TrialScene, harness: ReceiptHarness) =>
   holdLinkedChange,
   assertRestoredEmergency,
   markOtherSpelling,
+  hideOuterMark,
   exceptMemberOfMapping,
 ]
