@@ -91,7 +91,7 @@ export {
   rulesThatBind,
   ruleMatches,
 } from './rules/effective.js'
-export { Effect, findMembers, findMembersAt, type Members } from './rules/effect.js'
+export { Effect, findMembers, findMembersAt, type Inside } from './rules/effect.js'
 export { layoutRefusal, ruleAroundLayout } from './rules/layouts.js'
 export {
   isVetoed,

@@ -7,7 +7,7 @@ import { atPath } from '../approval/forms/path-list.js'
 import { limits } from '../approval/limits.js'
 import { isRestrictedBy, restrictionsAgainst } from '../approval/read-rights.js'
 import { isLayoutPath } from '../approval/layout-path.js'
-import { Effect, findMembers, findMembersAt, type Members } from '../approval/rules/effect.js'
+import { Effect, findMembers, findMembersAt, type Inside } from '../approval/rules/effect.js'
 import {
   boundBy,
   matchPolicies,
@@ -248,21 +248,21 @@ export class ChangeReader {
     const isBlind = change === undefined ? isBlindWrite(this.state, body) : change.isBlind === true
     const { governance, writes } = this.state
     // The effect is cached, so it must not hold on to the large values themselves.
-    const inParts: Partial<Record<'layout' | 'value', ReadonlyMap<Hex32, Members>>> = {}
-    const membersAfter = (op: Op): Members => {
+    const inParts: Partial<Record<'layout' | 'value', ReadonlyMap<Hex32, readonly Inside[]>>> = {}
+    const membersAfter = (op: Op): readonly Inside[] => {
       if (!('detached' in op)) return findMembersAt(op.path, op)
       const byDigest = (inParts[isLayoutPath(op.path) ? 'layout' : 'value'] ??= new Map(
         [...partsOf()].map(([digest, value]) => [digest, findMembersAt(op.path, { value })]),
       ))
-      return byDigest.get(op.detached.digest) ?? 'unknown'
+      return byDigest.get(op.detached.digest) ?? ['unknown']
     }
-    const membersAt = (path: Path): readonly Members[] => {
+    const membersAt = (path: Path): readonly Inside[] => {
       const { modRevision = 0 } = atPath(base, path) ?? {}
       const before = modRevision === 0 ? undefined : writes.get(writeRowId(path, modRevision))
       const own = [ops, rollback?.ops ?? []].flatMap((list) => atPath(list, path) ?? [])
       const isHidden = isBlind && hidesMembersFrom(this.state, person, before)
-      const old = isHidden ? 'any' : findMembersAt(path, before?.content)
-      return [old, ...own.map(membersAfter)]
+      const old = isHidden ? (['any'] as const) : findMembersAt(path, before?.content)
+      return [...old, ...own.flatMap(membersAfter)]
     }
     const approval = standingWrittenBy(ops)
     return new Effect(

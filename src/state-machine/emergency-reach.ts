@@ -2,14 +2,16 @@
 import { hasFeature } from '../approval/bodies/features.js'
 import { splitWords } from '../approval/forms/flat-name.js'
 import { globCovers, globMatches, parseGlob } from '../approval/forms/path.js'
-import { describeWrite, findMembers } from '../approval/rules/effect.js'
+import { describeWrite } from '../approval/rules/effect.js'
 import { globsOfAll } from '../approval/rules/effective.js'
+import { holdsSealedJson } from '../approval/sealed-json.js'
 import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { oneWayAmong } from './after-state.js'
 import type { BindingRules } from './apply-context.js'
-import { hasMember, Namesakes } from './promotion/namesakes.js'
-import { contentAfter, type Parts } from './state/config-tree.js'
+import { MemberNames } from './promotion/member-names.js'
+import { Namesakes } from './promotion/namesakes.js'
+import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
 import { inOwnTurn } from './state/large-change.js'
 import type { State } from './state/state.js'
 
@@ -58,15 +60,18 @@ function checkWithinRules(
     // A quorum has accepted an existing path beside its namesakes in other folders, such as those of another service.
     const folder = state.entries.has(op.path) ? op.path.slice(0, op.path.lastIndexOf('/') + 1) : '/'
     if (setting === undefined || op.action === 'delete' || coversFolder(folder)) return false
-    const members = findMembers(contentAfter(op, (parts ??= partsOf())))
-    const isMember = (word: string): boolean => hasMember(members, word)
+    const content = contentAfter(op, (parts ??= partsOf()))
+    const hasAny = content !== undefined && holdsSealedJson(content)
+    const members = new MemberNames(valueIn(content))
     const { length } = splitWords(op.path)
     const found = namesakes.findUnder(folder, op.path.slice(folder.length), {
-      hasMembers: typeof members === 'string' ? members === 'any' : members.size > 0,
+      hasMembers: hasAny || !members.isEmpty,
       skipsFolder: coversFolder,
       counts: (other: Path) =>
         !globs.some((glob) => globMatches(glob, other)) &&
-        (other.startsWith(`${op.path}/`) || splitWords(other).slice(length).every(isMember)),
+        (hasAny ||
+          other.startsWith(`${op.path}/`) ||
+          members.hasBeginning(splitWords(other).slice(length))),
     })
     return found !== undefined
   }

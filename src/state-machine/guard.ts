@@ -16,6 +16,7 @@ import type { ReadContext } from './apply-context.js'
 import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
 import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted-approvals.js'
 import { dependencyObstacle } from './dependencies.js'
+import { checkInnerLayouts } from './check-inner-layouts.js'
 import { checkEmergencyReach } from './emergency-reach.js'
 import { checkFiles } from './files/check-files.js'
 import { freezeObstacle } from './freezes.js'
@@ -216,6 +217,7 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
       : null) ??
     context.reader.valueFault(change) ??
     checkReaders(context, body, change.contentDigest, () => context.reader.parts(change)) ??
+    checkInnerLayouts(context.state, body, context.reader.binding(change)) ??
     checkFiles(context.state, body, change.contentDigest, () => context.reader.parts(change)) ??
     checkStaged(context, body, context.reader.binding(change))
   )

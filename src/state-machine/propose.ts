@@ -89,7 +89,7 @@ export function propose(
     checkPlan(context, body, admitted.parts) ??
     checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
     checkMarks(context, body, admitted.parts) ??
-    checkInnerLayouts(state, body, binding.effect) ??
+    checkInnerLayouts(state, body, binding) ??
     checkFiles(state, body, admitted.messageDigest, () => admitted.parts) ??
     checkPlannedFiles(state, body, admitted.messageDigest, admitted.parts) ??
     (isChosen

@@ -79,6 +79,16 @@ await t.test('an inner layout neither hides nor uncovers a guarded mark', async 
   t.equal(withTwoApprovals(older, { set: { [inner]: {} } }), 'ACTIVE', 'at level 15')
 })
 
+await t.test('an open change does not hide a mark that was approved meanwhile', async (t) => {
+  const harness = harnessWith({})
+  const { changeId } = harness.propose({ by: 'dave', set: { [inner]: {} } })
+  activate(harness, { [outer]: marked })
+  for (const by of ['bob', 'carol']) harness.approve(by, changeId)
+  t.equal(harness.state(changeId), 'APPROVED')
+  activate(harness, { [outer]: null })
+  t.equal(harness.state(changeId), 'ACTIVE')
+})
+
 await t.test('a freeze guards a mark as a rule does', async (t) => {
   const harness = harnessWith({ [outer]: { float: ['/db/share'] } })
   const times = { from: harness.now, until: harness.now + day }

@@ -35,12 +35,6 @@ export const emptyLayout: Layout = {
 export const saysNothing = ({ order, bare, float, bareNames, quotes }: Layout): boolean =>
   order.size + bare.size + float.size + bareNames.size + quotes.size === 0
 
-/** Returns the places whose text the layout alters in flat files too. */
-export const placesWithOwnText = ({ float, quotes }: Layout = emptyLayout): readonly string[] => [
-  ...float,
-  ...quotes.keys(),
-]
-
 export const placeIn = (place: string, name: string): string =>
   `${place}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
 

@@ -32,7 +32,8 @@ import {
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
-import { namesOfPlace, parseLayout, placesWithOwnText } from '../layouts/layout.js'
+import { emptyLayout, namesOfPlace, parseLayout } from '../layouts/layout.js'
+import { segmentsOfName } from '../layouts/names.js'
 import { limits } from '../limits.js'
 import { listOfPart } from '../part-path.js'
 import { holdsSealedJson } from '../sealed-json.js'
@@ -63,7 +64,18 @@ interface Setting {
 }
 
 /** The words in the names of a value's members, at any depth. */
-export type Members = ReadonlySet<string> | 'unknown' | 'any'
+type Members = ReadonlySet<string> | 'unknown' | 'any'
+
+/** A setting whose text a layout alters in flat files too, where other spellings meet it. */
+interface Mark {
+  /** Its flat name under the layout's folder, up to the first list whose items the mark stands for. */
+  readonly name: string
+  /** The words that follow inside that list. */
+  readonly inList: ReadonlySet<string> | undefined
+}
+
+/** What a value can change besides its own path. */
+export type Inside = Members | Mark
 
 const pathsOnly: PoliciesAtLevel = { featureLevel: 0, policies: () => [] }
 
@@ -71,10 +83,10 @@ export class Effect {
   /** Set once an answer has depended on which paths have rules of their own, and so on every policy. */
   dependsOnAllPolicies = false
   readonly #written: readonly Written[]
-  readonly #members = new Map<Path, readonly Members[]>()
+  readonly #members = new Map<Path, readonly Inside[]>()
   readonly #commonStart: string
   readonly #governed: PoliciesAtLevel
-  readonly #membersAt: (path: Path) => readonly Members[]
+  readonly #membersAt: (path: Path) => readonly Inside[]
   readonly #passed: ReadonlyMap<Path, readonly (readonly string[])[]>
   readonly #ofUses: Effect | undefined
 
@@ -86,7 +98,7 @@ export class Effect {
   constructor(
     paths: readonly Path[],
     governed: PoliciesAtLevel = pathsOnly,
-    membersAt: (path: Path) => readonly Members[] = () => [],
+    membersAt: (path: Path) => readonly Inside[] = () => [],
     passed: Iterable<readonly [Path, Iterable<Path>]> = [],
     ofUses?: Effect,
   ) {
@@ -201,17 +213,18 @@ export class Effect {
       return false
     const all =
       this.#members.get(path) ??
-      this.#membersAt(path).filter((one) => typeof one === 'string' || one.size > 0)
+      this.#membersAt(path).filter(
+        (one) => typeof one === 'string' || 'name' in one || one.size > 0,
+      )
     this.#members.set(path, all)
     return all.some((members) => {
+      if (typeof members !== 'string' && 'name' in members) return isMarked(flat, name, members)
       // Readers ignore a sealed layout.
       if (isForFolder && members === 'unknown') return false
-      const splits = flat.splits.filter(
-        ({ before }) => matchBeginning(before, name) === name.length,
-      )
       return typeof members === 'string'
-        ? splits.some((one) => members === 'any' || !one.isAnywhere) || globsOverlap(glob, below)
-        : splits.some(({ after }) => after.every((word) => members.has(word)))
+        ? splitsAfter(flat, name).some((one) => members === 'any' || !one.isAnywhere) ||
+            globsOverlap(glob, below)
+        : goesOnWith(flat, name, members)
     })
   }
 
@@ -228,6 +241,18 @@ export class Effect {
     }
     return 0
   }
+}
+
+const splitsAfter = ({ splits }: FlatGlob, name: string): FlatGlob['splits'] =>
+  splits.filter(({ before }) => matchBeginning(before, name) === name.length)
+
+const goesOnWith = (glob: FlatGlob, name: string, words: ReadonlySet<string>): boolean =>
+  splitsAfter(glob, name).some(({ after }) => after.every((word) => words.has(word)))
+
+/** A mark reaches what a write of its setting would. */
+function isMarked(glob: FlatGlob, folder: string, { name, inList }: Mark): boolean {
+  if (matchBeginning(glob.whole, folder + name) > folder.length) return true
+  return inList !== undefined && goesOnWith(glob, folder + name, inList)
 }
 
 export const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'ordinary'
@@ -280,11 +305,27 @@ export function findMembers(content: object = {}): Members {
     : new Set()
 }
 
-/** The members of a layout are the settings whose text it alters in flat files too, where other spellings meet them. */
-export function findMembersAt(path: Path, content: object = {}): Members {
-  if (!isLayoutPath(path) || !('value' in content)) return findMembers(content)
-  const places = placesWithOwnText(parseLayout(content.value as Json))
-  return new Set(places.flatMap(namesOfPlace).flatMap(splitWords))
+/** A layout has marks in place of members. */
+export function findMembersAt(path: Path, content: object = {}): readonly Inside[] {
+  if (!isLayoutPath(path) || !('value' in content)) return [findMembers(content)]
+  return findMarkedSegments(content.value as Json).map(describeMark)
+}
+
+/** Returns the relative paths in a layout's `float` and `quotes`, with `*` for the items of a list. */
+export function findMarkedSegments(value: Json | undefined): readonly (readonly string[])[] {
+  const { float, quotes } = parseLayout(value) ?? emptyLayout
+  return [...float, ...quotes.keys()].map((place) =>
+    namesOfPlace(place).flatMap((name) => (name === '*' ? name : segmentsOfName(name))),
+  )
+}
+
+export function describeMark(segments: readonly string[]): Mark {
+  const list = segments.indexOf('*')
+  const outside = list < 0 ? segments : segments.slice(0, list)
+  return {
+    name: outside.map((segment) => flattenPath(`/${segment}`)).join(''),
+    inList: list < 0 ? undefined : new Set(segments.slice(list).flatMap(splitWords)),
+  }
 }
 
 function addWords(value: unknown, words: Set<string>): Set<string> {

@@ -13,7 +13,7 @@ import {
   type EffectiveRule,
   type Stage,
   type Tier,
-  type Members,
+  type Inside,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readLevel } from '../raw.js'
@@ -34,8 +34,8 @@ export async function readStagingRules(
   const list = client.list?.bind(client)
   if (list === undefined || emergency || target !== undefined || !paths.some(isRolledOut)) return []
   const [governed, { entries }] = await Promise.all([readPolicies({ list }), current])
-  const membersAt = (path: string): readonly Members[] =>
-    [entries.get(path)?.content, ops.find((op) => op.path === path)].map((one) =>
+  const membersAt = (path: string): readonly Inside[] =>
+    [entries.get(path)?.content, ops.find((op) => op.path === path)].flatMap((one) =>
       findMembersAt(path, one),
     )
   const rulesAt = (featureLevel: number): readonly EffectiveRule[] => {

@@ -3,10 +3,12 @@ import { hasFeature } from '../../approval/bodies/features.js'
 import type { RulePromotion } from '../../approval/documents/types.js'
 import { splitWords } from '../../approval/forms/flat-name.js'
 import { mayRead } from '../../approval/read-rights.js'
-import { findMembers, type Members } from '../../approval/rules/effect.js'
 import { exceptsFolder, isExcepted } from '../../approval/rules/promotion.js'
+import { holdsSealedJson } from '../../approval/sealed-json.js'
 import type { Id, Path } from '../../approval/types.js'
+import { valueIn } from '../state/config-tree.js'
 import type { State } from '../state/state.js'
+import { MemberNames } from './member-names.js'
 
 /** The spellings that `splitWords` takes for a separator, and those that it ignores. */
 const separators = [
@@ -34,15 +36,12 @@ interface Search {
   readonly skipsFolder: (prefix: string) => boolean
 }
 
-export const hasMember = (members: Members, word: string): boolean =>
-  typeof members === 'string' || members.has(word) || (/^\d+$/.test(word) && members.has('0'))
-
 /** Valid only while the state stays as it is. */
 export class Namesakes {
   readonly #state: State
   /** The first path with each beginning. The paths of a large change share most of theirs. */
   readonly #first = new Map<string, Path | undefined>()
-  readonly #members = new Map<Path, Members>()
+  readonly #members = new Map<Path, MemberNames>()
   readonly #author: Id
 
   constructor(state: State, author: Id) {
@@ -80,7 +79,10 @@ export class Namesakes {
       if (first === undefined) return undefined
       const isWhole = at === name.length - 1
       const isAtPath = letter === '/' && first === side + spelt && counts(first)
-      if (isAtPath && (isWhole || this.#holds(first, name.slice(at + 1, -1).split('/'))))
+      if (
+        isAtPath &&
+        (isWhole || this.#holds(first, name.slice(at + 1, -1).split('/'), hasMembers))
+      )
         return first
       const spellings = letter === '/' ? separators : new Set([letter, letter.toUpperCase()])
       let found: Path | undefined
@@ -94,15 +96,16 @@ export class Namesakes {
   }
 
   /** Reports whether the value at this path has a member with these words, as `db` can have for `db.port`. */
-  #holds(path: Path, words: readonly string[]): boolean {
+  #holds(path: Path, words: readonly string[], orLonger: boolean): boolean {
     const { governance, entries } = this.#state
     if (!hasFeature(governance, 'namesakesInMappings')) return false
-    const members = this.#members.get(path) ?? findMembers(entries.get(path)?.content)
+    const content = entries.get(path)?.content
+    if (content !== undefined && holdsSealedJson(content)) return true
+    const members = this.#members.get(path) ?? new MemberNames(valueIn(content))
     this.#members.set(path, members)
-    if (typeof members === 'string') return members === 'any'
     // A refusal would tell the author the names in a hidden mapping, so that one can have any.
-    if (!mayRead(governance, this.#author, path)) return members.size > 0
-    return words.every((word) => hasMember(members, word))
+    if (!mayRead(governance, this.#author, path)) return !members.isEmpty
+    return orLonger ? members.hasBeginning(words) : members.has(words)
   }
 
   #firstAt(start: string): Path | undefined {

@@ -89,13 +89,19 @@ await t.test(
         { order: { '': ['share', 'admin'] }, float: ['/share'] },
         false,
       ],
+      ['/p/shop-admin/**', '/p/shop', { float: ['/limits/admin'] }, false],
+      ['/p/shop-admin/**', '/p/shop', { quotes: { '/mail/site_admin': '"' } }, false],
+      ['/p/db.pool.size', '/p/db', { float: ['/pool/share', '/size'] }, false],
+      ['/p/db.*', '/p/db', { float: ['/port'] }, true],
+      ['/p/db.hosts.1.weight', '/p/db', { float: ['/hosts/*/weight'] }, true],
+      ['/p/db.hosts.1.name', '/p/db', { float: ['/hosts/*/weight'] }, false],
       ['/p/shop-order/**', '/p/shop', { order: { '': ['b', 'a'] } }, false],
     ]
     for (const [glob, folder, value, expected] of rows) {
       const reachesAt = (featureLevel: number): boolean =>
-        new Effect([`${folder}/~layout`], { featureLevel, policies: () => [] }, (path) => [
+        new Effect([`${folder}/~layout`], { featureLevel, policies: () => [] }, (path) =>
           findMembersAt(path, { value }),
-        ]).reaches([glob])
+        ).reaches([glob])
       t.same([15, 16].map(reachesAt), [false, expected], `${JSON.stringify(value)}, ${glob}`)
     }
   },

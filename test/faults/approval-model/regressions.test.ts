@@ -315,3 +315,27 @@ await t.test('an emergency is no rival of a member in a mapping beyond its rule'
   t.strictSame([run.stateOf(2), run.stateOf(3)], [undefined, 'ACTIVE'])
   t.equal(run.stateOf(5), undefined, 'a refusal does not tell the names in a hidden mapping')
 })
+
+await t.test('a member with the same words in another place holds up no emergency', async (t) => {
+  const [cache, ttl] = ['/prod/shop/cache', '/prod/shop/CACHE_TTL']
+  const rows: readonly (readonly [mapping: Json, path: string, value: Json, passes: boolean])[] = [
+    [{ dns: { ttl: 5 } }, ttl, 8, true],
+    [{ 'ttl-max': 5 }, ttl, 8, true],
+    [{ 'ttl-max': 5 }, ttl, { max: 8 }, false],
+    [{ dns: { ttl: 5 } }, '/prod/shop/CACHE_DNS_TTL', 8, false],
+    [[{ ttl: 5 }], '/prod/shop/CACHE_1_TTL', 8, false],
+    [{}, cache, { dns: { ttl: 8 } }, true],
+    [{}, cache, { ttl: 8 }, false],
+  ]
+  for (const [mapping, path, value, passes] of rows) {
+    const run = await play(
+      [prod, { ...glass, paths: [path] }],
+      [
+        ...approved(1, 'config', { [cache]: mapping, [ttl]: 1 }),
+        ...approved(2, 'emergency', { [path]: value }),
+      ],
+    )
+    t.equal(run.stateOf(1), 'ACTIVE')
+    t.equal(run.stateOf(2) === 'ACTIVE', passes, JSON.stringify([mapping, path, value]))
+  }
+})

@@ -135,11 +135,14 @@ function markOtherSpelling(scene: TrialScene): void {
   harness.tick(3 * hour)
   deepStrictEqual(harness.state(scene.set({ 'db/~layout': { float: ['/port'] } })), 'OPEN')
   deepStrictEqual(harness.state(scene.set({ 'mail/~layout': null })), 'OPEN')
-  deepStrictEqual(harness.state(scene.set({ 'db/~layout': { float: ['/share'] } })), 'ACTIVE')
+  deepStrictEqual(
+    harness.state(scene.set({ 'db/~layout': { float: ['/replica/port'] } })),
+    'ACTIVE',
+  )
 }
 
 function exceptMemberOfMapping(scene: TrialScene): void {
-  scene.set({ 'live/db': { port: 1 } })
+  scene.set({ 'live/db': { port: 1, replica: { host: 'b' } } })
   const [from, to, except] = [scene.at('test/'), scene.at('live/'), [scene.at('live/db.*')]]
   scene.rules(usualRule(), {
     id: 'live',
