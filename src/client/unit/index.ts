@@ -11,6 +11,7 @@ export {
   isUnset,
   Values,
   type ConfigChange,
+  type Edits,
   type ValuesView,
   type VersionedValue,
 } from './values.js'

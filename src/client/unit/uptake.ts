@@ -118,6 +118,11 @@ export class Uptake {
     return (this.#tried.changes[0]?.write.revision ?? Infinity) - 1
   }
 
+  /** The earlier values that the latest candidate has in the place of those that it holds back. */
+  get standIns(): Edits {
+    return this.#tried.edits
+  }
+
   get #heldProblem(): Problem | undefined {
     const latest = this.#held.changes.at(-1)
     return latest && { kind: 'refused', revision: deliveryOf(latest), why: latest.fault.message }

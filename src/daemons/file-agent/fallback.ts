@@ -1,7 +1,7 @@
 /** Finds what the agent may go back to: the values of the files in place, without those that were rolled back. */
 import { isAtOrBelow } from '../../approval/index.js'
-import { PastWrites, type PastSource } from '../../client/unit/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { PastWrites, type Edits, type PastSource } from '../../client/unit/index.js'
+import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
 import type { Configuration, Memory } from './memory.js'
 import type { Plan } from './read-plan.js'
 import { isEmptyByMistake, openValues, renderFiles, type RenderedFile } from './render-files.js'
@@ -14,6 +14,9 @@ const searchMsMax = 10_000
 function isSame(a: Json | undefined, b: Json | undefined): boolean {
   return a === b || (a !== undefined && b !== undefined && canonicalText(a) === canonicalText(b))
 }
+
+const digestOf = (value: Json | undefined): string =>
+  value === undefined ? '' : sha256OfText(canonicalText(value))
 
 export class Fallback {
   readonly #plan: Plan
@@ -29,6 +32,23 @@ export class Fallback {
     const own = this.#values()
     return [...new Set([...own.keys(), ...values.keys()])].filter(
       (path) => !isSame(own.get(path), values.get(path)) && this.#isRead(path),
+    )
+  }
+
+  /** Call this when the files have got `placed`, with these stand-ins for some of the `newest` values. */
+  noteHeldBack(placed: Values, newest: Values, standIns: Edits): void {
+    const digests = new Map(this.#memory.heldBack)
+    for (const path of standIns.keys()) digests.set(path, digestOf(newest.get(path)))
+    this.#memory.learnHeldBack(
+      [...digests].filter(([path, digest]) => digestOf(placed.get(path)) !== digest),
+    )
+  }
+
+  /** The paths to which a rollback has brought a value that was held back, and so is nothing to go back to. */
+  heldBackAgain(): readonly string[] {
+    const { undone, heldBack } = this.#memory
+    return [...undone].flatMap(([path, value]) =>
+      heldBack.has(path) && heldBack.get(path) === digestOf(value) ? path : [],
     )
   }
 
@@ -60,18 +80,21 @@ export class Fallback {
   }
 
   /** A unit that goes back by itself starts from its last accepted values, and some may have been rolled back since. */
-  withoutRolledBack(values: Values, newest: Values): Values {
+  withoutRolledBack(values: Values, newest: Values, standIns: Edits): Values {
     if (this.#memory.undone.size === 0) return values
     const { placed } = this.#memory
     return this.#undo(values, (path) => {
       const value = values.get(path)
-      return isSame(value, placed.get(path)) && !isSame(value, newest.get(path))
+      // A rollback can bring back a value that is held back, and the one before that may be the one in the files.
+      const due = standIns.has(path) ? standIns.get(path)?.value : newest.get(path)
+      return isSame(value, placed.get(path)) && !isSame(value, due)
     })
   }
 
   /** The files to restore instead of those in place. Undefined if nothing was rolled back, and empty if nothing is left. */
   async files(): Promise<readonly RenderedFile[] | undefined> {
     if (this.#memory.undone.size === 0) return undefined
+    if (this.heldBackAgain().length > 0) return []
     const files = await openValues(this.#plan, { revision: 0, values: this.#values() })
       .then((opened) => renderFiles(this.#plan, opened))
       .catch(() => [])

@@ -266,11 +266,13 @@ export class FileInstaller implements Installer {
     if (objection && objection.kind !== 'unusable') throw this.#blame(objection, configuration)
   }
 
-  /** A rollback is never blamed, because holding it back would bring a still older value. */
+  /** A rollback to a value that the files have had is never blamed, because holding it back would bring a still older one. */
   #blame({ kind, error }: Objection, { values }: Configuration): Undeliverable {
     const { plan, memory } = this.#options
     const isFutile = kind === 'unconfirmed' && this.#validator?.isHopeless === true
-    const paths = isFutile ? [] : this.#fallback.changedIn(values)
+    const paths = isFutile
+      ? []
+      : [...this.#fallback.changedIn(values), ...this.#fallback.heldBackAgain()]
     return new Undeliverable(error, {
       paths,
       whole: memory.placed.size === 0 ? plan.prefix : undefined,
@@ -347,7 +349,8 @@ export class FileInstaller implements Installer {
    */
   async #install(candidate: ValuesView): Promise<void> {
     const { revision, values: offered } = configurationOf(candidate)
-    const values = this.#fallback.withoutRolledBack(offered, this.#last?.values ?? offered)
+    const newest = this.#last?.values ?? offered
+    const values = this.#fallback.withoutRolledBack(offered, newest, this.#uptake.standIns)
     const { plan, memory, variables, isOnce, onInterrupt, report, warn } = this.#options
     const run = (reload: Reload): Promise<string | null> => runCommand(reload, variables)
     const done = onInterrupt(() => {
@@ -370,6 +373,7 @@ export class FileInstaller implements Installer {
       const how = { plan, memory, run, beforeWrite, fallback, isHealthy: () => this.#isHealthy() }
       const { files, unloaded } = await putInPlace(how, opened, warnOnce)
       memory.learnPlaced()
+      this.#fallback.noteHeldBack(values, newest, this.#uptake.standIns)
       this.#expectFiles(opened)
       const isRepeated =
         files.length === 0 && unloaded !== undefined && this.#unloaded !== undefined

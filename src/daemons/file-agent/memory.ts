@@ -4,6 +4,7 @@
  * - the files that the service last accepted, in case they are gone when a reload fails;
  * - the previous files while new ones are tried, for a start after a crash;
  * - the values of the files in place, and what rollbacks have made of them since;
+ * - which values it has held back, because a rollback can bring one of them again;
  * - the values that the service last accepted, if the agent reports or may go back;
  * - what it has applied to Kubernetes, if its plan names a release.
  */
@@ -83,6 +84,8 @@ interface Stored {
   readonly placed?: Stored['values'] | undefined
   /** What rollbacks have written over those: one value, or none for a deletion. */
   readonly undone?: Readonly<Record<string, readonly Json[]>> | undefined
+  /** By path, the digest of the last value that was held back, unless it has reached the files since. */
+  readonly heldBack?: Readonly<Record<string, string>>
   /** True if the service may not have loaded the files in place. */
   readonly isReloadDue?: boolean
   /** The text of each file as the service last accepted it. */
@@ -184,6 +187,10 @@ export class Memory {
     return this.#stored.refused
   }
 
+  get heldBack(): ReadonlyMap<string, string> {
+    return new Map(Object.entries(this.#stored.heldBack ?? {}))
+  }
+
   get skipped(): readonly Skip[] {
     return this.#stored.skipped ?? []
   }
@@ -248,6 +255,10 @@ export class Memory {
     if (writes.length === 0) return
     const news = writes.map(([at, value]) => [at, value === undefined ? [] : [value]] as const)
     this.#remember({ undone: { ...this.#stored.undone, ...Object.fromEntries(news) } })
+  }
+
+  learnHeldBack(digests: Iterable<readonly [path: string, digest: string]>): void {
+    this.#remember({ heldBack: Object.fromEntries(digests) })
   }
 
   learnReloadDue(isReloadDue: boolean): void {
@@ -367,6 +378,7 @@ function storedIn(text: string): Stored | null {
     isObject(values) &&
     isObject(stored.placed ?? {}) &&
     Object.values(stored.undone ?? {}).every(Array.isArray) &&
+    isObject(stored.heldBack ?? {}) &&
     isObject(taken) &&
     Object.values({ ...taken, ...stored.takenBytes }).every((each) => typeof each === 'string') &&
     Array.isArray(takenSecret) &&

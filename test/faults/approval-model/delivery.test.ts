@@ -2,9 +2,9 @@
 /** A sample of the histories that `npm run model -- --delivery` plays. */
 import t from 'tap'
 import { featureLevelMax } from '../../../src/approval/index.js'
-import { explore, shrink, tell } from './delivery/explore.js'
+import { explore, patienceMs, shrink, tell } from './delivery/explore.js'
 import type { Step } from './delivery/history.js'
-import { tookEffect } from './delivery/run.js'
+import { Run, tookEffect } from './delivery/run.js'
 
 /** A test goes on this far only while it lacks something, as it may after a change of the generator. */
 const seedMax = 100
@@ -49,3 +49,34 @@ await t.test('the model finds that at level 15 a restriction stops other readers
   }
   t.fail(`No history shows: ${kind}`)
 })
+
+await t.test(
+  'changes still arrive after the correction of a bad value is rolled back',
+  async (t) => {
+    const prefix = '/prod/payments/'
+    const [port, host, key] = [`${prefix}PORT`, `${prefix}db/host`, `${prefix}vault/key`]
+    const readers = [{ service: 'payments', prefix, way: 'json file', isCanary: false }] as const
+    for (const word of ['roll back', 'propose the inverse'] as const) {
+      for (const [path, correction] of [
+        [key, null],
+        [port, { plain: 'v1' }],
+      ] as const) {
+        const steps: readonly Step[] = [
+          { word: 'write', change: 1, set: { [port]: { plain: 'v1' }, [host]: { plain: 'v2' } } },
+          { word: 'write', change: 2, set: { [path]: { secret: 'v3', sealedFor: 'mail' } } },
+          { word: 'write', change: 3, set: { [path]: correction } },
+          { word: 'restart' },
+          { word, change: 3 },
+          { word: 'write', change: 4, set: { [host]: { plain: 'v4' } } },
+          { word: 'restart' },
+        ]
+        const run = new Run({ firstLevel: featureLevelMax, level: featureLevelMax, readers })
+        await run.during(patienceMs, async () => {
+          for (const step of steps) await run.take(step)
+        })
+        t.ok(run.results.every(tookEffect), run.results.join())
+        t.strictSame([...run.faults], [], `${word}, at ${path}`)
+      }
+    }
+  },
+)

@@ -121,6 +121,12 @@ for (const { name, options, check, signal, template } of servers) {
       await serves('two')
       t.notMatch(read(`${name}.conf`), 'many')
 
+      const correction = await change(`${set}/size=32 ${set}/text=corrected`)
+      await serves('corrected')
+      await countersign(`rollback ${correction} --as=bob --yes`)
+      await serves('two')
+      t.match(read(`${name}.conf`), / 64[;s]/, 'what a rollback brings back is held back again')
+
       await stop()
       const fix = await change(`${set}/text=three`)
       await reported(fix, 'the reload command failed')
@@ -156,4 +162,21 @@ await t.test('a rolled-back file does not return after a missed rollback or a ki
   await install('true')
   await approved(`rollback ${again} --propose`)
   t.same([await install('grep -q bad a'), read('a')], [4, 'old'], 'a proposed rollback too')
+})
+
+await t.test('a refused value does not reach the file through a missed rollback', async (t) => {
+  const check = 'check: {name: lint, run: [grep, -qv, bad, b]}'
+  write('pod.yaml', `service: pod\nfiles: [{from: /prod/pod/b, to: b}]\n${check}`)
+  const boot = async (): Promise<unknown> => {
+    rmSync(path.join(cwd, 'b'), { force: true })
+    return [await start(t, 'agent pod.yaml --once').ended, read('b')]
+  }
+  await change('--set=/prod/pod/b=old')
+  await change('--set=/prod/pod/b=bad')
+  t.same(await boot(), [0, 'old'])
+  const correction = await change('--set=/prod/pod/b=new')
+  t.same(await boot(), [0, 'new'])
+  await countersign(`rollback ${correction} --as=bob --yes`)
+  t.same(await boot(), [0, 'old'])
+  t.same(await boot(), [0, 'old'], 'nor the second time')
 })

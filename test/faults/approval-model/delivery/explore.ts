@@ -8,7 +8,7 @@ import { Run } from './run.js'
 export const stepsByDefault = 16
 
 /** A reader whose watch has failed pauses for up to four seconds. */
-const patienceMs = 10_000
+export const patienceMs = 10_000
 /** Too short a wait here can only spoil the story of a fault that is known. */
 const patienceOfCutsMs = 300
 
