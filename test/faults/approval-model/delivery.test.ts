@@ -50,12 +50,20 @@ await t.test('the model finds that at level 15 a restriction stops other readers
   t.fail(`No history shows: ${kind}`)
 })
 
+const prefix = '/prod/payments/'
+const [port, host, key] = [`${prefix}PORT`, `${prefix}db/host`, `${prefix}vault/key`]
+const readers = [{ service: 'payments', prefix, way: 'json file', isCanary: false }] as const
+
+function play(steps: readonly Step[]): Promise<Run> {
+  const run = new Run({ firstLevel: featureLevelMax, level: featureLevelMax, readers })
+  return run.during(patienceMs, async () => {
+    for (const step of steps) await run.take(step)
+  })
+}
+
 await t.test(
   'changes still arrive after the correction of a bad value is rolled back',
   async (t) => {
-    const prefix = '/prod/payments/'
-    const [port, host, key] = [`${prefix}PORT`, `${prefix}db/host`, `${prefix}vault/key`]
-    const readers = [{ service: 'payments', prefix, way: 'json file', isCanary: false }] as const
     for (const word of ['roll back', 'propose the inverse'] as const) {
       for (const [path, correction] of [
         [key, null],
@@ -70,13 +78,24 @@ await t.test(
           { word: 'write', change: 4, set: { [host]: { plain: 'v4' } } },
           { word: 'restart' },
         ]
-        const run = new Run({ firstLevel: featureLevelMax, level: featureLevelMax, readers })
-        await run.during(patienceMs, async () => {
-          for (const step of steps) await run.take(step)
-        })
+        const run = await play(steps)
         t.ok(run.results.every(tookEffect), run.results.join())
         t.strictSame([...run.faults], [], `${word}, at ${path}`)
       }
     }
   },
 )
+
+await t.test('a value that ends under a held-back change goes with that change', async (t) => {
+  const run = await play([
+    { word: 'write', change: 1, set: { [port]: { plain: 'v1' }, [host]: { plain: 'v2' } } },
+    { word: 'write', change: 2, set: { [host]: { plain: 'v3' } }, lasts: '5m' },
+    { word: 'write', change: 3, set: { [host]: { secret: 'v4', sealedFor: 'mail' } } },
+    { word: 'wait' },
+    { word: 'restart' },
+    { word: 'roll back', change: 3 },
+    { word: 'restart' },
+  ])
+  t.ok(run.results.every(tookEffect), run.results.join())
+  t.strictSame([...run.faults], [])
+})
