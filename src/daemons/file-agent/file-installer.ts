@@ -167,8 +167,15 @@ export class FileInstaller implements Installer {
     if (event?.kind === 'batch') {
       this.#fallback.noteRollback(event.rolledBack, this.#last?.values ?? values, values)
     } else if (this.#holdBack) await this.#fallback.findMissedRollbacks(values, this.#holdBack)
-    const files = await this.#fallback.files()
+    const files = await this.#fallbackFiles(values)
     if (files !== undefined) this.#options.memory.learnFallback(files)
+  }
+
+  /** Files that the check refuses are nothing to go back to, so the last ones that it passed keep that role. */
+  async #fallbackFiles(values: Configuration['values']): ReturnType<Fallback['files']> {
+    const files = await this.#fallback.files()
+    const objection = files && (await this.#validator?.objectTo(files, values))
+    return objection?.kind === 'refused' ? undefined : files
   }
 
   #receive(configuration: Configuration, event?: SettledEvent): void {
@@ -369,7 +376,7 @@ export class FileInstaller implements Installer {
       this.#secrets = secretsIn(opened)
       const warnOnce = this.#newWarner()
       await this.#validate(candidate, opened, warnOnce)
-      const fallback = await this.#fallback.files()
+      const fallback = await this.#fallbackFiles(values)
       const how = { plan, memory, run, beforeWrite, fallback, isHealthy: () => this.#isHealthy() }
       const { files, unloaded } = await putInPlace(how, opened, warnOnce)
       memory.learnPlaced()

@@ -179,4 +179,10 @@ await t.test('a refused value does not reach the file through a missed rollback'
   await countersign(`rollback ${correction} --as=bob --yes`)
   t.same(await boot(), [0, 'old'])
   t.same(await boot(), [0, 'old'], 'nor the second time')
+
+  await change('--set=/prod/pod/b=bad-too')
+  const next = await change('--set=/prod/pod/b=next')
+  t.same(await boot(), [0, 'next'])
+  await countersign(`rollback ${next} --as=bob --yes`)
+  t.same(await boot(), [0, 'next'], 'nor one that the agent has never seen')
 })

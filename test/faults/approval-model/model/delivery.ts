@@ -106,7 +106,7 @@ export class DeliveryModel {
   }
 
   /**
-   * The one exception of docs/delivery.md. Returns the paths of undeliverable changes at which a restriction hides the
+   * An exception of docs/delivery.md. Returns the paths of undeliverable changes at which a restriction hides the
    * receipt of an earlier value. A replica may lack them, or have them although it lacks the rest of their change.
    */
   unprovable(reader: Reader): readonly string[] {
