@@ -1,12 +1,14 @@
 /**
  * Runs several compiled test files in this process, one after the other, under one root test of tap.
- * The files come in TEST_FILES and not as arguments: tap names the folders of `t.testdir()` after the
- * command line, and a folder's name is limited in length.
+ * The files come in TEST_FILES. The argument only names the group in a list of processes.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
+
+// tap would name the folders of `t.testdir()` after the command line, which two runs side by side can have in common.
+t.testdirName = path.resolve('.tap/fixtures', `group-${process.pid}`)
 
 // The files share the root test, so its teardown is collected here and run after each file.
 const teardowns = []
