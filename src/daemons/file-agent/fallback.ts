@@ -1,7 +1,7 @@
 /** Finds what the agent may go back to: the values of the files in place, without those that were rolled back. */
 import { isAtOrBelow } from '../../approval/index.js'
 import { PastWrites, type Edits, type PastSource } from '../../client/unit/index.js'
-import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
 import type { Configuration, Memory } from './memory.js'
 import type { Plan } from './read-plan.js'
 import { isEmptyByMistake, openValues, renderFiles, type RenderedFile } from './render-files.js'
@@ -15,9 +15,6 @@ function isSame(a: Json | undefined, b: Json | undefined): boolean {
   return a === b || (a !== undefined && b !== undefined && canonicalText(a) === canonicalText(b))
 }
 
-const digestOf = (value: Json | undefined): string =>
-  value === undefined ? '' : sha256OfText(canonicalText(value))
-
 export class Fallback {
   readonly #plan: Plan
   readonly #memory: Memory
@@ -29,33 +26,21 @@ export class Fallback {
 
   /** The paths at which the files would get other values than those to go back to. */
   changedIn(values: Values): readonly string[] {
-    const own = this.#values()
+    const own = this.values()
     return [...new Set([...own.keys(), ...values.keys()])].filter(
       (path) => !isSame(own.get(path), values.get(path)) && this.#isRead(path),
     )
   }
 
-  /** Call this when the files have got `placed`, with these stand-ins for some of the `newest` values. */
-  noteHeldBack(placed: Values, newest: Values, standIns: Edits): void {
-    const digests = new Map(this.#memory.heldBack)
-    for (const path of standIns.keys()) digests.set(path, digestOf(newest.get(path)))
-    this.#memory.learnHeldBack(
-      [...digests].filter(([path, digest]) => digestOf(placed.get(path)) !== digest),
-    )
-  }
-
   /** The paths to which a rollback has brought a value that was held back, and so is nothing to go back to. */
   heldBackAgain(): readonly string[] {
-    const { undone, heldBack } = this.#memory
-    return [...undone].flatMap(([path, value]) =>
-      heldBack.has(path) && heldBack.get(path) === digestOf(value) ? path : [],
-    )
+    return this.#memory.heldBackIn(this.values())
   }
 
   /** The rollback of a value that never reached the files changes nothing here. */
   noteRollback(paths: ReadonlySet<string>, before: Values, after: Values): void {
     if (paths.size === 0) return
-    const own = this.#values()
+    const own = this.values()
     const undone = [...paths].filter(
       (path) => this.#isRead(path) && isSame(own.get(path), before.get(path)),
     )
@@ -64,7 +49,7 @@ export class Fallback {
 
   /** A listing does not say what happened while the agent was away, so it asks for the history. */
   async findMissedRollbacks(listed: Values, source: PastSource): Promise<void> {
-    const own = this.#values()
+    const own = this.values()
     if (own.size === 0) return
     const past = new PastWrites({ ...source, signal: AbortSignal.timeout(searchMsMax) })
     const undone: [string, Json | undefined][] = []
@@ -95,13 +80,14 @@ export class Fallback {
   async files(): Promise<readonly RenderedFile[] | undefined> {
     if (this.#memory.undone.size === 0) return undefined
     if (this.heldBackAgain().length > 0) return []
-    const files = await openValues(this.#plan, { revision: 0, values: this.#values() })
+    const files = await openValues(this.#plan, { revision: 0, values: this.values() })
       .then((opened) => renderFiles(this.#plan, opened))
       .catch(() => [])
     return files.some(isEmptyByMistake) ? [] : files
   }
 
-  #values(): Values {
+  /** The values to go back to. */
+  values(): Values {
     return this.#undo(this.#memory.placed, () => true)
   }
 

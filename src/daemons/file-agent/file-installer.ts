@@ -1,4 +1,5 @@
 /** Gives each configuration to the service of a file agent, retries after a failure, and reports the outcome. */
+import { isDeepStrictEqual } from 'node:util'
 import { isAtOrBelow, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { SettledEvent } from '../../client/follow/index.js'
@@ -56,6 +57,8 @@ export class FileInstaller implements Installer {
   #unloaded: Unloaded | undefined
   #last: Configuration | null = null
   #isDue = false
+  /** The values that were installed since the last change came. */
+  #placed: Configuration['values'] | undefined
   #isFailedRun = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
@@ -167,15 +170,15 @@ export class FileInstaller implements Installer {
     if (event?.kind === 'batch') {
       this.#fallback.noteRollback(event.rolledBack, this.#last?.values ?? values, values)
     } else if (this.#holdBack) await this.#fallback.findMissedRollbacks(values, this.#holdBack)
-    const files = await this.#fallbackFiles(values)
+    const files = await this.#fallbackFiles()
     if (files !== undefined) this.#options.memory.learnFallback(files)
   }
 
   /** Files that the check refuses are nothing to go back to, so the last ones that it passed keep that role. */
-  async #fallbackFiles(values: Configuration['values']): ReturnType<Fallback['files']> {
+  async #fallbackFiles(): ReturnType<Fallback['files']> {
     const files = await this.#fallback.files()
-    const objection = files && (await this.#validator?.objectTo(files, values))
-    return objection?.kind === 'refused' ? undefined : files
+    const objection = files && (await this.#validator?.objectTo(files, this.#fallback.values()))
+    return objection && objection.kind !== 'unusable' ? undefined : files
   }
 
   #receive(configuration: Configuration, event?: SettledEvent): void {
@@ -196,6 +199,7 @@ export class FileInstaller implements Installer {
     this.#uptake.receive(revision, new Map(edits), batch ?? { isListed: true })
     this.#last = configuration
     this.#isDue = true
+    this.#placed = undefined
     this.#pauseMs = 0
   }
 
@@ -273,17 +277,23 @@ export class FileInstaller implements Installer {
     if (objection && objection.kind !== 'unusable') throw this.#blame(objection, configuration)
   }
 
-  /** A rollback to a value that the files have had is never blamed, because holding it back would bring a still older one. */
-  #blame({ kind, error }: Objection, { values }: Configuration): Undeliverable {
+  #blame({ kind, error, paths }: Objection, { values }: Configuration): Undeliverable {
     const { plan, memory } = this.#options
-    const isFutile = kind === 'unconfirmed' && this.#validator?.isHopeless === true
-    const paths = isFutile
-      ? []
-      : [...this.#fallback.changedIn(values), ...this.#fallback.heldBackAgain()]
     return new Undeliverable(error, {
-      paths,
+      paths: paths ?? this.#suspects(kind, values),
       whole: memory.placed.size === 0 ? plan.prefix : undefined,
     })
+  }
+
+  /**
+   * Holding a rollback back brings a still older value. So it is suspected only if its value was held back before, or
+   * if there are no files to keep instead.
+   */
+  #suspects(kind: Objection['kind'], values: Configuration['values']): readonly string[] {
+    const changed = this.#fallback.changedIn(values)
+    if (kind === 'refused') return [...changed, ...this.#fallback.heldBackAgain()]
+    if (this.#validator?.isHopeless === true) return []
+    return [...changed, ...this.#options.memory.undone.keys()]
   }
 
   /** Throws if the plan's check refuses the files, unless the service would be left without any. */
@@ -376,11 +386,15 @@ export class FileInstaller implements Installer {
       this.#secrets = secretsIn(opened)
       const warnOnce = this.#newWarner()
       await this.#validate(candidate, opened, warnOnce)
-      const fallback = await this.#fallbackFiles(values)
-      const how = { plan, memory, run, beforeWrite, fallback, isHealthy: () => this.#isHealthy() }
+      const fallback = await this.#fallbackFiles()
+      const isInPlace = memory.undone.size === 0 && isDeepStrictEqual(values, this.#placed)
+      const isHealthy = (): Promise<boolean> => this.#isHealthy()
+      const how = { plan, memory, run, beforeWrite, fallback, isHealthy, isInPlace }
       const { files, unloaded } = await putInPlace(how, opened, warnOnce)
       memory.learnPlaced()
-      this.#fallback.noteHeldBack(values, newest, this.#uptake.standIns)
+      const refused = this.#validator?.hasRefused === true ? [...this.#uptake.standIns.keys()] : []
+      memory.learnHeldBack(refused, newest)
+      this.#placed = values
       this.#expectFiles(opened)
       const isRepeated =
         files.length === 0 && unloaded !== undefined && this.#unloaded !== undefined

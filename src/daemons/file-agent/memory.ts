@@ -4,7 +4,7 @@
  * - the files that the service last accepted, in case they are gone when a reload fails;
  * - the previous files while new ones are tried, for a start after a crash;
  * - the values of the files in place, and what rollbacks have made of them since;
- * - which values it has held back, because a rollback can bring one of them again;
+ * - which values it has held back for its check, because a rollback can bring them again, and the check can break;
  * - the values that the service last accepted, if the agent reports or may go back;
  * - what it has applied to Kubernetes, if its plan names a release.
  */
@@ -16,7 +16,7 @@ import { isObject } from '../../base/unknown-json.js'
 import type { Skip } from '../../client/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/held-sealed.js'
 import { keptValuesIn, type KeptValues } from '../../client/unit/index.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import { canonicalText, sha256OfText, type Json, type JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { placeOwnFile, statFile, writeFailure } from './place-file.js'
 import type { EngineName } from './read-plan.js'
@@ -123,6 +123,9 @@ const valuesIn = ({ values, placed = {}, undone = {}, accepted }: Stored): reado
   ...Object.values(undone).flat(),
 ]
 
+const digestOf = (value: Json | undefined): string =>
+  value === undefined ? '' : sha256OfText(canonicalText(value))
+
 export class Memory {
   /** The reason why the memory file could not be used, or null. */
   readonly loss: string | null
@@ -187,8 +190,11 @@ export class Memory {
     return this.#stored.refused
   }
 
-  get heldBack(): ReadonlyMap<string, string> {
-    return new Map(Object.entries(this.#stored.heldBack ?? {}))
+  /** Returns the paths at which these values are ones that were held back. */
+  heldBackIn(values: Configuration['values']): readonly string[] {
+    return Object.entries(this.#stored.heldBack ?? {}).flatMap(([at, digest]) =>
+      digestOf(values.get(at)) === digest ? at : [],
+    )
   }
 
   get skipped(): readonly Skip[] {
@@ -257,8 +263,13 @@ export class Memory {
     this.#remember({ undone: { ...this.#stored.undone, ...Object.fromEntries(news) } })
   }
 
-  learnHeldBack(digests: Iterable<readonly [path: string, digest: string]>): void {
-    this.#remember({ heldBack: Object.fromEntries(digests) })
+  /** Call this after {@link learnPlaced}, with the paths at which the files lack the `newest` values. */
+  learnHeldBack(paths: readonly string[], newest: Configuration['values']): void {
+    const { placed } = this
+    const digests = new Map(Object.entries(this.#stored.heldBack ?? {}))
+    for (const at of paths) digests.set(at, digestOf(newest.get(at)))
+    const held = [...digests].filter(([at, digest]) => digestOf(placed.get(at)) !== digest)
+    this.#remember({ heldBack: Object.fromEntries(held) })
   }
 
   learnReloadDue(isReloadDue: boolean): void {

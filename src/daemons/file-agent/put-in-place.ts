@@ -27,6 +27,8 @@ export interface InstallOptions {
   readonly beforeWrite?: () => void
   /** Resolves to true only if a health check passes. */
   readonly isHealthy?: () => Promise<boolean>
+  /** True in a retry with values that are installed. It leaves edits by hand, and only writes missing files. */
+  readonly isInPlace?: boolean
   /** Set if the files in place were rolled back: what may be restored instead. */
   readonly fallback?: readonly RenderedFile[] | undefined
 }
@@ -97,7 +99,7 @@ export async function putInPlace(
 }
 
 async function findChanged(
-  { plan, memory, fallback }: InstallOptions,
+  { plan, memory, fallback, isInPlace = false }: InstallOptions,
   rendered: readonly RenderedFile[],
   warn: (text: string) => void,
 ): Promise<readonly ChangedFile[]> {
@@ -110,7 +112,7 @@ async function findChanged(
         `${to} holds an opened secret, and every user can read it. Add mode: "0600" to its entry in the plan, or the mode that you want.`,
       )
     }
-    if (isUnchanged(found, contentOf(file), file.mode)) continue
+    if ((isInPlace && found !== null) || isUnchanged(found, contentOf(file), file.mode)) continue
     if (found !== null && memory.mayBeBehind) {
       warn(`${to} stays as it is. It may be newer than ${plan.memory}, which cannot be written.`)
       continue

@@ -28,6 +28,8 @@ export interface Objection {
   readonly error: CountersignError
   /** For the agent's own log. */
   readonly text: string
+  /** The values to blame, if they are known. */
+  readonly paths?: readonly string[]
 }
 
 export class Validator {
@@ -79,19 +81,31 @@ export class Validator {
         ? 'its output is withheld, because it may quote secrets'
         : shortened(cleanLines(output, values).join(' | '), outputBytesMax)
     const text = quote === '' ? `${said}.` : `${said} (${quote}).`
-    if (ending === 'trouble') return { kind: 'unusable', error, text }
+    if (ending === 'trouble') return this.#withoutVerdict({ error, text }, values)
 
     const former = files.flatMap(({ to }, at) => found[at] ?? memory.taken(to) ?? [])
+    // An edit by hand may have spoilt the files in place.
+    const unedited = files.flatMap(({ to }, at) => memory.taken(to) ?? found[at] ?? [])
     const isFirst = former.length < files.length
-    if (!isFirst && (await this.#run(former)).ending !== 'passed') {
-      return {
-        kind: 'unusable',
-        error,
-        text: `${text} It does not pass the previous files either.`,
-      }
+    if (!isFirst && !(await this.#passes(former)) && !(await this.#passes(unedited))) {
+      const both = `${text} It does not pass the previous files either.`
+      return this.#withoutVerdict({ error, text: both }, values)
     }
     this.#hasRefused = true
     return { kind: isFirst ? 'unconfirmed' : 'refused', error, text }
+  }
+
+  /** A check that does not work now leaves its earlier refusals in force. */
+  #withoutVerdict(said: Omit<Objection, 'kind'>, values: Configuration['values']): Objection {
+    const paths = this.#options.memory.heldBackIn(values)
+    if (paths.length === 0) return { ...said, kind: 'unusable' }
+    this.#hasRefused = true
+    const text = `${said.text} What it has refused before stays held back.`
+    return { ...said, kind: 'refused', text, paths }
+  }
+
+  async #passes(contents: readonly Buffer[]): Promise<boolean> {
+    return (await this.#run(contents)).ending === 'passed'
   }
 
   async #run(contents: readonly Buffer[]): Promise<CommandRun> {

@@ -185,4 +185,40 @@ await t.test('a refused value does not reach the file through a missed rollback'
   t.same(await boot(), [0, 'next'])
   await countersign(`rollback ${next} --as=bob --yes`)
   t.same(await boot(), [0, 'next'], 'nor one that the agent has never seen')
+
+  const files = '[{from: /prod/pod/b, to: b}, {from: /prod/pod/, to: pod.json}]'
+  write('pod.yaml', `service: pod\nfiles: ${files}\n${check}`)
+  t.same(await boot(), [0, 'old'], 'without a whole set of files, it starts as a new replica does')
+})
+
+await t.test('neither a broken check nor a bad edit lets a refused value in', async (t) => {
+  const check = `check: {name: lint, run: [${cwd}/lint]}`
+  write('web.yaml', `service: web\nfiles: [{from: /prod/web/, to: web.json}]\n${check}`)
+  const boot = async (lint = '#!/bin/sh\n! grep -q bad web.json'): Promise<unknown> => {
+    writeFileSync(path.join(cwd, 'lint'), lint, { mode: 0o755 })
+    t.equal(await start(t, 'agent web.yaml --once').ended, 0)
+    return JSON.parse(read('web.json'))
+  }
+  await change('--set=/prod/web/a=old --set=/prod/web/b=old')
+  await boot()
+  await change('--set=/prod/web/a=bad')
+  write('web.json', 'a bad edit')
+  t.same(await boot(), { a: 'old', b: 'old' })
+  t.same(await boot('#!/bin/false'), { a: 'old', b: 'old' }, 'the check refuses everything')
+  await change('--set=/prod/web/b=new')
+  t.same(await boot('#!/no/such/shell'), { a: 'old', b: 'new' }, 'the check cannot run')
+  t.same(await boot('#!/bin/true'), { a: 'bad', b: 'new' }, 'the check passes it after all')
+})
+
+await t.test('a retry leaves an edit by hand, and the next change replaces it', async (t) => {
+  const reload = 'reload: [grep, -qv, down, c]'
+  write('db.yaml', `service: db\nfiles: [{from: /prod/db/c, to: c}]\n${reload}`)
+  const first = await change('--set=/prod/db/c=down')
+  start(t, 'agent db.yaml --as=alice')
+  await reported(first, 'the reload command failed')
+  write('c', 'edited')
+  await reported(first, '"applied":1')
+  t.equal(read('c'), 'edited')
+  await reported(await change('--set=/prod/db/c=up'), '"applied":1')
+  t.equal(read('c'), 'up')
 })
