@@ -56,6 +56,7 @@ export class Configurations {
     for (const read of withoutCovered(unit.reads)) {
       latest = latest.concat(yield* this.#folders.visible(read))
     }
+    latest = yield* this.#traceRollbacks(latest, unit, gaps)
     const writes = [...latest]
     const lacked: Written[] = []
     let newest: Written | undefined
@@ -73,13 +74,52 @@ export class Configurations {
       if (hasIt && revision > (newest?.revision ?? 0)) newest = written
       if (hasIt) continue
       lacked.push(written)
-      for (const earlier of yield* this.#before(written, unit.revision)) writes.push(earlier)
+      const before = yield* this.#before(written, unit.revision)
+      for (const earlier of yield* this.#traceRollbacks(before, unit, gaps)) writes.push(earlier)
     }
     const configuration = nameOf(newest, lacked, fingerprint === 0n)
     const values = { fingerprint, revision: newest?.revision ?? 0, configuration }
     if (!isPersonal) this.#known.set(key, values)
     yield 0
     return values
+  }
+
+  /** A rollback can restore values that the unit holds back. It names those by the change that first wrote them. */
+  *#traceRollbacks(writes: Folder, unit: Position, gaps: readonly Revision[]): Steps<Folder> {
+    if (gaps.length === 0) return writes
+    const traced: Written[] = []
+    for (const written of writes) {
+      const isTakenRollback = written.of !== 'change' && written.revision <= unit.revision
+      let rest = written
+      for (const gap of isTakenRollback ? gaps.filter((at) => at < written.revision) : []) {
+        const origin = (yield* this.#equalWrites(rest, gap)).find(
+          ({ revision, delivery }) =>
+            revision === gap || delivery?.moves.some(({ index }) => index === gap),
+        )
+        if (origin === undefined) continue
+        const held = new Set(origin.paths)
+        traced.push(origin)
+        rest = { ...rest, paths: rest.paths.filter((path) => !held.has(path)) }
+      }
+      traced.push(rest)
+    }
+    return traced
+  }
+
+  /** Returns the writes that these paths had at an earlier revision, where they had the same value. */
+  *#equalWrites({ paths, revision }: Written, at: Revision): Steps<Folder> {
+    const { current } = this.#folders
+    const revisions = new Map<Path, Revision>()
+    for (const path of paths) {
+      const { state } = current()
+      const textAt = (one: Revision): string | undefined =>
+        comparableText(contentAt(state, path, one))
+      const earlier = state.writeIndex.revisionBefore(path, at + 1)
+      if (earlier !== undefined && textAt(earlier) === textAt(revision))
+        revisions.set(path, earlier)
+      yield 0
+    }
+    return yield* groupWrites(current, revisions)
   }
 
   *#fingerprintOf(written: Written): Steps<bigint> {

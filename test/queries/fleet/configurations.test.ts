@@ -105,6 +105,23 @@ await t.test('a unit that holds a change back runs the later ones without it', (
   t.end()
 })
 
+await t.test('a unit still lacks a held-back value that a rollback has restored', (t) => {
+  const scene = new FleetScene()
+  const held = scene.set({ 'shop/a': 'bad' })
+  const revision = scene.harness.modRevision('/prod/shop/a')
+  for (const round of [1, 2]) {
+    const changeId = scene.set({ 'shop/a': 'corrected', 'shop/b': round })
+    scene.rollBack(changeId)
+    scene.start(`exec${round}`, {
+      labels: [{ name: 'countersign/held-back', value: String(revision) }],
+      problem: { kind: 'refused', revision, since: 5 },
+    })
+    t.hasStrict(scene.cell().running[0], { changeId, without: [held], isLatest: false })
+    t.strictSame(scene.cell().states, { refused: round })
+  }
+  t.end()
+})
+
 await t.test('a folder with more writes than one step scans is read whole', (t) => {
   const scene = new FleetScene()
   const all = (value: number) =>
