@@ -36,6 +36,8 @@ export interface Holdings {
   readonly sources: readonly EntryView[]
   readonly governed: Governed
   readonly runningUnits: number
+  /** True if some of them refuse the latest values. */
+  readonly isRefusing: boolean
 }
 
 export async function readHoldings(session: Session, name: string): Promise<Holdings> {
@@ -87,6 +89,7 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
     sources,
     governed,
     runningUnits: countRunning(cells),
+    isRefusing: cells.some(({ states }) => (states.refused ?? 0) > 0),
   }
 }
 

@@ -85,6 +85,7 @@ async function proposeRename(
   for (const id of ids)
     if (isTaken(holdings, id) && !(await exists(keyFolderOf(session, id)))) throw takenFailure(id)
   refuseLostProtection(holdings, names)
+  if (holdings.isRefusing && names.folders.size > 0) throw refusedValuesFailure(holdings)
   await refuseUnsettled(session, holdings.entries, (path) => names.inGlob(path) !== path)
   const texts = await Promise.all(
     (options.identity ?? []).map((file) => readIdentities(session, file)),
@@ -174,6 +175,13 @@ function isTaken({ governed, documents }: Holdings, id: Id): boolean {
 
 const takenFailure = (id: Id): Error =>
   badInput(`The name ${id} is in use, or was once.`, 'Choose another name.')
+
+/** The new folder would have no earlier values to take their place. */
+const refusedValuesFailure = ({ name, records }: Holdings): Error =>
+  badInput(
+    `Some units of ${name} refuse its latest values, so it could not start with a copy of them.`,
+    `First correct those values. See why they refuse them: countersign services ${records[0]?.name ?? name}`,
+  )
 
 /** Staging's key folder must not get the identity of production. */
 async function byOwner(
