@@ -140,12 +140,14 @@ async function compare(history: History, turns: readonly string[]): Promise<void
   const whole = createMachine(history.genesis, history.clusterId)
   const stored = new StoredMachine(history)
   await stored.found()
+  // The answers cover all earlier entries, so a fixed distance would take quadratic time.
+  const answersEvery = Math.max(25, Math.ceil(history.log.length / 8))
   for (const [at, command] of history.log.entries()) {
     const [own, other] = [stored.apply(at + 1, command), applyTo(whole, at + 1, command)]
     assert.equal(own.digest, other.digest)
     assert.deepEqual(plain([own.result, own.events]), plain([other.result, other.events]))
     await stored.take(turns[at % turns.length] ?? '', whole)
-    if ((history.log.length - 1 - at) % 25 > 0) continue
+    if ((history.log.length - 1 - at) % answersEvery > 0) continue
     assert.deepEqual(answersOf(stored.machine), answersOf(whole))
   }
   assert.ok([...stored.machine.verifyStored()].length > 0)
@@ -160,6 +162,9 @@ function raisedToAudit(): History {
   return harness
 }
 
+/** One run of a longer log already repeats its turns many times. */
+const longLogEntries = 300
+
 const histories = [
   ...readdirSync('test/fixtures/logs')
     .filter((name) => name.endsWith('.ndjson'))
@@ -171,7 +176,7 @@ for (const [name, history] of histories) {
   await t.test(`the same results and answers for ${name}`, () =>
     fc.assert(
       fc.asyncProperty(turns, (each) => compare(history, each)),
-      { numRuns: casesOf(3) },
+      { numRuns: history.log.length > longLogEntries ? 1 : casesOf(3) },
     ),
   )
 }
