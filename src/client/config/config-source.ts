@@ -177,6 +177,7 @@ export class ConfigSource implements Source, Unit {
       this.#uptake.receive(revision, this.#received.editsOf([...paths, ...cached]), {
         isListed: true,
       })
+      this.#receiver.holdUntilSettled()
       this.#isListed = true
     } catch (thrown) {
       if (kept === null) throw thrown

@@ -20,9 +20,18 @@ export class Receiver {
   /** The revision of the latest rollback that was not the end of a temporary change. An end is in no hurry. */
   urgentAt = 0
   readonly #options: ReceiverOptions
+  #held: Parameters<Uptake['receive']>[] | undefined
 
   constructor(options: ReceiverOptions) {
     this.#options = options
+  }
+
+  /**
+   * Call this after a listing. The watch goes on from its newest value, and so brings values again that were deleted
+   * later. A start that does not wait for the end of that must not get them.
+   */
+  holdUntilSettled(): void {
+    this.#held = []
   }
 
   async take(event: SettledEvent): Promise<void> {
@@ -43,18 +52,26 @@ export class Receiver {
         )
           this.urgentAt = event.revision
         const { revision } = values.take(event.revision, written)
-        uptake.receive(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
+        this.#pass(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
         break
       }
       case 'snapshot': {
         const { revision, paths } = values.replace(event)
-        uptake.receive(revision, values.editsOf(paths), { isListed: true })
+        this.#pass(revision, values.editsOf(paths), { isListed: true })
         break
       }
       case 'progress':
         break
     }
-    if (event.isSettled) await uptake.take()
+    if (!event.isSettled) return
+    for (const news of this.#held ?? []) uptake.receive(...news)
+    this.#held = undefined
+    await uptake.take()
+  }
+
+  #pass(...news: Parameters<Uptake['receive']>): void {
+    if (this.#held === undefined) this.#options.uptake.receive(...news)
+    else this.#held.push(news)
   }
 
   /** A watch does not send cached values again. One that cannot be read now is asked for with the next watch. */

@@ -78,6 +78,10 @@ export class WatchOutbox {
     return !this.#isWriting && !this.#awaitsReceipt
   }
 
+  get reportedRevision(): number {
+    return this.#reportedRevision
+  }
+
   isFull(): boolean {
     return (
       this.#queue.length > 0 &&

@@ -168,7 +168,7 @@ function notReady(): CountersignError {
   )
 }
 
-/** Progress intervals that a watch may skip while it catches up. Clients give up after five silent ones. */
+/** Progress intervals for which a watch may stay silent while it catches up. Clients give up after five silent ones. */
 const silentTicksMax = 2
 
 /**
@@ -200,7 +200,10 @@ class WatchStream {
   /** False until a resuming client has been told that it is up to date. */
   #isCaughtUp: boolean
   #notReadyTicks = 0
-  #catchingUpTicks = 0
+  #silentTicks = 0
+  #sentAtLastTick = 0
+  /** The node's revision at the first tick. Later writes must not keep a client catching up for ever. */
+  #backlogEnd: number | undefined
 
   constructor(
     call: ServerWritableStream<Buffer, Buffer>,
@@ -288,9 +291,17 @@ class WatchStream {
       return
     }
     // To a client, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
-    if (!this.#isCaughtUp && ++this.#catchingUpTicks <= silentTicksMax) return
+    if (!this.#isCaughtUp && this.#countSilentTicks() <= silentTicksMax) return
     if (!this.#outbox.isIdle || this.#held !== null) this.#outbox.sendKeepAlive()
     else this.#reportProgress()
+  }
+
+  #countSilentTicks(): number {
+    const sent = this.#outbox.reportedRevision
+    this.#backlogEnd ??= this.#node.status().machine.appliedIndex
+    if (sent > this.#sentAtLastTick && sent < this.#backlogEnd) this.#silentTicks = 0
+    this.#sentAtLastTick = sent
+    return ++this.#silentTicks
   }
 
   #reportProgress(): void {

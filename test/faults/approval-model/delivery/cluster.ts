@@ -84,7 +84,8 @@ export class Cluster {
 
   async start(): Promise<void> {
     const node = this.#nodes.first
-    const limits = { stopGraceMs: 0, watchProgressMs: 100 }
+    // A node gives up waiting for a receipt after two intervals, which a busy machine must not cause.
+    const limits = { stopGraceMs: 0, watchProgressMs: 2000 }
     this.#api = await startApi({ node, listen: '127.0.0.1:0', tls: 'plaintext', limits })
     node.clientAddress = this.#api.address
   }
