@@ -1,6 +1,7 @@
 /** Explains governed documents and their changes to people. Nothing here is replicated, so all may be reworded. */
 export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './approval-gaps.js'
 export { describeDocuments, type DocumentEdit } from './describe.js'
+export { Environments, type Location } from './environments.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'

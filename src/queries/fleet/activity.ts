@@ -14,7 +14,7 @@ import { endView, temporaryFacts } from '../standing/end-view.js'
 import type { StandingView } from '../views.js'
 import type { Folders } from './folders.js'
 import { switchTextLengthMax } from './limits.js'
-import { covers, readsCovering } from './prefixes.js'
+import { covers, readsCovering } from '../../base/prefixes.js'
 import type { ServiceRollout, ServiceSwitch, ServiceTemporary, ServiceWait } from './types.js'
 
 /** Finds the items that touch some reads. */

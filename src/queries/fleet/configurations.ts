@@ -11,7 +11,7 @@ import { contentAt } from '../../state-machine/state/config-tree.js'
 import { comparableText } from './differences.js'
 import { groupWrites, type Folder, type Folders, type Written } from './folders.js'
 import { leftOutNamedMax } from './limits.js'
-import { withoutCovered } from './prefixes.js'
+import { withoutCovered } from '../../base/prefixes.js'
 import type { Configuration } from './types.js'
 
 export interface UnitValues {

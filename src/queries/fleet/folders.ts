@@ -10,7 +10,7 @@ import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { touchesOf, type TouchMark } from '../values/touches.js'
 import { rememberedPathsMax } from './limits.js'
-import { readsCovering } from './prefixes.js'
+import { readsCovering } from '../../base/prefixes.js'
 import type { Configuration } from './types.js'
 
 /** Paths that one activation has written or deleted. */

@@ -5,9 +5,9 @@ import type { Steps } from '../../base/steps.js'
 import { declaredServiceOf, isUnwell, type KnownUnit } from '../../incidents/index.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { listServices } from '../services.js'
-import type { Environments, Location } from './environments.js'
+import type { Environments, Location } from '../../describe/index.js'
 import type { Folders } from './folders.js'
-import { covers, readOfGlob, readsCovering, withoutCovered } from './prefixes.js'
+import { covers, readOfGlob, readsCovering, withoutCovered } from '../../base/prefixes.js'
 
 /** One service in one environment. */
 export interface Member extends Location {

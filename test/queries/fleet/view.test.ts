@@ -1,7 +1,7 @@
 /** The rows and cells of the view of services, and who sees what of them. */
 import t from 'tap'
 import type { KnownUnit } from '../../../src/incidents/index.js'
-import { Environments } from '../../../src/queries/fleet/environments.js'
+import { Environments } from '../../../src/describe/index.js'
 import { cellItemsMax, serviceUnitsMax } from '../../../src/queries/fleet/limits.js'
 import { publicReads } from '../../../src/server/access/index.js'
 import { servicesMethods } from '../../../src/wire/index.js'

@@ -1,8 +1,8 @@
 /** Finds the environment that a folder belongs to. Nobody configures that: the rules and the paths tell it. */
-import { deploymentsPrefix, usualPromotionOf, type Rule } from '../../approval/index.js'
-import { releaseTargetAt } from '../../kubernetes/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
-import { readsCovering } from './prefixes.js'
+import { deploymentsPrefix, usualPromotionOf, type Rule } from '../approval/index.js'
+import { releaseTargetAt } from '../kubernetes/index.js'
+import { compareCodeUnits } from '../signing/index.js'
+import { readsCovering } from '../base/prefixes.js'
 
 export interface Location {
   readonly environment: string

@@ -1,5 +1,4 @@
 /** A read is what a watch names: a prefix that ends with a slash, or one path. */
-import type { Glob } from '../../approval/index.js'
 
 export const covers = (read: string, path: string): boolean =>
   read.endsWith('/') ? path.startsWith(read) : path === read
@@ -15,7 +14,7 @@ export function readsCovering(path: string): readonly string[] {
 }
 
 /** Returns the narrowest read that covers all that the glob matches. */
-export function readOfGlob(glob: Glob): string {
+export function readOfGlob(glob: string): string {
   const star = glob.indexOf('*')
   return star < 0 ? glob : glob.slice(0, glob.lastIndexOf('/', star) + 1)
 }
