@@ -40,6 +40,21 @@ export class Environments {
     return { environment, rest: segments.join('/') }
   }
 
+  /** Reports whether two paths differ only in their environment. Their first segments alone could as well name two services. */
+  areCounterparts(path: string, other: string): boolean {
+    const placeOf = (whole: string): Location => {
+      const end = whole.lastIndexOf('/') + 1
+      const { environment, rest } = this.locate(whole.slice(0, end))
+      return { environment, rest: `${rest}/${whole.slice(end)}` }
+    }
+    const [one, two] = [placeOf(path), placeOf(other)]
+    return (
+      one.rest === two.rest &&
+      one.environment !== two.environment &&
+      [one, two].some(({ environment }) => this.#names.has(environment))
+    )
+  }
+
   /** Returns the folder from which the rules promote values to this one. */
   sourceOf(folder: string): string | undefined {
     for (const prefix of readsCovering(folder)) {

@@ -79,35 +79,53 @@ await t.test('the page of one linked change leads to one approval of both', asyn
   t.same(approvedByCarol(harness, ids), [true, true, false])
 })
 
-await t.test("the page of one part leads to one approval of all its author's parts", async (t) => {
+await t.test(
+  "the page of one part offers its author's other parts, and ticks none of them",
+  async (t) => {
+    const harness = shop()
+    const [add = '', copy = '', foreign = ''] = partIds('0123456789abcdef', 3)
+    const store = json(person('store', { kind: 'service', scope: ['/prod/store/**'] }))
+    const title = 'Rename cart to store (1 of 3): add store'
+    harness.propose({
+      by: 'alice',
+      changeId: add,
+      title,
+      kind: 'identity',
+      set: { '/sys/people/store': store },
+    })
+    harness.propose({
+      by: 'alice',
+      changeId: copy,
+      dependsOn: [add],
+      set: { '/prod/store/pool': 50 },
+    })
+    harness.propose({ by: 'bob', changeId: foreign, set: { '/prod/mail/pool': 1 } })
+    for (const id of [add, copy]) harness.approve('bob', id)
+    const { page } = await onPhone(t, harness, `/changes/${copy}`)
+    await page.getByRole('link', { name: 'Review all 2 parts' }).click()
+    await button(page, 'Sign: approve 1 of 2').waitFor()
+    t.equal(await page.getByRole('heading', { level: 1 }).innerText(), 'Review all parts')
+    t.match(
+      (await page.getByRole('article').allInnerTexts()).join(),
+      /\/prod\/store\/\*\*[^]*pool[^]*50/,
+    )
+    await checkOnPhone(t, page, 'parts')
+    await page.getByRole('checkbox', { name: 'add store', checked: false }).check()
+    await button(page, 'Sign: approve 2 of 2').click()
+    await page.getByText('Approved 2 of 2.').waitFor()
+    t.same(approvedByCarol(harness, [add, copy, foreign]), [true, true, false])
+  },
+)
+
+await t.test('a change that is linked only by its id is not signed with the other', async (t) => {
   const harness = shop()
-  const [add = '', copy = '', foreign = ''] = partIds('0123456789abcdef', 3)
-  const store = json(person('store', { kind: 'service', scope: ['/prod/store/**'] }))
-  const title = 'Rename cart to store (1 of 3): add store'
-  harness.propose({
-    by: 'alice',
-    changeId: add,
-    title,
-    kind: 'identity',
-    set: { '/sys/people/store': store },
-  })
-  harness.propose({
-    by: 'alice',
-    changeId: copy,
-    dependsOn: [add],
-    set: { '/prod/store/pool': 50 },
-  })
-  harness.propose({ by: 'bob', changeId: foreign, set: { '/prod/mail/pool': 1 } })
-  for (const id of [add, copy]) harness.approve('bob', id)
-  const { page } = await onPhone(t, harness, `/changes/${copy}`)
-  await page.getByRole('link', { name: 'Review all 2 parts' }).click()
-  await button(page, 'Sign: approve 1 of 1').waitFor()
-  t.equal(await page.getByRole('heading', { level: 1 }).innerText(), 'Review all parts')
-  t.match(await page.getByRole('article').innerText(), /\/prod\/store\/\*\*[^]*pool[^]*50/)
-  await checkOnPhone(t, page, 'parts')
-  await button(page, 'Sign: approve 1 of 1').click()
+  const first = setting(harness, 'cart')
+  const changeId = linkedId('f'.repeat(32), first)
+  harness.propose({ by: 'alice', changeId, dependsOn: [first], set: { '/prod/mail/pool': 60 } })
+  const { page } = await onPhone(t, harness, `/review?change=${first}`)
+  await button(page, 'Sign: approve 1 of 2').click()
   await page.getByText('Approved 1 of 1.').waitFor()
-  t.same(approvedByCarol(harness, [add, copy, foreign]), [true, true, false])
+  t.same(approvedByCarol(harness, [first, changeId]), [true, false])
 })
 
 await t.test('what moves while it is read is not signed, and the rest is', async (t) => {

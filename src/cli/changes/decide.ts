@@ -53,6 +53,7 @@ import {
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
+import { createLog } from '../output.js'
 import { decisionSheet } from '../present/change-sheet.js'
 import { decisionQuestion, codeLines, commentLines, type DecisionWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
@@ -62,6 +63,7 @@ import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { keepsRunningText } from '../../describe/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { changesAtOnce } from './related.js'
 import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import { insteadOfRollbackLines } from './switch-back.js'
@@ -125,9 +127,6 @@ export function define(command: Command, open: OpenSession): void {
   if (remarks[word] !== undefined) command.addHelpText('after', remarks[word])
 }
 
-/** A node limits the concurrent requests of one caller. */
-const changesAtOnce = 4
-
 interface Decider {
   readonly session: Session
   readonly client: CountersignClient
@@ -161,13 +160,12 @@ export async function decide(
   // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
   const selector: Selector = {
-    client,
+    session,
     person: author.person,
-    asks,
     read: (some) => (asked === 'approve' ? readTried : readAll)(reader, some),
   }
   const selection = options.all
-    ? await selectWaiting(selector, session.dirOption)
+    ? await selectWaiting(selector)
     : await selectNamed(selector, asked, ids, options.code ?? [])
   const read = selection.changes
   if (read.length === 0) {
@@ -191,6 +189,7 @@ export async function decide(
   if (asks || read.length > 1) await checkAll(decider, read, selection.isGathered)
   const signatory = { ...author, notAfter: await client.notAfter() }
   await show(decider, read, signatory, selection.notes)
+  for (const text of selection.warnings ?? []) createLog(session.environment).warn(text)
   if (commonMeaning(word, read) === 'reject' && asks) {
     session.output.note('To only ask a question, use `countersign comment`.')
   }

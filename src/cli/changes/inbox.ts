@@ -2,7 +2,8 @@
 import type { Command } from 'commander'
 import { isSystemPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { ignoreFailure, usage } from '../../base/failures.js'
+import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { addCommand, asksText, type JoinRequestRow } from '../../client/invitations/index.js'
@@ -55,7 +56,9 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
     ...one,
     command: rolloutCommand(one.needs, one.changeId),
   }))
-  const entries = groupLinked(changes).flatMap(asOneEntry)
+  const entries: WaitingListed[] = []
+  for (const group of output.json ? [] : groupLinked(changes))
+    pushAll(entries, await entriesOf(session, group, local === true))
   const { style } = output
   const nowMs = environment.wallMs()
   output.result(
@@ -124,12 +127,27 @@ function selectionOf(changes: readonly WaitingListed[]): string {
   return hasRoutine ? '--all' : changes.map(({ changeId }) => shortId(changeId)).join(' ')
 }
 
-/** A decision on the first of linked changes covers the others, so they need no rows of their own. */
-function asOneEntry(group: readonly WaitingListed[]): readonly WaitingListed[] {
-  const [first] = group
-  if (first === undefined || group.some(({ needs }) => needs !== first.needs)) return group
-  const urgent = group.find(({ isUrgent }) => isUrgent) ?? first
-  return [{ ...urgent, changeId: first.changeId, title: linkedTitle(group) }]
+/** The changes that a decision on the first one covers need no rows of their own. */
+async function entriesOf(
+  session: Session,
+  group: readonly WaitingListed[],
+  local: boolean,
+): Promise<readonly WaitingListed[]> {
+  const [first, second] = group
+  if (!first || !second || group.some(({ needs }) => needs !== 'approval')) return group
+  // Imported lazily, because most lists need no signed content.
+  const { readRelated } = await import('./related.js')
+  const related = await readRelated(session, first.changeId, { local, showsDiff: false }).catch(
+    ignoreFailure,
+  )
+  if (related === undefined) return group
+  const ids = related.covered.map(({ change }) => change.changeId)
+  const covered = group.filter(({ changeId }) => ids.includes(changeId))
+  const urgent = covered.find(({ isUrgent }) => isUrgent) ?? first
+  return [
+    { ...urgent, changeId: first.changeId, title: linkedTitle(covered) },
+    ...group.filter((row) => !covered.includes(row)),
+  ]
 }
 
 /** A named person needs no key, because the list is no secret. Otherwise it is the owner of the only key. */

@@ -31,7 +31,6 @@ import {
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { trialLines, trialsJson } from '../present/trials.js'
-import { partOf } from '../../approval/index.js'
 
 interface ReportOptions {
   readonly isProposal?: boolean
@@ -168,10 +167,7 @@ export function reportDecisions(
     output.result({ changes, ...definedFields({ leftOut, alreadyActive }) }, () => lines)
     const open = outcomes
       .filter(({ result }) => 'state' in result && result.state === 'OPEN')
-      .map(({ found }) => found.change.changeId)
-      // Naming one part is enough.
-      .filter((id, at, all) => partOf(id)?.all.includes(all[at - 1] ?? '') !== true)
-      .map(shortId)
+      .map(({ found }) => shortId(found.change.changeId))
     if (word === 'approve' && open.length > 0) {
       output.note(
         `Ask the next approver to run: countersign approve ${skipped === undefined ? open.join(' ') : '--all'}`,

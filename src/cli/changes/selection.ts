@@ -1,11 +1,11 @@
-/** Chooses the changes that one decision covers: those that are linked to the named ones, or all that wait. */
-import { openStates, partOf, type Hex16, type Id } from '../../approval/index.js'
+/** Chooses the changes that one decision covers: the named ones and what is proven to belong with them, or all that wait. */
+import { partOf, type Hex16, type Id } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
 import type { OpenChange } from '../../client/changes/index.js'
-import type { CountersignClient } from '../../client/index.js'
 import {
   groupLinked,
+  groupSameEdits,
   linkedTitle,
   planBatch,
   possibleActions,
@@ -14,15 +14,15 @@ import {
 } from '../../client/review/index.js'
 import type { DecisionWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
+import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { findRelated, unprovenLines, type ReadChanges } from './related.js'
 import { isCodeOf } from './short-codes.js'
 
 export interface Selector {
-  readonly client: CountersignClient
+  readonly session: Session
   readonly person: Id
-  /** False with `--yes`, when the person signs before they can read. */
-  readonly asks: boolean
-  readonly read: (ids: readonly Hex16[]) => Promise<readonly OpenChange[]>
+  readonly read: ReadChanges
 }
 
 export interface Selection {
@@ -31,6 +31,8 @@ export interface Selection {
   /** Set if the person has not named each change. One that closes meanwhile then does not stop the others. */
   readonly isGathered: boolean
   readonly leftOut?: readonly Skipped<OpenChange>[]
+  /** They name the linked changes that still need this decision afterwards. */
+  readonly warnings?: readonly string[]
   /** Lines to show before the question. */
   readonly notes: readonly string[]
 }
@@ -39,75 +41,59 @@ const linkedWords: ReadonlySet<DecisionWord> = new Set(['approve', 'reject', 're
 
 /** With `codes`, the person has read the changes elsewhere, so a linked one needs its own code. */
 export async function selectNamed(
-  { client, person, asks, read }: Selector,
+  { session, person, read }: Selector,
   word: DecisionWord,
   ids: readonly Hex16[],
   codes: readonly string[],
 ): Promise<Selection> {
   const named = await read(ids)
-  const authors = new Set(
-    named.flatMap(({ change }) =>
-      change.kind === 'config' || partOf(change.changeId) ? change.author : [],
-    ),
-  )
-  const rows = new Map(
-    named.map(({ change: { changeId, author } }) => [changeId, { changeId, author }]),
-  )
-  for (const author of linkedWords.has(word) ? authors : []) {
-    for (const row of (await client.listChanges({ author, states: openStates })).value)
-      rows.set(row.changeId, row)
-  }
-  const groups = groupLinked([...rows.values()])
-    .map((group) => group.map(({ changeId }) => changeId))
-    .filter((group) => group.some((id) => ids.includes(id)))
-  if (!linkedWords.has(word) || groups.every((group) => group.length === 1)) {
+  const related = linkedWords.has(word) ? await findRelated(session, named, read) : []
+  if (related.every(({ claimed }) => claimed.length === 1)) {
     return { changes: named, isGathered: false, notes: [] }
   }
   const isSignable = (one: OpenChange): boolean =>
     possibleActions({ ...one, groups: {} }, person).includes(word) &&
     (word !== 'approve' || whyStranded(one.change) === undefined)
-  const linked = (await read(groups.flat().filter((id) => !ids.includes(id)))).filter(isSignable)
-  const uncoded = linked.filter(
-    ({ opened }) => codes.length > 0 && !codes.some((code) => isCodeOf(code, opened.contentDigest)),
-  )
-  // Any author can choose the ids of parts, and so put new rules or keys behind a harmless setting.
-  const isUnasked = word === 'approve' && !asks && codes.length === 0
-  const isSetting = ({ change }: OpenChange): boolean => change.kind === 'config'
-  const unseen = linked.filter((one) => {
-    const parts = isUnasked && !isSetting(one) ? partOf(one.change.changeId)?.all : undefined
-    return parts && named.filter(({ change }) => parts.includes(change.changeId)).every(isSetting)
-  })
-  const all = [...named, ...linked.filter((one) => !uncoded.includes(one) && !unseen.includes(one))]
-  const chosen = groups.map((group) => {
-    const found = group.flatMap((id) => all.find(({ change }) => change.changeId === id) ?? [])
+  const covered = related.flatMap((each) => each.covered)
+  const comesAlong = (one: OpenChange): boolean => {
+    const { body, contentDigest } = one.opened
+    if (codes.length > 0) return codes.some((code) => isCodeOf(code, contentDigest))
+    // An author who withdraws has linked the changes themselves.
+    return covered.includes(one) || (word === 'withdraw' && body.person === person)
+  }
+  const chosen = related.map(({ claimed }) => {
+    const signable = claimed.filter(
+      (one) => isSignable(one) && (named.includes(one) || comesAlong(one)),
+    )
     // If there is nothing to sign, the nodes say why.
-    return found.some(isSignable) ? found.filter(isSignable) : found
+    return signable.length > 0 ? signable : claimed.filter((one) => named.includes(one))
   })
+  const left = related
+    .flatMap(({ claimed }) => claimed)
+    .filter((one) => !chosen.flat().includes(one))
+  const unsigned = left.filter(isSignable)
   const notes = [
-    ...overviewLines(chosen),
-    ...named
-      .filter((one) => one.change.state === 'ACTIVE' && !chosen.flat().includes(one))
+    ...overviewLines(chosen.flatMap(groupSameEdits)),
+    ...left
+      .filter((one) => one.change.state === 'ACTIVE')
       .map((one) => `Change ${idOf(one)} is active already, and stays so.`),
-    ...unseen.map(
-      (one) =>
-        `Part ${idOf(one)} is left out, because it is no ordinary change of settings. To review it: countersign approve ${idOf(one)}`,
-    ),
-    ...uncoded.map(
-      (one) => `The linked change ${idOf(one)} is left out, because no --code names it.`,
-    ),
   ]
+  const warnings =
+    codes.length > 0
+      ? unsigned.map(
+          (one) => `The linked change ${idOf(one)} is left out, because no --code names it.`,
+        )
+      : unprovenLines(session, unsigned, word)
   // A waiting job withdraws the second change once the first is closed, so the second is stopped first.
   const changes = chosen.flatMap((group) => (word === 'approve' ? group : group.toReversed()))
-  return { changes, isGathered: changes.every(isSignable), notes }
+  return { changes, isGathered: changes.every(isSignable), notes, warnings }
 }
 
 /** Each is read, verified and shown whole. */
 const batchMax = 200
 
-export async function selectWaiting(
-  { client, person, read }: Selector,
-  dirOption: string,
-): Promise<Selection> {
+export async function selectWaiting({ session, person, read }: Selector): Promise<Selection> {
+  const client = await session.client()
   const { value } = await client.listWaiting({ person, limit: 1000 })
   const waiting = groupLinked(value.changes.filter(({ needs }) => needs === 'approval'))
   const ids = waiting.slice(0, batchMax).flatMap((group) => group.map(({ changeId }) => changeId))
@@ -121,7 +107,7 @@ export async function selectWaiting(
   ]
   if (approvable.length > 0)
     notes.push(
-      `To review what is left out: countersign approve ${approvable.join(' ')}${dirOption}`,
+      `To review what is left out: countersign approve ${approvable.join(' ')}${session.dirOption}`,
     )
   if (waiting.length > batchMax)
     notes.push(`${waiting.length - batchMax} more wait. Run the command again for them.`)
@@ -142,7 +128,7 @@ function overviewLines(groups: readonly (readonly OpenChange[])[]): readonly str
   ]
 }
 
-/** The common title is the author's, and need not tell what each part writes. */
+/** The title is the author's, and need not tell what a part writes. */
 function partLines(one: OpenChange): readonly string[] {
   const { changeId, kind, ops } = one.opened.body
   if (partOf(changeId) === undefined) return []

@@ -1,13 +1,15 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
+import { shortId } from '../../base/short-id.js'
 import type { OpenSession } from '../command-module.js'
-import { findChangeId, readChange, readUnits } from '../../client/changes/index.js'
-import { shownChecks, shownComments, isRolledBack } from '../../client/review/index.js'
+import { findChangeId, readUnits, type OpenChange } from '../../client/changes/index.js'
+import { shownChecks, shownComments, isRolledBack, whyStranded } from '../../client/review/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { wholeChangeLines } from '../present/change-sheet.js'
 import { sinceDecision } from '../present/since-revision.js'
 import { shortCode } from '../../signing/index.js'
+import { readRelated, unprovenLines } from './related.js'
 import { waitFor, waitOption, type WaitOptions } from './wait.js'
 import { trialsJson } from '../present/trials.js'
 
@@ -27,10 +29,16 @@ export function define(command: Command, open: OpenSession): void {
       if (options.wait !== undefined) {
         await waitFor(session, [{ changeId, of: 'change' }], options.wait)
       }
-      const found = await readChange(session, client, changeId, {
+      const {
+        named: found,
+        claimed,
+        covered,
+      } = await readRelated(session, changeId, {
         local,
         ...definedFields({ asker: person }),
       })
+      const others = covered.filter((one) => one !== found && !whyStranded(one.change))
+      const unproven = claimed.filter((one) => !covered.includes(one))
       const units = await readUnits(client, found.change, { local })
       // The cause is only a remark, so the change is shown without it if need be.
       const incident =
@@ -38,12 +46,11 @@ export function define(command: Command, open: OpenSession): void {
           ? await client.getIncident(changeId, { local }).catch(() => undefined)
           : undefined
       const since = sinceDecision(found, person)
+      const sheet = { style, detail, nowMs: environment.wallMs() }
       output.result(
         {
-          change: plainJson(found.change),
-          signed: plainJson(found.reviewed.body),
-          shortCode: shortCode(found.opened.contentDigest),
-          diff: plainJson(found.reviewed.diff),
+          ...contentJson(found),
+          ...(others.length > 0 && { alsoCovers: others.map(contentJson) }),
           moved: found.moved,
           ...(found.objections.length > 0 && { objections: found.objections }),
           comments: shownComments(found.change),
@@ -55,12 +62,28 @@ export function define(command: Command, open: OpenSession): void {
           ...definedFields({ adoption: units.adoption }),
           revision: found.revision,
         },
-        () =>
-          wholeChangeLines(
+        () => [
+          ...wholeChangeLines(
             { ...found, ...units, trigger: incident?.value.trigger },
-            { style, detail, nowMs: environment.wallMs() },
+            sheet,
             person,
           ),
+          ...others.flatMap((other) => [
+            '',
+            style.bold(`An approval of ${shortId(changeId)} also covers this change:`),
+            ...wholeChangeLines(other, sheet, person),
+          ]),
+        ],
       )
+      output.note(unprovenLines(session, unproven, 'approve'))
     })
+}
+
+function contentJson({ change, reviewed, opened }: OpenChange): object {
+  return {
+    change: plainJson(change),
+    signed: plainJson(reviewed.body),
+    shortCode: shortCode(opened.contentDigest),
+    diff: plainJson(reviewed.diff),
+  }
 }

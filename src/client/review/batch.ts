@@ -1,13 +1,15 @@
 /** Selects and orders what a person approves in one step. What needs attention is left for them to name. */
-import { isSystemPath, partOf, type Id, type ProposeBody } from '../../approval/index.js'
+import { isSystemPath, partOf, type Id } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
-import { groupLinked, whyStranded } from './linked-changes.js'
+import { whyStranded } from './linked-changes.js'
 import { possibleActions, rejectersOf } from './possible-actions.js'
 import { signedRating } from './risk-texts.js'
+import { groupSameEdits } from './same-edits.js'
 import { shownReport } from './shown-report.js'
 import { findSourceFailure } from './source-texts.js'
 import { areDifferentBuilds, buildIn, deploymentIn, versionKey } from './versions.js'
@@ -16,7 +18,7 @@ import { shownTrials } from './trials.js'
 
 interface Found {
   readonly change: ChangeView
-  readonly opened: { readonly body: ProposeBody }
+  readonly opened: SignedRevision
   /** Earlier rejections and revocations of what it deploys. */
   readonly objections?: readonly unknown[]
   readonly sourceUnits?: readonly Adoption[]
@@ -31,27 +33,27 @@ export interface Skipped<T> {
 }
 
 export interface Batch<T> {
-  /** In the order of signing: the oldest first, and linked changes together. */
+  /** In the order of signing: the oldest first, and the same edits for several environments together. */
   readonly groups: readonly (readonly T[])[]
   readonly leftOut: readonly Skipped<T>[]
 }
 
-/** The parts that belong with the `named` change are taken although they are no routine. */
+/** If the person has asked for a part by its id, `named`, its other parts are offered too, each by itself. */
 export function planBatch<T extends Found>(found: readonly T[], person: Id, named = ''): Batch<T> {
   const all = found.toSorted((a, b) => a.change.openedIndex - b.change.openedIndex)
   const versions = new Map(groupedBy(all, ({ opened }) => versionKey(opened.body)))
   versions.delete(undefined)
-  const rows = all
-    .filter((one) => possibleActions({ ...one, groups: {} }, person).includes('approve'))
-    .map((one) => ({ changeId: one.change.changeId, author: one.opened.body.person, one }))
+  const approvable = all.filter((one) =>
+    possibleActions({ ...one, groups: {} }, person).includes('approve'),
+  )
+  const namedParts = partOf(named)?.all ?? []
   const groups: (readonly T[])[] = []
   const leftOut: Skipped<T>[] = []
-  for (const linked of groupLinked(rows)) {
-    const group = linked.map(({ one }) => one)
+  for (const group of groupSameEdits(approvable)) {
     const [futile] = group.flatMap(
       (one) => whyFutile(one, versions.get(versionKey(one.opened.body))) ?? [],
     )
-    const isNamed = partOf(named) !== undefined && linked.some(({ changeId }) => changeId === named)
+    const isNamed = group.every(({ change }) => namedParts.includes(change.changeId))
     const why =
       futile ?? (isNamed ? undefined : group.flatMap((one) => whyNotRoutine(one) ?? [])[0])
     if (why === undefined) groups.push(group)

@@ -1,5 +1,6 @@
 /** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
 export { planBatch, type Batch, type Skipped } from './batch.js'
+export { groupSameEdits } from './same-edits.js'
 export { groupLinked, linkedTitle, linkText, partTitle, whyStranded } from './linked-changes.js'
 export {
   areDifferentBuilds,

@@ -15,7 +15,7 @@ type Listed = Pick<ChangeSummary, 'changeId' | 'author'>
 
 /**
  * Puts each change together with those of the same author that follow it, the first one first. A group stands where its
- * earliest row stood.
+ * earliest row stood. This reads only the ids, which the author chooses, so it must never decide what somebody else signs.
  */
 export function groupLinked<Row extends Listed>(rows: readonly Row[]): readonly (readonly Row[])[] {
   const byMark = new Map(rows.map((row) => [linkMark(row.changeId), row]))
@@ -38,8 +38,7 @@ export function groupLinked<Row extends Listed>(rows: readonly Row[]): readonly 
 
 export function linkText(body: ProposeBody): string | undefined {
   const { number = 1, all = [] } = partOf(body.changeId) ?? {}
-  if (all.length > 1)
-    return `It is part ${number} of ${all.length}. The parts are approved together, and take effect in order.`
+  if (all.length > 1) return `Its author has proposed it as part ${number} of ${all.length}.`
   const first = firstOf(body)
   if (first === undefined) return undefined
   return `It follows change ${shortId(first)}: it takes effect once that has stood, and never if that is undone.`

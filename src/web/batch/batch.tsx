@@ -88,9 +88,14 @@ function LeftOutList({ items }: { readonly items: readonly LeftOut[] }) {
 function Review({
   batch: { entries, hasMore },
   signer,
+  only,
   again,
 }: RoundProps & { readonly batch: LoadedBatch }) {
-  const [unticked, setUnticked] = useState<readonly Entry[]>([])
+  // The person came for one change. Only its author says that the other entries belong with it.
+  const unnamed = entries.filter(
+    (entry) => only !== undefined && entry.every(({ change }) => change.changeId !== only),
+  )
+  const [unticked, setUnticked] = useState<readonly Entry[]>(unnamed)
   const [results, setResults] = useState<ReadonlyMap<string, Signed>>(new Map())
   const [attempts, setAttempts] = useState(0)
   const [isSending, setSending] = useState(false)
@@ -159,6 +164,9 @@ function Review({
       })}
       {/* The button is below the changes, so that nobody reaches it without passing them. */}
       <section class="panel stack batch-sign" aria-label={`Sign as ${signer.person}`}>
+        {unnamed.some((entry) => unticked.includes(entry)) && (
+          <Notice>These changes do different things. Tick each one that you approve.</Notice>
+        )}
         {hasMore && <Notice>More changes wait. They follow in the next review.</Notice>}
         <p role="status">
           {results.size > 0 && `Approved ${ticked.length - unsigned.length} of ${ticked.length}.`}

@@ -18,7 +18,7 @@ export interface BatchChange extends OpenedChange {
   readonly versions: Versions
 }
 
-/** One change, the staging and production changes of one artifact, or the parts of a retirement or a rename. */
+/** One change, or those that are proven to make the same edits in several environments. */
 export type Entry = readonly BatchChange[]
 
 export interface LeftOut {
@@ -44,7 +44,8 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
   const found: OpenedChange[] = []
   const leftOut: LeftOut[] = []
   const asked = own.changes.filter(({ needs }) => needs === 'approval')
-  for (const changes of groupLinked(asked)) {
+  const claimed = groupLinked(asked)
+  for (const changes of claimed) {
     const read = await settle(() => Promise.all(changes.map((row) => withObjections(row, signer))))
     if (read.kind === 'failed') leftOut.push({ changes, why: escapeLine(read.failure.message) })
     else pushAll(found, read.value)
@@ -58,8 +59,9 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
   }
   const plan = planBatch(found, person, only)
   const entries: Entry[] = []
+  const wanted = claimed.find((rows) => rows.some(({ changeId }) => changeId === only)) ?? []
   const isWanted = ({ changeId }: { readonly changeId: string }): boolean =>
-    (only ?? changeId) === changeId
+    only === undefined || wanted.some((row) => row.changeId === changeId)
   const groups = plan.groups.filter((group) => group.some(({ change }) => isWanted(change)))
   for (const group of groups.slice(0, entriesMax)) {
     entries.push(await Promise.all(group.map(completed)))

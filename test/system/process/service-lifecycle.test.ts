@@ -113,7 +113,7 @@ await t.test('the parts are one row of the inbox, and are withdrawn together', a
   t.match(approved, 'Checked: The node finds')
   t.match(approved, 'unchanged in /prod/shop/, but cannot compare 1 secret')
   t.match(approved, `${copy.slice(0, 8)}  config: /prod/store`)
-  t.notMatch(approved, `change ${id}`, 'with --yes, a setting takes no keys along')
+  t.notMatch(approved, `change ${id}`, 'a setting takes no keys along')
   await run('propose --set /prod/shop/POOL=5 --as bob')
   t.match(await run(`show ${copy}`), 'no true copy of /prod/shop/')
   await run(`withdraw ${id} --as alice`)

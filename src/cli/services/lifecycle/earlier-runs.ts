@@ -15,6 +15,7 @@ import { namesOf } from '../../present/diff.js'
 import type { Session } from '../../session.js'
 import type { Holdings } from './holdings.js'
 import { withdrawParts } from './propose-parts.js'
+import { planRetirement } from './retirement.js'
 
 /** Returns the first open part of an earlier run that can still succeed. The author's broken runs are withdrawn. */
 export async function findOpenRun(
@@ -76,8 +77,11 @@ export async function continueRun(
   holdings: Holdings,
   { changeId, state, title, paths }: ChangeSummary,
 ): Promise<void> {
+  // Nobody has named this change, so it may write only what the removal of the service writes.
+  const [removal] = planRetirement(holdings, session.environment.wallMs())
   if (
     state === 'APPROVED' &&
+    paths.every((path) => removal?.ops.some((op) => op.path === path)) &&
     holdings.records.some(({ name }) => paths.includes(`/sys/people/${name}`))
   ) {
     refuseRunning(holdings)

@@ -47,11 +47,8 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
     const message = `Retiring and renaming a service need feature level ${features.serviceMoves}.`
     throw failure('FEATURE_LEVEL', message, 'Raise the level: docs/operating.md#upgrade.')
   }
-  const { value: listing } = await client.list('/sys/')
-  const sources = listing.filter(({ path }) => ![null, 'node'].includes(kindOfPath(path)))
-  const documents = documentsIn(sources)
-  const governed = governedAfter((await session.cluster()).genesis, documents)
-  const all = serviceRecordsOf(governed.people(), valuesOf(documents, 'service'))
+  const system = await readSystem(session)
+  const { all } = system
   const cells = await readCells(client, name, all)
   const records = all.filter((one) =>
     one.status === 'removed'
@@ -65,6 +62,56 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
       '`countersign services` lists them.',
     )
   }
+  const places = placesOf(records, all)
+  refuseUnreadable({ ...system, ...places }, person)
+  return {
+    ...system,
+    ...places,
+    name,
+    entries: await readEntries(client, places.folders),
+    runningUnits: countRunning(cells),
+    isRefusing: cells.some(({ states }) => (states.refused ?? 0) > 0),
+  }
+}
+
+/** Reads the holdings of exactly these services, as if no unit ran. It needs no key. */
+export async function readHoldingsOf(session: Session, ids: readonly Id[]): Promise<Holdings> {
+  const system = await readSystem(session)
+  const places = placesOf(
+    system.all.filter(({ name }) => ids.includes(name)),
+    system.all,
+  )
+  const entries = await readEntries(await session.client(), places.folders)
+  return { ...system, ...places, name: ids.join(), entries, runningUnits: 0, isRefusing: false }
+}
+
+export async function countRunningUnits(
+  client: CountersignClient,
+  { records }: Holdings,
+): Promise<number> {
+  const cells = records.map(async ({ name }) =>
+    (await readCells(client, name, [])).filter(({ record }) => record === name),
+  )
+  return countRunning((await Promise.all(cells)).flat())
+}
+
+interface System extends Pick<Holdings, 'sources' | 'documents' | 'governed'> {
+  readonly all: readonly ServiceRecord[]
+}
+
+async function readSystem(session: Session): Promise<System> {
+  const { value: listing } = await (await session.client()).list('/sys/')
+  const sources = listing.filter(({ path }) => ![null, 'node'].includes(kindOfPath(path)))
+  const documents = documentsIn(sources)
+  const governed = governedAfter((await session.cluster()).genesis, documents)
+  const all = serviceRecordsOf(governed.people(), valuesOf(documents, 'service'))
+  return { sources, documents, governed, all }
+}
+
+function placesOf(
+  records: readonly ServiceRecord[],
+  all: readonly ServiceRecord[],
+): Pick<Holdings, 'records' | 'folders' | 'shared'> {
   const others = all.filter((one) => !records.includes(one) && one.status !== 'removed')
   const prefixes = [...new Set(records.flatMap((one) => one.prefixes))]
   const shared = new Map<string, string>()
@@ -76,21 +123,15 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
   const folders = own.filter(
     (inner) => !own.some((outer) => outer !== inner && inner.startsWith(outer)),
   )
-  refuseUnreadable({ governed, documents, folders }, person)
+  return { records, folders, shared }
+}
+
+async function readEntries(
+  client: CountersignClient,
+  folders: readonly string[],
+): Promise<readonly EntryView[]> {
   const listed = await Promise.all(folders.map((folder) => client.list(folder, { reader: 'tree' })))
-  const entries = listed.flatMap(({ value }) => value)
-  return {
-    name,
-    records,
-    folders,
-    entries,
-    shared,
-    documents,
-    sources,
-    governed,
-    runningUnits: countRunning(cells),
-    isRefusing: cells.some(({ states }) => (states.refused ?? 0) > 0),
-  }
+  return listed.flatMap(({ value }) => value)
 }
 
 /** The name of a row stands for all its environments. A prefix, or another name under which it has joined, stands for one. */

@@ -70,7 +70,7 @@ export async function proposeParts(
     contentDigest: digest,
     title: body.title,
   }))
-  // With `--yes`, the approval of a part with settings covers no other kind.
+  // The part that adds or removes the service is the one from which approvers' programs prove the others.
   const changeId =
     sent.find(({ message }) => message.body.kind !== 'config')?.message.body.changeId ??
     ids[0] ??
@@ -78,7 +78,7 @@ export async function proposeParts(
   output.result({ changeId, state: 'OPEN', changes, remarks, ...whole.json }, () => [
     `change ${changeId}  OPEN`,
   ])
-  output.note(`Ask the approvers to run: countersign approve ${shortId(changeId)}`)
+  output.note(`Ask the approvers to run: countersign approve ${ids.map(shortId).join(' ')}`)
 }
 
 /** `ids` end with the part's own. It waits for the part before it, and names those that add or remove the service. */
