@@ -2,24 +2,23 @@
 
 const failureLinesMax = 200
 
-/** Returns 'passed', 'failed', 'timed out', 'interrupted' or 'not exercised'. */
-export function outcomeName({ job, code, isTimedOut, isInterrupted }) {
+/** Returns 'passed', 'failed', 'timed out' or 'interrupted'. */
+export function outcomeName({ code, isTimedOut, isInterrupted }) {
   if (isInterrupted) return 'interrupted'
   if (isTimedOut) return 'timed out'
-  if (code === 0) return 'passed'
-  return code === job.notExercisedCode ? 'not exercised' : 'failed'
+  return code === 0 ? 'passed' : 'failed'
 }
 
-const hasFailed = (result) => !['passed', 'not exercised'].includes(outcomeName(result))
+const hasFailed = (result) => outcomeName(result) !== 'passed'
 
 /**
  * Counts a step's tests by tap's last summary. A step without one counts as one test. A failed installation does not
- * count, because what needs it fails or says that it skips.
+ * count, because the steps that need it do.
  */
 export function countTests(results) {
   const total = { passed: 0, failed: 0 }
   for (const result of results) {
-    if (result.job.isInstallation || outcomeName(result) === 'not exercised') continue
+    if (result.job.isInstallation) continue
     const summary = result.output.match(/^# \{ total: .*/gm)?.at(-1)
     const count = (name) => Number(new RegExp(` ${name}: (\\d+)`).exec(summary ?? '')?.[1] ?? 0)
     const isFailure = hasFailed(result)
@@ -35,27 +34,12 @@ const commandLine = (words) =>
   words.map((word) => (/["{]/.test(word) ? `'${word}'` : word)).join(' ')
 const sum = (numbers) => numbers.reduce((a, b) => a + b, 0)
 
-export function planText({ chosen }) {
-  const minutes = (sum(chosen.map((step) => step.seconds)) / 60).toFixed(0)
-  return [
-    `\n== ${chosen.length} steps, with about ${minutes} minutes of processor time`,
-    ...chosen.map(
-      ({ name, seconds, why, npm }) =>
-        `${column(seconds)}  ${name} (${why}): npm ${commandLine(npm.split(' '))}`,
-    ),
-  ].join('\n')
-}
-
-export function leftOutText({ leftOut, coreFile }) {
-  const reasons = [...new Set(leftOut.map((step) => step.why))]
-  const namesWith = (why) => leftOut.filter((step) => step.why === why).map((step) => step.name)
-  const lines = ['\n== left out', ...reasons.map((why) => `${why}: ${namesWith(why).join('; ')}`)]
-  if (coreFile !== undefined) {
-    lines.push(`\n\`.ci/run --all\` is due: ${coreFile} belongs to the core or the node.`)
-  } else if (leftOut.some((step) => step.isDue)) {
-    lines.push('\n`.ci/run --all` is due: the change touches more than this run has time for.')
-  }
-  return lines.join('\n')
+export function passText(name, steps, done) {
+  const rows = steps.map((step) => {
+    const state = done.includes(step) ? ' (passed earlier)' : ''
+    return `  ${step.name}${state}: npm ${commandLine(step.npm.split(' '))}`
+  })
+  return [`== pass ${name}`, ...rows].join('\n')
 }
 
 export function timesText(results, wallSeconds) {
@@ -63,12 +47,12 @@ export function timesText(results, wallSeconds) {
   const rows = results
     .toSorted((a, b) => b.processor - a.processor)
     .map((result) => {
-      const times = [result.wall, result.processor, result.job.seconds].map(column).join('')
+      const times = [result.wall, result.processor].map(column).join('')
       return `${times}  ${result.job.name}: ${outcomeName(result)}`
     })
   return [
     `\n== ${wallSeconds.toFixed(0)} s in all, with ${processor.toFixed(0)} s of processor time`,
-    ['wall', 'processor', 'expected'].map((word) => word.padStart(10)).join(''),
+    ['wall', 'processor'].map((word) => word.padStart(10)).join(''),
     ...rows,
   ].join('\n')
 }

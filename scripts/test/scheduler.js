@@ -4,7 +4,7 @@
  * A job has:
  * - `name`
  * - `cores`: how many it keeps busy. A job that mostly waits has less than one.
- * - `seconds`: the processor time that it is expected to take. It decides only the order.
+ * - `seconds` (optional): the processor time that it is expected to take. Without it, jobs keep their order.
  * - `isBackground` (optional): nothing in it depends on real time, so it can run at a low priority.
  * - `after` (optional): the names of the jobs that must have ended before it starts.
  */
@@ -38,7 +38,7 @@ function inOrder(jobs, cores) {
     if (job.isBackground) return 3
     return job.cores >= cores ? 1 : 2
   }
-  const duration = (job) => job.seconds / job.cores
+  const duration = (job) => (job.seconds ?? 0) / job.cores
   return jobs.toSorted((a, b) => rank(a) - rank(b) || duration(b) - duration(a))
 }
 

@@ -36,18 +36,26 @@ function processorSeconds() {
 
 for (const file of JSON.parse(process.env['TEST_FILES'] ?? '[]')) {
   const [startedMs, usedBefore] = [performance.now(), processorSeconds()]
+  const countsBefore = { ...t.assertTotals }
   const script = path.resolve('dist', file.replace(/\.ts$/, '.js'))
   t.setTimeout(Number(process.env['TAP_TIMEOUT']) * 1000)
   await attempt(file, () => import(pathToFileURL(script).href))
   while (teardowns.length > 0) await attempt(`the teardown of ${file}`, teardowns.pop())
   // The next files would wait for subtests that never run.
   if (t.ended) {
-    console.log(`${file} ended the root test, and so the other files of its process.`)
+    console.log(`${file} has ended the root test, or run out of time.`)
     process.exit(1)
   }
-  const wall = ((performance.now() - startedMs) / 1000).toFixed(1)
-  const used = (processorSeconds() - usedBefore).toFixed(1)
-  // test.js reads this line.
-  t.comment(`file ${file} in ${wall} s, processor ${used} s`)
+  // tap holds back its last result, and each comment after it, in case that diagnostics follow.
+  t.parser.emitResult()
+  const wall = (performance.now() - startedMs) / 1000
+  const processor = processorSeconds() - usedBefore
+  const counts = Object.fromEntries(
+    Object.entries(countsBefore).map(([name, before]) => [name, t.assertTotals[name] - before]),
+  )
+  // run-files.js reads this line.
+  t.comment(`file ${JSON.stringify({ wall, processor, counts })}`)
+  // If the next file blocked the process while this line is in a buffer, the wrong file would be blamed.
+  await new Promise((resolve) => process.stdout.write('', resolve))
 }
 t.end()

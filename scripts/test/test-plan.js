@@ -17,21 +17,18 @@ const needTools = [
 /** `npm run check` runs this folder. */
 const checkFolder = 'repo'
 
-/**
- * A file whose first line is this marker is left out of `npm test`. Most files above 2 s of processor time have it.
- * `npm run test:all -- --times` shows what each file costs.
- */
-const slowMarker = '// @slow\n'
+const textOf = (file) => readFileSync(path.join(root, file), 'utf8')
 
-const isSlow = (file) => readFileSync(path.join(root, file), 'utf8').startsWith(slowMarker)
+/** The first line of a file can take it out of the quick set (docs/testing.md#what-runs-when). */
+const setOf = (file) => /^\/\/ @(integration|slow)\n/.exec(textOf(file))?.[1] ?? 'quick'
+
+/** Such a file runs only a sample of its cases in its own set, and all of them in the slow one. */
+const takesSample = (file) => /\/thorough\.js'|\bcasesOf\b.*property-seed/.test(textOf(file))
 
 const isIn = (folder, file) => file.startsWith(`test/${folder}/`)
 
-/**
- * Returns the files to run. A word selects every file with that word in its path, slow files included. `onlySlow` leaves
- * out the quick set.
- */
-export function selectFiles(files, { words, all, onlySlow = false }) {
+/** Returns the files of a set that have one of the words in their path. Words without a set select from all sets. */
+export function selectFiles(files, { words, set = words.length > 0 ? 'all' : 'quick' }) {
   const runnable = files.filter((file) =>
     needTools.every(
       (folder) => !isIn(folder, file) || words.some((word) => word.startsWith(`test/${folder}`)),
@@ -39,9 +36,9 @@ export function selectFiles(files, { words, all, onlySlow = false }) {
   )
   const isNamed = (file) =>
     words.length > 0 ? words.some((word) => file.includes(word)) : !isIn(checkFolder, file)
-  const named = runnable.filter(isNamed)
-  if (onlySlow) return named.filter(isSlow)
-  return all || words.length > 0 ? named : named.filter((file) => !isSlow(file))
+  const isInSet = (file) =>
+    set === 'all' || set === setOf(file) || (set === 'slow' && takesSample(file))
+  return runnable.filter(isNamed).filter(isInSet)
 }
 
 /** These tests use virtual time or none, so they may run at a low priority. */
@@ -82,7 +79,10 @@ const ownProcess = ['test/web/parse-search.test.ts', 'test/web/sentences.test.ts
 const folderOf = (file) => /^test\/((?:system\/|faults\/)?[^/]+)/.exec(file)[1]
 
 function toGroup(name, files, { cores = 0.6, isBackground = false, fileSeconds } = {}) {
-  const seconds = files.reduce((sum, file) => sum + (fileSeconds ?? (isSlow(file) ? 5 : 0.5)), 0)
+  const seconds = files.reduce(
+    (sum, file) => sum + (fileSeconds ?? (setOf(file) === 'slow' ? 5 : 0.5)),
+    0,
+  )
   return { name, files, cores, isBackground, seconds }
 }
 

@@ -3,27 +3,29 @@
  *
  *   npm test                   the quick set
  *   npm test -- raft client    the files with one of these words in their path
- *   npm test -- --all          also the slow files and cases (test/support/thorough.ts); the same as TEST_ALL=1
- *   npm test -- --slow         only the slow files
+ *   npm test -- --integration  the integration set
+ *   npm test -- --slow         what those two sets leave out: slow files, and cases (test/support/thorough.ts)
+ *   npm test -- --all          all files with all their cases; the same as TEST_ALL=1
+ *   npm test -- --shard 2/4    every fourth of the files, from the second on
  *   npm test -- --times        also lists what each file took
  *
  * docs/decisions/021-test-runner.md says why this is not tap's own runner.
  */
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { createInterface } from 'node:readline'
+import { parseArgs } from 'node:util'
+import { runFiles } from './run-files.js'
 import { availableCores, backgroundPriority, runJobs } from './scheduler.js'
 import { groupFiles, selectFiles } from './test-plan.js'
 
 const root = path.resolve(import.meta.dirname, '../..')
 
 /** tap fails a test file that runs longer. At a low priority, a file on a busy machine mostly waits for a processor. */
-const fileSecondsMax = (priority) => (priority >= backgroundPriority ? 3600 : 600)
-/** A process that prints nothing for this long is killed. */
-const silenceMsMax = (priority) => (fileSecondsMax(priority) + 60) * 1000
+const fileSecondsMax = (priority) => (priority >= backgroundPriority ? 1800 : 600)
+/** tap cannot end a file that blocks the event loop, so its process is killed a little later. */
+const killAfterMs = (priority) => (fileSecondsMax(priority) + 60) * 1000
 /** The pause between two lines of progress. A terminal has one line, which is overwritten. */
 const progressMs = process.stdout.isTTY ? 1000 : 15_000
 
@@ -38,15 +40,35 @@ const nodeOptions = [
   '--enable-source-maps',
 ]
 
-const given = process.argv.slice(2)
-const words = given.filter((word) => !['--all', '--slow', '--times'].includes(word))
-const all = given.includes('--all') || process.env['TEST_ALL'] === '1'
-const onlySlow = given.includes('--slow')
+function readCommandLine() {
+  try {
+    const flag = { type: 'boolean' }
+    const options = {
+      all: flag,
+      integration: flag,
+      slow: flag,
+      times: flag,
+      shard: { type: 'string' },
+    }
+    const { values, positionals: words } = parseArgs({ options, allowPositionals: true })
+    const sets = ['all', 'integration', 'slow'].filter((name) => values[name])
+    if (sets.length > 1) throw new Error('Give only one of --all, --integration and --slow.')
+    const [shard, shards] = (values.shard ?? '1/1').split('/').map(Number)
+    if (!(shard >= 1 && shard <= shards)) throw new Error('Write a shard as in --shard 2/4.')
+    const set = sets[0] ?? (process.env['TEST_ALL'] === '1' ? 'all' : undefined)
+    return { words, set, shard, shards, showsTimes: values.times }
+  } catch (error) {
+    console.error(`${error.message}\nSee docs/testing.md#what-runs-when.`)
+    process.exit(2)
+  }
+}
+
+const { words, set, shard, shards, showsTimes } = readCommandLine()
 const existing = readdirSync(path.join(root, 'test'), { recursive: true })
   .map((name) => `test/${name.split(path.sep).join('/')}`)
   .filter((file) => file.endsWith('.test.ts'))
   .sort()
-const files = selectFiles(existing, { words, all, onlySlow })
+const files = selectFiles(existing, { words, set }).filter((_, at) => at % shards === shard - 1)
 
 const startedMs = performance.now()
 const running = new Set()
@@ -64,17 +86,20 @@ function showProgress() {
   process.stdout.write(process.stdout.isTTY ? clearLine + text : `${text}\n`)
 }
 
-function noteFailure(file, lines) {
-  failures.push({ file, lines })
+function onFile({ file, wall, processor, counts, failure }) {
+  times.push({ file, wall, processor })
+  for (const name of Object.keys(total)) total[name] += counts[name] ?? 0
+  if (failure === undefined) return
+  failures.push({ file, lines: failure })
   console.log(`${clearLine}Failed: ${file}`)
 }
 
-function start({ name, files }, priority) {
-  return spawn(process.execPath, [...nodeOptions, 'scripts/test/test-group.js', name], {
+function start(name, files, priority) {
+  const child = spawn(process.execPath, [...nodeOptions, 'scripts/test/test-group.js', name], {
     cwd: root,
     env: {
       ...process.env,
-      ...(all ? { TEST_ALL: '1' } : {}),
+      ...(set === 'all' || set === 'slow' ? { TEST_ALL: '1' } : {}),
       // With this variable each of hundreds of processes reads all root certificates. Only npm needs it.
       ...(name.startsWith('system/install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
       // No test may sign with the keys of the person who runs it.
@@ -88,61 +113,21 @@ function start({ name, files }, priority) {
     },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
-}
-
-/** Runs the files of a group in one process, and keeps the output of those that fail. */
-async function run(group) {
-  const priority = Math.max(os.getPriority(), group.isBackground ? backgroundPriority : -Infinity)
-  const child = start(group, priority)
   if (priority > os.getPriority()) os.setPriority(child.pid, priority)
   running.add(child)
-  const silence = setTimeout(() => child.kill('SIGKILL'), silenceMsMax(priority))
-  const left = [...group.files]
-  // The output of the current file, without the tests and assertions that passed.
-  let lines = []
-  let testStart = 0
-  let counts
+  return child.on('close', () => running.delete(child))
+}
 
-  function read(line) {
-    silence.refresh()
-    if (line.startsWith('# { total: ')) {
-      counts = Object.fromEntries([...line.matchAll(/(\w+): (\d+)/g)].map((m) => [m[1], +m[2]]))
-    }
-    const [, file, wall, processor] =
-      /^# file (\S+) in (\S+) s, processor (\S+) s$/.exec(line) ?? []
-    if (file === undefined) {
-      if (line.startsWith('# Subtest')) testStart = lines.length
-      if (line.startsWith('ok ')) lines.splice(testStart)
-      else if (!/^ *ok /.test(line)) lines.push(line)
-      if (line.startsWith('not ok ')) testStart = Infinity
-      return
-    }
-    times.push({ file: left.shift(), wall: Number(wall), processor: Number(processor) })
-    if (lines.some((each) => each.startsWith('not ok '))) noteFailure(file, lines)
-    lines = []
-  }
-  for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', read)
-
-  const [code, signal] = await once(child, 'close')
-  running.delete(child)
-  clearTimeout(silence)
-  for (const name of Object.keys(total)) total[name] += counts?.[name] ?? 0
-  const endedEarly = left.length > 0 || counts === undefined
-  if (!endedEarly && code === 0 && counts.fail === undefined) return
-  if (counts?.fail === undefined) {
-    total.total += 1
-    total.fail += 1
-  }
-  if (!endedEarly && failures.some(({ file }) => group.files.includes(file))) return
-  const notRun = left.length > 1 ? `; ${left.length - 1} later files did not run` : ''
-  lines.push(`not ok - the process ended with ${code ?? signal}${notRun}`)
-  noteFailure(left[0] ?? group.files.at(-1), lines)
+function run({ name, files, isBackground }) {
+  const priority = Math.max(os.getPriority(), isBackground ? backgroundPriority : -Infinity)
+  const limitMs = killAfterMs(priority)
+  return runFiles(files, { start: (left) => start(name, left, priority), limitMs, onFile })
 }
 
 function showResult() {
   process.stdout.write(clearLine)
   for (const { file, lines } of failures) console.log(`\n== ${file}\n${lines.join('\n')}`)
-  if (given.includes('--times')) {
+  if (showsTimes) {
     for (const { file, wall, processor } of times.toSorted((a, b) => b.processor - a.processor)) {
       console.log(`# ${processor.toFixed(1)} s of processor time, ${wall.toFixed(1)} s: ${file}`)
     }
@@ -154,8 +139,8 @@ function showResult() {
   console.log(
     `# ${files.length} files in ${elapsed()}, with ${used.toFixed(0)} s of processor time`,
   )
-  const slow = selectFiles(existing, { words, all: true, onlySlow }).length - files.length
-  if (slow > 0) console.log(`# \`npm run test:all\` also runs ${slow} slow files.`)
+  const more = selectFiles(existing, { words, set: 'all' }).length - files.length
+  if (more > 0) console.log(`# \`npm run test:all\` runs ${more} more files.`)
   if (files.length === 0) console.log('No test file has one of these words in its path.')
   if (failures.length > 0) console.log(`Failed: ${failures.map(({ file }) => file).join(', ')}`)
 }

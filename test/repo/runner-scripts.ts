@@ -1,4 +1,5 @@
 /** The modules of scripts/test/ and scripts/ci/, with types. They are plain JavaScript, and the build leaves them out. */
+import type { ChildProcess } from 'node:child_process'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../support/repository.js'
@@ -11,8 +12,7 @@ export const { selectFiles, groupFiles } = (await load('test/test-plan.js')) as 
     files: readonly string[],
     wanted: {
       readonly words: readonly string[]
-      readonly all: boolean
-      readonly onlySlow?: boolean
+      readonly set?: string | undefined
     },
   ) => readonly string[]
   readonly groupFiles: (
@@ -36,40 +36,32 @@ export const { runJobs } = (await load('test/scheduler.js')) as {
   ) => Promise<void>
 }
 
-export interface Step extends Job {
+export interface Step extends Omit<Job, 'seconds'> {
   readonly npm: string
   readonly tools?: readonly string[]
-  readonly always?: boolean
-  readonly paths?: readonly string[]
-  readonly partOf?: string
 }
 
-export interface Table {
-  readonly steps: readonly Step[]
-  readonly corePaths: readonly string[]
-  readonly budgetSeconds: number
+export const { passes } = (await load('ci/passes.js')) as {
+  readonly passes: Record<string, { readonly isLong?: true; readonly steps: readonly Step[] }>
 }
-
-export const table = (await load('ci/steps.js')) as Table
 
 export const { tools } = (await load('ci/tools.js')) as { readonly tools: object }
 
-export const { chooseSteps } = (await load('ci/choose.js')) as {
-  readonly chooseSteps: (
-    wanted: { readonly all: boolean; readonly files: readonly string[] | null },
-    table?: Table,
-  ) => {
-    readonly chosen: readonly Step[]
-    readonly leftOut: readonly (Step & { readonly why: string })[]
-    readonly coreFile: string | undefined
-  }
+export interface FileResult {
+  readonly file: string
+  readonly counts: { readonly pass?: number }
+  readonly failure?: readonly string[]
 }
 
-export const { findTouched } = (await load('ci/touched.js')) as {
-  readonly findTouched: (
-    root: string,
-    since?: string,
-  ) => { readonly files: readonly string[] } | null
+export const { runFiles } = (await load('test/run-files.js')) as {
+  readonly runFiles: (
+    files: readonly string[],
+    how: {
+      readonly start: (files: readonly string[]) => ChildProcess
+      readonly limitMs: number
+      readonly onFile: (result: FileResult) => void
+    },
+  ) => Promise<void>
 }
 
 export const { runInGroup } = (await load('ci/process-group.js')) as {

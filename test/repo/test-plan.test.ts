@@ -1,4 +1,4 @@
-/** `npm test` leaves slow files out. These tests keep their markers in working order, and every folder in the quick set. */
+/** `npm test` leaves marked files out. These tests keep their markers in working order, and every folder in the quick set. */
 import path from 'node:path'
 import t from 'tap'
 import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
@@ -6,25 +6,58 @@ import { groupFiles, selectFiles } from './runner-scripts.js'
 
 const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
 // A marker in any line counts here, so that a misplaced one fails the first test.
-const slowFiles = files.filter((file) => /^\/\/ *@slow/m.test(readRepositoryFile(file)))
-const all = selectFiles(files, { words: [], all: true })
-const quick = selectFiles(files, { words: [], all: false })
+const marked = (set: string): readonly string[] =>
+  files.filter((file) => new RegExp(`^// *@${set}`, 'm').test(readRepositoryFile(file)))
+const inSet = (set?: string): readonly string[] => selectFiles(files, { words: [], set })
+const [all, quick] = [inSet('all'), inSet()]
 
-await t.test('each slow file runs in test:all and by name, but not in the quick set', async (t) => {
-  t.same(
-    all.filter((file) => !quick.includes(file)),
-    slowFiles.toSorted(),
-  )
-  t.same(selectFiles(files, { words: slowFiles, all: false }), slowFiles.toSorted())
-  t.same(selectFiles(files, { words: [], all: false, onlySlow: true }), slowFiles.toSorted())
-})
+await t.test(
+  'each marked file runs in its set and by name, but not in the quick set',
+  async (t) => {
+    const others = [...marked('integration'), ...marked('slow')].sort()
+    t.same(
+      all.filter((file) => !quick.includes(file)),
+      others,
+    )
+    t.same(selectFiles(files, { words: others }), others)
+    t.same(inSet('integration'), marked('integration'))
+    const slow = inSet('slow')
+    t.same(
+      marked('slow').filter((file) => !slow.includes(file)),
+      [],
+    )
+  },
+)
 
-await t.test('the quick set has a file of every folder', async (t) => {
-  const foldersOf = (some: readonly string[]) =>
-    [
-      ...new Set(some.map((file) => path.posix.dirname(file).split('/').slice(0, 3).join('/'))),
-    ].sort()
-  t.same(foldersOf(quick), foldersOf(all))
+await t.test(
+  'only a test file takes a sample, because the slow set looks nowhere else',
+  async (t) => {
+    const helpers = repositoryFiles().filter((file) => /^test\/.*(?<!\.test)\.ts$/.test(file))
+    t.same(
+      helpers.filter((file) =>
+        /\/thorough\.js'|\bcasesOf\b.*property-seed/.test(readRepositoryFile(file)),
+      ),
+      // The second serves the tests of the Python and Go clients, which are in no set.
+      ['test/support/property-seed.ts', 'test/system/clients/receipt-cases.ts'],
+    )
+  },
+)
+
+const foldersOf = (some: readonly string[], depth: number): readonly string[] =>
+  [
+    ...new Set(
+      some.map((file) =>
+        path.posix
+          .dirname(file)
+          .split('/', depth + 1)
+          .join('/'),
+      ),
+    ),
+  ].sort()
+
+await t.test('the quick set tests every folder, and each run of CI every subfolder', async (t) => {
+  t.same(foldersOf(quick, 1), foldersOf(all, 1))
+  t.same(foldersOf([...quick, ...inSet('integration')], 2), foldersOf(all, 2))
 })
 
 await t.test('each file is in exactly one process', async (t) => {

@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import type { KnownUnit } from '../../../src/incidents/index.js'
 import { FleetScene } from '../../support/fleet-scene.js'
+import '../../support/property-seed.js'
 import { hour } from '../../support/state-machine/harness.js'
 
 const stages = [50, 100].map((share) => ({ share, bake: '1h' }))
