@@ -180,7 +180,7 @@ export async function readRequest(
     checkNotSecret(options.notSecret ?? [], [...request.ops, ...(request.rollback?.ops ?? [])])
   }
   await warnOfUnknownReaders(session, request.ops)
-  return request
+  return { ...request, isEntered: request.ops.length > 0 && options.promote === undefined }
 }
 
 async function readGiven(options: ChangeOptions, session: Session): Promise<ChangeRequest> {

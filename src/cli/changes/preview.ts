@@ -50,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
       const title = titleOf(asked) ?? 'Preview'
       const marked = falseAlarmsIn(signedReason(asked))
       const writes = asked.ops.filter((op) => 'value' in op).filter(({ path }) => !marked.has(path))
-      const refusal = await refusalOfSecrets(client, writes)
+      const refusal = await refusalOfSecrets(client, writes, asked)
       // The nodes get placeholders for refused secrets, so that the rest of the change is still judged.
       const ops = asked.ops.map((op) =>
         refusal !== null && 'value' in op && !marked.has(op.path)

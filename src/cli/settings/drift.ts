@@ -32,6 +32,7 @@ import {
   type PlacingOptions,
 } from './placing-options.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
+import { warnOfStoredSecrets } from './stored-secrets.js'
 import { openCopy } from './working-copy.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -48,6 +49,7 @@ export function define(command: Command, open: OpenSession): void {
       const copy = await openCopy(session, place, options)
       const comparison = await compareFiles(client, copy, read)
       await refuseUnreadable(client, comparison)
+      await warnOfStoredSecrets(session, comparison.entries, { copy })
       await warnOfUnreadable(session, placing.below)
       const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
       const certain = divergences.filter(({ isUncertain, willAgree }) => !isUncertain && !willAgree)

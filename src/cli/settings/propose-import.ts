@@ -33,6 +33,7 @@ import type { ImportTask } from './import-task.js'
 import { leftOutText } from './placing-options.js'
 import type { PreparedChange } from './prepare-changes.js'
 import { prepareImport } from './prepare-import.js'
+import { warnOfStoredSecrets } from './stored-secrets.js'
 import { addTrials } from './import-trials.js'
 
 export async function proposeImport(
@@ -53,6 +54,7 @@ export async function proposeImport(
       : `nothing to propose: ${counted(plan.waiting, 'path waits', 'paths wait')} for approval already`
 
   output.note(planLines(plan, output.detail))
+  await warnOfStoredSecrets(session, plan.entries, request)
   const hasWork = prepared.length + overtaken.length > 0
   if (options.dryRun === true || !hasWork) {
     if (options.dryRun !== true) await saveImport(request.copy, plan, [])

@@ -32,6 +32,7 @@ import { escapeLine } from '../terminal-text.js'
 import { planLines, reportOf } from './import-report.js'
 import type { ImportTask } from './import-task.js'
 import { prepareImport } from './prepare-import.js'
+import { warnOfStoredSecrets } from './stored-secrets.js'
 
 /** The author's account is in the same system as that of the person who started the job. */
 export function accountOfAuthor(
@@ -104,6 +105,7 @@ export async function followFiles(
   const others = isFixed ? await earlierChanges(client, origin) : []
   const plan = await planImport(client, task.request)
   session.output.note(planLines(plan, session.output.detail))
+  await warnOfStoredSecrets(session, plan.entries, task.request)
   if (latest !== undefined) {
     // Only a new push can have changed the files on purpose.
     const own = isFixed

@@ -28,6 +28,7 @@ import {
   readPlace,
   type PlacingOptions,
 } from './placing-options.js'
+import { warnOfStoredSecrets } from './stored-secrets.js'
 import { openCopy } from './working-copy.js'
 
 interface Options extends PlacingOptions, SideOptions {}
@@ -56,6 +57,7 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const copy = await openCopy(session, place, options)
   const comparison = await compareFiles(client, copy, read)
   await refuseUnreadable(client, comparison)
+  await warnOfStoredSecrets(session, comparison.entries, { copy })
   const { settings, entries, base } = comparison
   const choosing = choosingOf(session, below, options)
   const plan = await planPull(

@@ -1,4 +1,5 @@
 /** A value that was approved as no secret stays readable while it is the same, or its new lines cannot hold one. */
+import { hintsAtSecret } from '../../base/secret-names.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { Reasons } from '../proposals/reasons.js'
 import { entriesAt } from '../raw.js'
@@ -10,7 +11,7 @@ import type { EarlierChange } from './earlier-imports.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 
 /** Much wider than the scanner, because nobody looks at a marked value for secrets again. */
-const mayBeSecret = /pass|pwd|secret|token|key|credential|auth|salt|@|[\w+/=-]{20}/i
+const mayBeSecret = (line: string): boolean => hintsAtSecret(line) || /@|[\w+/=-]{20}/.test(line)
 
 export async function findCarriedMarks(
   client: CountersignClient,
@@ -62,7 +63,7 @@ function mayAddSecret(path: string, before: string, after: string): boolean {
   // A line without a name of its own may continue the secret of a line above it.
   const lacksName = (line: string): boolean =>
     /^\s*value\b/.test(line) || !/^\s*$|\w\s*[:=]/.test(line)
-  if (added.some((line) => mayBeSecret.test(line) || lacksName(line))) return true
+  if (added.some((line) => mayBeSecret(line) || lacksName(line))) return true
   return (
     pathsWithSecrets([{ path, modRevision: 0, after: { kind: 'value', value: added.join('\n') } }])
       .size > 0

@@ -3,6 +3,7 @@
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../../approval/index.js'
+import { isSecretName } from '../../base/secret-names.js'
 import {
   isIndirect,
   isPlaceholder,
@@ -176,9 +177,13 @@ export function secretLines(secrets: ReadonlySet<string>, isRefused = false): re
     'These secrets would stay readable in the configuration and its history for ever:',
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>. For a false alarm: --not-secret <path>',
-    isRefused
-      ? 'A service that is not registered yet must be invited first: countersign invite <service> --reads <prefix>'
-      : 'A rule can refuse those that it recognises for certain: docs/policies.md#secrets',
+    'A service that is not registered yet must be invited first: countersign invite <service> --reads <prefix>',
+    ...(isRefused
+      ? []
+      : [
+          'Once a secret is proposed, sealing is not enough. Rotate it: docs/sealed-values.md#a-secret-that-is-stored-in-plain-text',
+          'A rule can refuse those that it recognises for certain: docs/policies.md#secrets',
+        ]),
   ]
 }
 
@@ -219,7 +224,7 @@ function secretsIn(
 }
 
 function isSecret(path: string, value: Scalar): boolean {
-  const isNamed = secretName.test(path) && !/public[^/]*$/i.test(path)
+  const isNamed = isSecretName(path.slice(path.lastIndexOf('/') + 1), String(value))
   // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4
   if (plainSecretsIn('', value).size > 0 || passwordHash.test(value)) return true
@@ -232,18 +237,8 @@ function isSecret(path: string, value: Scalar): boolean {
 }
 
 function isAboutSecret({ ruleId }: { readonly ruleId: string }): boolean {
-  return ruleId === 'security.secret' || ruleId === 'security.random-text'
+  return ['security.secret', 'security.secret-name', 'security.random-text'].includes(ruleId)
 }
-
-/** Matches `password_2` or `token_old` at the end of a path, but not `bypass` or `max_token`. */
-const secretName = new RegExp(
-  [
-    '(passwords?|passwd|passphrase|pwd|(?<!by|com)pass|secrets?|(?<!max[-_]?)token|credentials?|(?<![a-z])(salt|pepper)',
-    '|(api|private|access|signing|encryption|secret|master|app|hmac|jwt|licen[cs]e)[-_.]?key|key[-_.]?base)',
-    '([-_.]?([0-9]+|old|new|previous|next|prod|staging|test|dev))?$',
-  ].join(''),
-  'i',
-)
 
 /** The formats of crypt(3) and htpasswd. A hash that stays readable can be cracked at leisure. */
 const passwordHash =

@@ -113,7 +113,7 @@ export async function composeProposal(
   const draft = composeWith(choosePlan(request, rules, undefined))
   // The writes of a rollback are in the log already.
   const fresh = request.target === undefined ? draft.body : { ...draft.body, ops: [] }
-  const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached))
+  const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached), request)
   if (secret !== null) throw CountersignError.fromRefusal(secret)
   const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
   let message = tier === undefined ? draft : composeWith(choosePlan(request, rules, tier))

@@ -4,10 +4,12 @@ import { checkSecrets, isSuspect, type PlainWrite } from '../../risk/index.js'
 import { readCurrent } from '../raw.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
+import type { ProposalRequest } from './request.js'
 
 export async function refusalOfSecrets(
   client: Pick<CountersignClient, 'get'> & Partial<Pick<CountersignClient, 'list'>>,
   writes: readonly PlainWrite[],
+  { isEntered = false, standing }: Pick<ProposalRequest, 'isEntered' | 'standing'> = {},
 ): Promise<Refusal | null> {
   const list = client.list?.bind(client)
   const suspects = writes.filter(isSuspect)
@@ -17,7 +19,8 @@ export async function refusalOfSecrets(
     readCurrent(client, [...new Set(suspects.map(({ path }) => path))]),
   ])
   return checkSecrets(
-    suspects,
+    // The values that a standing approval lists are in the log already.
+    suspects.map((write) => ({ ...write, isEntered: isEntered && standing === undefined })),
     () => governed.policies(),
     (path) => {
       const content = entries.get(path)?.content

@@ -24,6 +24,8 @@ export interface ProposalRequest {
   readonly reason?: string
   /** False alarms of the secret scanner. They become lines of the reason. */
   readonly notSecret?: readonly FalseAlarm[]
+  /** The author has just entered the values, so `secrets: sealed` also refuses a likely secret, such as `DB_PW`. */
+  readonly isEntered?: boolean
   /** The https URL of the change's ticket. */
   readonly ticket?: string
   /** The name of the standing approval that it uses. */

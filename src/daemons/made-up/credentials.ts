@@ -1,4 +1,5 @@
 /** Tells from names alone what kind of credential a file holds, and makes one up. */
+import { isSecretName, mentionsPassword } from '../../base/secret-names.js'
 import {
   madeUpCertificate,
   madeUpDhParameters,
@@ -41,16 +42,27 @@ export function wordsOf(name: string): string {
     .trim()
 }
 
+/** Keys of these uses come in pairs, so they are PEM texts and not words. */
+const pairedKey = /(priv|private|signing|jwt|app|auth|account) ?key$/
+
+/** Returns each word of a name that names a secret, with the word before it: `db pw` in `db pw file`. */
+function secretsAmong(words: string): readonly string[] {
+  return words
+    .split(' ')
+    .map((word, at, all) => `${all[at - 1] ?? ''} ${word}`)
+    .filter((pair) => isSecretName(pair) && !pairedKey.test(pair))
+}
+
 /** The first row that matches decides. */
-const kinds: readonly (readonly [RegExp, CredentialKind])[] = [
+const kinds: readonly (readonly [Pick<RegExp, 'test'>, CredentialKind])[] = [
   [/\b(dh|dhparams?|ffdhe)\d*\b/, 'dhParameters'],
   [/\b(ssl)?crl\b|\brevocation\b/, 'revocations'],
   [/\bticket keys?\b/, 'ticketKey'],
   [/\btrust anchor\b/, 'trustAnchor'],
   [/\bpub(lic)? ?key\b/, 'publicKey'],
   [/\b(htpasswd|userlist|pgpass|(user|auth|acl|psk) file|user cakeys)\b/, 'users'],
-  [/\b(passwords?|passwd|passphrase|(pw|pass) file)\b/, 'password'],
-  [/\b(token|credentials?|secret|(api|access|hmac|master|encryption|license) ?key)\b/, 'token'],
+  [{ test: (words) => secretsAmong(words).some(mentionsPassword) }, 'password'],
+  [{ test: (words) => secretsAmong(words).length > 0 }, 'token'],
   [/\b(ssl|tls|priv|private|host)?key\b|\bid (rsa|ecdsa|ed25519)$/, 'key'],
   [/\b(cas?|cacerts?|sslca|(ssl)?root ?cert|cert bundle|trusted cert\w*)\b/, 'authority'],
   [/\b((ssl|tls)?cert(ificate)?s?|cer|fullchain)\b/, 'certificate'],

@@ -89,7 +89,7 @@ function textFor(path: string, length: number): string | undefined {
     return `host=localhost password=${word}`
   if (/\b(urls?|uris?|dsn|endpoint|webhook|proxy|broker|connection( string)?)$/.test(name))
     return urlFor(path)
-  const isWord = kind === 'token' || kind === 'password' || /\bkey base$/.test(name)
+  const isWord = kind === 'token' || kind === 'password'
   if (kind !== undefined && !isWord && length >= pemLengthMin && length !== wordLengthMax) {
     // A certificate is seldom sealed unless its key is in the same text.
     return credentialContent(kind === 'certificate' ? 'combined' : kind, path)

@@ -227,7 +227,7 @@ export function proposingTools(
   async function compose(given: ProposalArguments, caller: Caller) {
     const { clusterId } = await access.cluster()
     const author = { clusterId, person, keyId: signer.keyId, rate, isAccepted, previewUse }
-    const request = requestOf(given, caller.name, model)
+    const request = { ...requestOf(given, caller.name, model), isEntered: true }
     if (given.revises === undefined) return composeRoutine(client, request, author)
     const { change, opened } = await readChange(access, client, given.revises, {
       asker: person,

@@ -69,7 +69,11 @@ export interface Subject {
   readonly authors: readonly Id[]
 }
 
-const secretFindings: ReadonlySet<string> = new Set(['security.secret', 'security.random-text'])
+const secretFindings: ReadonlySet<string> = new Set([
+  'security.secret',
+  'security.secret-name',
+  'security.random-text',
+])
 
 export function factsOf(
   reads: ConfigReads,

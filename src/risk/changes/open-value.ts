@@ -1,6 +1,6 @@
 /** Finds the structure in a value that is written another way: a document in a text, or a record as a list. */
+import { isSecretName } from '../../base/secret-names.js'
 import type { Json, JsonObject } from '../../signing/index.js'
-import { wordsOf } from '../values/names.js'
 import { isList, isRecord, memberOf, type Format, type Sides } from './differences.js'
 import { readJson, readYaml, type YamlBudget } from './read-documents.js'
 import {
@@ -121,8 +121,7 @@ export function openTexts(
 /** A password such as `a=b;c=d` would be read as a record, and findings name the members of a record. */
 function isSecretLine(key: string, text = '', opened?: Opened): boolean {
   if (opened === undefined || opened.format === 'json' || isList(opened.value)) return false
-  const isSecret = /^(pass(word|wd|phrase)?|pwd|secret|token)$/.test(wordsOf(key).at(-1) ?? '')
-  return isSecret && !text.trim().includes('\n')
+  return isSecretName(key) && !text.trim().includes('\n')
 }
 
 /** A text that is too short to show its format is read like the other side. Returns null if that fails. */

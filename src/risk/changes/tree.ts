@@ -4,10 +4,10 @@
  */
 import { isSystemPath } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { isSecretGroup, mayHoldSecret } from '../../base/secret-names.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { memoized } from '../memoized.js'
 import type { ConfigurationView, Edit } from '../subject.js'
-import { wordsOf } from '../values/names.js'
 import {
   contentOf,
   isList,
@@ -21,7 +21,6 @@ import {
 import { identityOf, matchItems } from './match-items.js'
 import { openList, openTexts, type OpenedTexts } from './open-value.js'
 import { newYamlBudget } from './read-documents.js'
-import { isHidden } from './wording.js'
 
 export interface Compared {
   readonly edits: readonly Edit[]
@@ -213,18 +212,10 @@ function sidesOfFolder(paths: readonly Edit[]): Sides<Json> {
 
 export const isChanged = ({ before, after }: Sides<Json>): boolean => before !== after
 
-/** The name, place or lifetime of a secret is no secret. */
-const aboutSecret =
-  /^(names?|ids?|ref|file|path|url|cidrs?|subnets?|ttl|lifetime|interval|period|timeout|seconds|minutes|hours|days)$/
-
-const isSecretKey = memoized((key) => {
-  const words = wordsOf(key)
-  const last = words.at(-1) ?? ''
-  return !aboutSecret.test(last) && (last === 'pin' || isHidden({ words }, ''))
-})
+const isSecretKey = memoized(mayHoldSecret)
 
 function isSecret({ key, parent, before, after }: Node): boolean {
-  const isInVault = /^(secrets|credentials|passwords)$/i.test(parent?.key ?? '') && key !== 'name'
+  const isInVault = isSecretGroup(parent?.key ?? '') && key !== 'name'
   if (!isInVault && !isSecretKey(key)) return false
   const value = after ?? before
   // `private_a: 10.0.0.0/19`, `refresh_token_after: 45m` and `proxy_pass http://pool` are only named like secrets.

@@ -1,4 +1,5 @@
 /** Words findings about a place in a value. More people read the report than the value, so secrets are hidden. */
+import { mentionsSecret } from '../../base/secret-names.js'
 import { counted, firstFew } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
 import type { Finding, Severity } from '../subject.js'
@@ -27,8 +28,6 @@ export function shownPlace(inside: string): string {
 
 const insideLengthMax = 160
 const valueLengthMax = 60
-const secretName =
-  /pass(word|wd|phrase)?(?![a-z])|pwd|secret|token|credential|private|(api|access).?key|bearer|authorization|\bsalt\b|pepper|(encryption|signing|master|license|hmac).?key/i
 
 /** Formats the value at a place. A record or a list is described by its size. */
 export function shown(place: Pick<Place, 'words'>, value: Json | undefined): string {
@@ -42,7 +41,7 @@ export function shown(place: Pick<Place, 'words'>, value: Json | undefined): str
 }
 
 export function isHidden({ words }: Pick<Place, 'words'>, text: string): boolean {
-  return secretName.test(words.slice(-4).join(' ')) || (text !== 'private' && secretName.test(text))
+  return mentionsSecret(words.slice(-4).join(' ')) || (text !== 'private' && mentionsSecret(text))
 }
 
 /** Formats the first few names of a list. */

@@ -1,4 +1,5 @@
 /** A changed single value with the names that say what it is for, as the rules of this folder read it. */
+import { isPinName, isSecretGroup, isSecretName } from '../../base/secret-names.js'
 import type { ChangedLeaf, Place } from '../changes/differences.js'
 import { shown, type Wording } from '../changes/wording.js'
 import { memoized } from '../memoized.js'
@@ -25,18 +26,18 @@ export interface ChangedSetting {
 
 /** Returns undefined for a value that is removed or blank, and for a secret. */
 export function changedSetting(leaf: ChangedLeaf): ChangedSetting | undefined {
-  if (leaf.after == null || leaf.after === '' || secret.test(leaf.name.join(' '))) return undefined
+  const own = leaf.name.join('_')
+  if (leaf.after == null || leaf.after === '' || isSecretName(own) || isPinName(own))
+    return undefined
   const before = leaf.before == null || leaf.before === '' ? undefined : String(leaf.before).trim()
   const after = String(leaf.after).trim()
   const names = namesOf(leaf)
   const name = tellingName(names)
-  if (/^(secrets|credentials|passwords)$/.test(names.at(-2) ?? '')) return undefined
+  if (isSecretGroup(names.at(-2) ?? '')) return undefined
   const words = name.split(' ')
   const [from, to] = [readQuantity(before ?? '', words), readQuantity(after, words)]
   return { leaf, before, after, name, names, context: names.join(' '), from, to }
 }
-
-const secret = /(^| )(pass(word|wd|phrase)?|pwd|secret|token|pin|credentials?|api ?key)$/
 
 const namesMax = 6
 

@@ -12,6 +12,12 @@ import {
   type ProposeBody,
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import {
+  isCertainSecretName,
+  isSecretName,
+  mentionsPassword,
+  secretNameEnd,
+} from '../../base/secret-names.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import { falseAlarmsIn } from './false-alarms.js'
 import {
@@ -31,6 +37,8 @@ export interface PlainWrite {
   readonly value: Json
   /** True if a node's risk report names a secret in the value. It does not say which, so an active one counts too. */
   readonly isReported?: boolean
+  /** True if its author has just entered it, and can be asked. A likely name, such as `DB_PW`, is then enough. */
+  readonly isEntered?: boolean
 }
 
 export function isSuspect({ path, value, isReported }: PlainWrite): boolean {
@@ -75,14 +83,14 @@ export function checkSecrets(
     document.rules.flatMap((rule) => (rule.secrets ? { name: `${name}/${rule.id}`, rule } : [])),
   )
   const [paths, rules] = [new Set<Path>(), new Set<string>()]
-  for (const { path, value, isReported } of suspects) {
+  for (const { path, value, isReported, isEntered = false } of suspects) {
     const binding = demands.filter(
       ({ rule }) =>
         ruleMatches(rule, path) && !(rule.notSecret ?? []).some((glob) => globMatches(glob, path)),
     )
     if (binding.length === 0) continue
-    const active = plainSecretsIn(path, activeAt(path) ?? null)
-    const isKnown = [...plainSecretsIn(path, value)].every((secret) => active.has(secret))
+    const active = secretsIn(path, activeAt(path) ?? null, isEntered)
+    const isKnown = [...secretsIn(path, value, isEntered)].every((secret) => active.has(secret))
     if (isKnown && isReported !== true) continue
     paths.add(path)
     for (const { name } of binding) rules.add(name)
@@ -100,25 +108,40 @@ export function checkSecrets(
 const namedMax = 10
 
 export function plainSecretsIn(path: Path, value: Json): ReadonlySet<Scalar> {
+  return secretsIn(path, value, true)
+}
+
+function secretsIn(path: Path, value: Json, takesLikely: boolean): ReadonlySet<Scalar> {
   const found = new Set<Scalar>()
-  replaceSecrets(path, value, (secret) => {
+  const replace = (secret: Scalar): Scalar => {
     found.add(secret)
     return secret
-  })
+  }
+  replaceSecrets(path, value, { replace, takesLikely })
   return found
 }
 
 /** Returns the value with a placeholder for each secret, so that it can be sent for a preview. */
 export function withoutPlainSecrets(path: Path, value: Json): Json {
-  return replaceSecrets(path, value, () => '<secret>')
+  return replaceSecrets(path, value, { replace: () => '<secret>', takesLikely: true })
 }
 
-function replaceSecrets(path: Path, whole: Json, replace: (secret: Scalar) => Scalar): Json {
+interface Scan {
+  readonly replace: (secret: Scalar) => Scalar
+  readonly takesLikely: boolean
+}
+
+const isNamed = ({ takesLikely }: Scan, name: string, value?: string): boolean =>
+  takesLikely ? isSecretName(name, value) : isCertainSecretName(name)
+
+function replaceSecrets(path: Path, whole: Json, scan: Scan): Json {
   const walk = (name: string, value: Json): Json => {
-    if (typeof value === 'string') return inText(name, value, replace)
+    if (typeof value === 'string') return inText(name, value, scan)
     // A password of only digits is read as a number. Under other names, a number is a count.
     if (typeof value === 'number') {
-      return isSecretName(name) && /pass|pwd/i.test(name) && value >= 1000 ? replace(value) : value
+      return value >= 1000 && mentionsPassword(name) && isNamed(scan, name)
+        ? scan.replace(value)
+        : value
     }
     if (typeof value !== 'object' || value === null) return value
     if (Array.isArray(value)) return (value as readonly Json[]).map((item) => walk(name, item))
@@ -132,47 +155,54 @@ function replaceSecrets(path: Path, whole: Json, replace: (secret: Scalar) => Sc
   return isLayoutPath(path) ? whole : walk(path.slice(path.lastIndexOf('/') + 1), whole)
 }
 
-type Replace = (secret: Scalar) => Scalar
-
-function inText(name: string, text: string, replace: Replace): Scalar {
+function inText(name: string, text: string, scan: Scan): Scalar {
+  const { replace } = scan
   if (privateKey.test(text)) return replace(text)
-  if (isSecretName(name) && isSpelledOut(text)) return replace(text)
+  if (isNamed(scan, name, text) && isSpelledOut(text)) return replace(text)
   // Each substitution is folded into a number meanwhile, because `${DB_PASSWORD:?required}` reads like an assignment.
   const parts: string[] = []
   const folded = replaceSubstitutions(
     text.replace(knownToken, (token) => String(replace(token))),
-    (found) => `\${${parts.push(inSubstitution(found, replace)) - 1}}`,
+    (found) => `\${${parts.push(inSubstitution(found, scan)) - 1}}`,
   )
   const unfold = (part: string): string =>
     part.replace(/\$\{(\d+)\}/g, (all, at: string) => parts[Number(at)] ?? all)
   const inPassword = (all: string, start: string, password: string, end: string): string =>
     isReference(unfold(password)) ? all : `${start}${replace(unfold(password))}${end}`
+  const inWord = (all: string, start: string, word: string): string => {
+    const secret = unfold(word)
+    return isSpelledOut(secret) && /\d|=$/.test(secret) ? `${start}${replace(secret)}` : all
+  }
   const masked = folded
     .replace(passwordInUrl, inPassword)
-    .replace(afterKeyword, (all, start: string, word: string) => {
-      const secret = unfold(word)
-      return isSpelledOut(secret) && /\d|=$/.test(secret) ? `${start}${replace(secret)}` : all
-    })
+    .replace(afterKeyword, inWord)
+    .replace(directive, (all, start: string, key: string, word: string) =>
+      // nginx passes requests on to a `host:port` with directives such as `grpc_pass`.
+      scan.takesLikely && isSecretName(key, word) && !/:[\d/]|^[\d.]+$/.test(word)
+        ? inWord(all, start, word)
+        : all,
+    )
     .replace(passwordInDsn, inPassword)
-  return unfold(inAssignments(masked, replace, unfold))
+  return unfold(inAssignments(masked, scan, unfold))
 }
 
-function inSubstitution(found: Substitution, replace: Replace): string {
-  const scan = (text: string, name: string, part: string): string => {
+function inSubstitution(found: Substitution, scan: Scan): string {
+  const inPart = (text: string, name: string, part: string): string => {
     const at = text.lastIndexOf(part)
     if (at < 0) return text
-    return `${text.slice(0, at)}${inText(name, part, replace)}${text.slice(at + part.length)}`
+    return `${text.slice(0, at)}${inText(name, part, scan)}${text.slice(at + part.length)}`
   }
-  const text = found.code === undefined ? found.text : scan(found.text, '', found.code)
+  const text = found.code === undefined ? found.text : inPart(found.text, '', found.code)
   const { name, fallback = '' } = found
-  return fallback === '' ? text : scan(text, hasSpelledOutFallback(found) ? name : '', fallback)
+  return fallback === '' ? text : inPart(text, hasSpelledOutFallback(found) ? name : '', fallback)
 }
 
-function inAssignments(text: string, replace: Replace, unfold: (part: string) => string): string {
+function inAssignments(text: string, scan: Scan, unfold: (part: string) => string): string {
+  const { replace } = scan
   let masked = ''
   let done = 0
   for (const { index, 1: start = '', 2: key = '', 3: word = '' } of text.matchAll(assignment)) {
-    if (!isSecretName(key)) continue
+    if (!isNamed(scan, key, word)) continue
     const at = index + start.length
     const rest = restOfLine(text, at)
     const isQuoted = /["']$/.test(start)
@@ -206,16 +236,10 @@ const afterKeyword =
 /** Go's driver for MySQL takes `user:password@tcp(host)`. */
 const passwordInDsn = /(\w:)([^\s:@]{1,200})(@(?:tcp|unix)\()/g
 /** A line of a file, an option, or a part of a connection string. A plain word there is too often prose. */
-const assignment =
-  /(?<![\w.-])(([\w.-]{0,80}(?:pass|password|passwd|passphrase|pwd|secret|token|key))["']?[ \t]{0,40}[=:][ \t]{0,40}["']?)([^\s"';&,]+)/gi
-
-/** Matches `dbPassword` or `token_old`, but not `bypass`, `max_token` or `existingSecret`. */
-function isSecretName(whole: string): boolean {
-  const name = whole.slice(-100)
-  return secretName.test(name) && !aboutSecret.test(name)
-}
-
-const secretName =
-  /(passwords?|passwd|passphrase|pwd|pass|secret|token|credentials?|(api|private|access|signing|encryption|secret|master)[-_.]?key|secret_key_base)([-_.]?(\d+|old|new|previous|next|prod|staging|test|dev))?$/i
-const aboutSecret =
-  /public|^(old)?pwd$|(by|com|proxy_|cgi_)pass$|(existing|external|from|pull|tls|max)[-_.]?(secret|token)$/i
+const assignment = new RegExp(
+  String.raw`(?<![\w.-])(([\w.-]{1,100})(?![\w.-])(?<=${secretNameEnd})["']?[ \t]{0,40}[=:][ \t]{0,40}["']?)([^\s"';&,]+)`,
+  'gi',
+)
+/** A line with only a name and its value, as `rootpw` has in slapd.conf. */
+const directive =
+  /^([ \t]{0,40}([\w.-]{1,100})[ \t]{1,40}["']?)([^\s"';=:][^\s"';]*)(?=["']?;?[ \t]{0,40}$)/gm

@@ -1,4 +1,5 @@
 /** Finds the parts of a text that are random enough to be a key or a token. */
+import { hintsAtSecret } from '../../base/secret-names.js'
 
 export interface RandomRun {
   readonly text: string
@@ -33,9 +34,10 @@ export function randomRuns(text: string): readonly RandomRun[] {
 function runsInUrl(address: string, isLink: boolean): readonly RandomRun[] {
   const [place = '', ...parameters] = address.split(/[?&#]/)
   const user = /^\w+:\/\/([^/@]*)@/.exec(place)?.[1] ?? ''
-  const granting = parameters.filter((one) =>
-    /^[^=]{0,40}(key|token|secret|sig|auth|pass|code)/i.test(one),
-  )
+  const granting = parameters.filter((one) => {
+    const name = one.slice(0, 48).replace(/=.*/, '')
+    return hintsAtSecret(name) || /sig|code/i.test(name)
+  })
   const granted = runsIn([user, ...granting].join(' '))
   if (granted.length > 0) return granted
   if (/hook|\/bot\d|\/v\d\/[\w-]+$/i.test(place)) return runsIn(place)

@@ -1,4 +1,5 @@
 /** Finds secrets in plain text. Every reader of the configuration would see one, and the history keeps it forever. */
+import { hasSecretWord, isSecretName } from '../../base/secret-names.js'
 import type { Place, Scalar } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding, Severity } from '../subject.js'
@@ -28,11 +29,23 @@ export function findSecret(
   seenInFields?: ReadonlySet<string>,
 ): Finding | null {
   const texts = (field.after ?? []).filter(isScanned)
-  if (isNamedSecret(field) && texts.some(canBeSecret)) {
+  const name = field.name.join('_')
+  if (hasSecretWord(name) && texts.some(canBeSecret)) {
     return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')
   }
   if (texts.some((text) => holdsCredentials(field.name, text)))
     return secretAt(field, 'security.secret', 'high', 'looks like credentials in plain text')
+  // Released versions of `import` stop at `security.secret` where they cannot seal, so this has an id of its own.
+  if (
+    !field.path.startsWith('/sys/') &&
+    texts.some((text) => isSecretName(name, text) && canBeSecret(text))
+  )
+    return secretAt(
+      field,
+      'security.secret-name',
+      'high',
+      'is named like a secret and is in plain text',
+    )
   // Documents under /sys/ contain public keys and signatures, which look random.
   if (field.path.startsWith('/sys/') || isPublic(field)) return null
   const runs = texts.flatMap((text) => randomRuns(withoutReferences(text)))
@@ -64,29 +77,6 @@ function canBeSecret(text: string): boolean {
   // A field of a dictionary in code keeps its separator.
   if (isIndirect(text.replace(/^(:|=>?) /, ''))) return false
   return text.length >= 6 && !/^((en|dis)abled|required|optional)$/i.test(text)
-}
-
-const secretWords = wordSet(
-  'password passwd pwd passphrase secret secrets token tokens credential credentials apikey',
-)
-const keyWords = wordSet('api private access signing encryption secret master')
-/** These last words describe a secret without holding it, as in `password_file`, `token_ttl` and `secret_name`. */
-const aboutWords = wordSet(
-  'file path dir name names ref id url uri endpoint issuer type namespace method mode format prefix',
-  'ttl expiry expires timeout lifetime interval seconds ms length limit scope scopes claim audience',
-  'policy store provider backend manager class header algorithm env var variable',
-)
-/** With these words a field names a secret that is stored elsewhere (`existingSecret`), or counts (`max_tokens`). */
-const namingWords = wordSet('public existing external from pull max')
-
-function isNamedSecret({ name }: Place): boolean {
-  const last = name.at(-1)
-  if (last === undefined || aboutWords.has(last)) return false
-  // Charts name the entry of a Kubernetes Secret with `passwordKey`.
-  if (last === 'key' && name.at(-2) === 'password') return false
-  const at = name.findIndex((word) => secretWords.has(word))
-  if (name.includes('public') || namingWords.has(name[at - 1] ?? '')) return false
-  return at >= 0 || (last === 'key' && hasAny(name, keyWords))
 }
 
 /** Fields with these words, or below them, are random-looking but public. */

@@ -1,3 +1,5 @@
+import { mentionsSecret } from '../../base/secret-names.js'
+
 /** One key of a configuration and its value, as they are written. */
 export interface Setting {
   readonly name: string
@@ -56,11 +58,9 @@ export function describesOff(note: string, text: string): boolean {
   )
 }
 
-const secret = /pass(word|wd|phrase)?(?![a-z])|pwd|secret|token|credential|private|api.?key/i
-
 /** Returns true if the key or its value suggests a secret, which must not be shown or compared. */
 export function isSecret({ name, text }: Pick<Setting, 'name' | 'text'>): boolean {
-  return secret.test(name) || secret.test(text)
+  return mentionsSecret(name) || mentionsSecret(text)
 }
 
 /** Formats a value for a finding: shortened, and without secrets. */

@@ -76,7 +76,8 @@ export async function prepare(
   }
   const { clusterId } = signer
   const isExtension = fixed.isUnstaged === true && fixed.lasts !== undefined
-  const { proposal, answer, use, remarks } = await composeCovered(request, {
+  const entered = { ...request, isEntered: edits.length > 0 }
+  const { proposal, answer, use, remarks } = await composeCovered(entered, {
     signer,
     logTimeMs,
     replaced,

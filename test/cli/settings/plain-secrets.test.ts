@@ -188,3 +188,43 @@ await t.test('import neither refuses nor seals a marked value', async (t) => {
   t.match(node.proposed.join(), 'public-1')
   t.notMatch(node.proposed.join(), secret)
 })
+
+await t.test('an abbreviated password that its author enters is refused', async (t) => {
+  const set = `--set /lab/typed/MAIL_PW=${secret}`
+  t.match(await cs(`propose --title x ${set}`), { exit: 4, stderr: /SECRET_NOT_SEALED/ })
+  t.match((await cs(`preview ${set} --json`)).json.result, { verdict: 'refused' })
+  const { json } = await cs('propose --title x --set /lab/typed/port=1 --json')
+  t.equal((await cs(`revise ${String(json.result['changeId'])} ${set}`)).exit, 4)
+  t.notMatch([...node.previewed, ...node.proposed].join(), secret)
+  await activate(`propose ${set} --not-secret /lab/typed/MAIL_PW`)
+  await write('typed.json', { MAIL_PW: secret })
+  t.notMatch((await cs('drift typed.json --below /lab/typed/')).stderr, 'plain text')
+})
+
+await t.test(
+  'a file with an abbreviated password imports, and warns until that is sealed',
+  async (t) => {
+    const place = 'mail.json --below /lab/mail/'
+    const importWith = async (password: string, more = ''): Promise<string> => {
+      await write('mail.json', { MAIL_PW: password })
+      const { exit, stdout, stderr } = await cs(`import ${place}${more}`)
+      t.equal(exit, 0)
+      t.notMatch(stdout + stderr, password)
+      const [, id = ''] = /^change (\w{8})/m.exec(stdout) ?? []
+      for (const person of ['bob', 'carol']) await cs(`approve ${id}`, person)
+      await tick(lone, directory)
+      return stderr
+    }
+    t.match(await importWith('Alder7-fig'), 'would stay readable', 'nobody can be sealed for')
+    t.match(await importWith('Birch8-fig'), 'would stay readable', 'nor for an edit')
+    node.proposed = []
+    for (const command of ['import', 'drift', 'pull']) {
+      const stderr = /stored in plain text.*MAIL_PW\n.*Rotate/
+      t.match(await cs(`${command} ${place}`), { exit: 0, stderr }, command)
+    }
+    t.same(node.proposed, [])
+    await importWith('Cedar9-fig', ' --seal-secrets shop')
+    t.equal((await lone.get('/lab/mail/MAIL_PW')).value.content.kind, 'sealed')
+    t.notMatch((await cs(`drift ${place}`)).stderr, 'plain text')
+  },
+)

@@ -1,11 +1,10 @@
 /** The environment that a trial inherits. Any variable may hold a secret, so a value stays only if it is clearly none. */
+import { hintsAtAccess } from '../../../base/secret-names.js'
 import { madeUpWord, wordsOf } from '../../made-up/index.js'
 
 /** These lead to Countersign, to an agent or to the supervisor of the live service. */
 const dropped =
   /^(COUNTERSIGN_|SSH_|GPG_|DBUS_|LISTEN_(FDS|PID|FDNAMES)$|WATCHDOG_|NODE_CHANNEL_|BASH_FUNC_)|^(NOTIFY_SOCKET|JOURNAL_STREAM|DOCKER_HOST|DISPLAY|XAUTHORITY|SUDO_COMMAND|(HTTPS?|ALL)_PROXY)$/i
-const secretName =
-  /pass|pwd|secret|token|key|cred|auth|private|salt|pepper|cookie|session|signature|licen[cs]e|hook|\b(pw|pin|pat|psk|otp|seed|jwt|hmac)\b/
 const plainName =
   /^lc |\b(lang|language|locale|tz|timezone|term|user|username|logname|name|env|environment|stage|mode|level|format|region|zone|version|profiles?( active)?|hosts?|hostname|domain|addr|address|bind|listen|module|app|encoding|driver|type|namespace)$/
 const quantityName =
@@ -24,7 +23,7 @@ export function inheritedStandIns(
 
 function standInFor(name: string, value: string): string {
   const words = wordsOf(name)
-  const isSecret = secretName.test(words)
+  const isSecret = hintsAtAccess(words)
   if (/^(true|false|yes|no|on|off|0|1|)$/i.test(value)) return value
   if (
     /^\d[\d.]*[a-z]{0,3}$/i.test(value) &&
@@ -48,8 +47,7 @@ function withoutCredentials(name: string, url: string): string {
   if (scheme === undefined) return word
   const login = user === undefined ? '' : `${word}:${word}@`
   // An "@" in a query may be part of a password, whose rest would pass for the host.
-  const place =
-    /[?;]/.test(user ?? '') || secretName.test(wordsOf(name)) ? 'localhost' : (host ?? '')
+  const place = /[?;]/.test(user ?? '') || hintsAtAccess(wordsOf(name)) ? 'localhost' : (host ?? '')
   return `${scheme}${login}${place}${/^\/?\d{0,2}$/.test(rest) ? rest : `/${word}`}`
 }
 
@@ -60,7 +58,7 @@ function plainOptionsIn(value: string): string {
     .split(/\s+/)
     .filter(
       (word, at, all) =>
-        plain.test(word) && !secretName.test(wordsOf(word)) && (all[at + 1] ?? '-').startsWith('-'),
+        plain.test(word) && !hintsAtAccess(wordsOf(word)) && (all[at + 1] ?? '-').startsWith('-'),
     )
     .join(' ')
 }
