@@ -84,9 +84,8 @@ async function deploy(day: Day, first: number, count: number): Promise<void> {
       gate: ['gate', `${repositoryOf(service)}@sha256:${digest}`, '--as=pipeline', receipt],
     }
   })
-  narrator.typed(
-    `countersign gate IMAGE --for staging/SERVICE --then prod/SERVICE     # ${count} times`,
-  )
+  narrator.typed('countersign gate IMAGE --for staging/SERVICE --then prod/SERVICE')
+  narrator.report(`The pipeline runs this ${count} times.`)
   for (const { service, gate } of builds) {
     const asked = await harness.countersign(
       ...gate,
