@@ -20,7 +20,7 @@ import {
 } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { findApplyFaults } from '../../risk/index.js'
+import { falseAlarmsIn, findApplyFaults, isSuspect } from '../../risk/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
@@ -79,6 +79,14 @@ export async function proposeDeployment(
   log.note(reviewLines(await verifiedSheet(session, reviewed), options), end)
   log.note(composed.remarks ?? [], nodeWarningLines(preview, log.remarkStyle))
   for (const warning of await applyWarnings(client, proposal)) log.note(escapeLine(warning))
+  const marked = falseAlarmsIn(reasons.join('\n'))
+  for (const { path } of proposal.writes.filter(
+    (write) => !marked.has(write.path) && isSuspect(write),
+  )) {
+    log.note(
+      `warning: ${escapeLine(path)} seems to have a secret in plain text, which stays readable in the history. Put a new one into a Kubernetes Secret, and retire this one.`,
+    )
+  }
   // An agent is never prompted, even if its CI runner provides a terminal.
   if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
   try {

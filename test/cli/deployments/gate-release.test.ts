@@ -347,3 +347,13 @@ await t.test('the author hears what cannot be applied, and --out has no delete h
   const edited = await release('hooks', text.replace('name: main', 'name: other'))
   t.match(edited.stderr, /Warning: Pod\/till.spec: changes, which Kubernetes refuses/)
 })
+
+await t.test('a release with an abbreviated password is proposed with a warning', async (t) => {
+  const text = manifestOf('mail:1').replace(
+    'main,',
+    'main, env: [{name: MAIL_PW, value: Alder7-fig}],',
+  )
+  const line = 'gate - --manifest --for mail --as pipeline --trust-one-node --wait 0'
+  const ran = await run(line.split(' '), { workingDirectory, client, ...piped(text) })
+  t.match(ran, { exit: 15, stderr: /warning: .* a secret in plain text/ })
+})
