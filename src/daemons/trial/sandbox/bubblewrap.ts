@@ -4,7 +4,7 @@ import { closeSync, openSync, writeFileSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
 import { toolPath } from '../../own-tools.js'
 import { descriptors, outerPaths, type Tools } from './command-line.js'
-import { listFolder, readText } from './host-files.js'
+import { listFolder, readText } from '../../host-files.js'
 import { isRoot } from './names.js'
 import { buildFilter } from './system-calls.js'
 

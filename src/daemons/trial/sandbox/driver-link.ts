@@ -2,7 +2,7 @@
 import type { Readable, Writable } from 'node:stream'
 import { isObject, membersOf, textOf } from '../../../base/unknown-json.js'
 import { textLengthMax, type Order } from './driver.js'
-import { attempt } from './host-files.js'
+import { attempt } from '../../host-files.js'
 
 export type Result = Readonly<Record<string, unknown>>
 

@@ -7,7 +7,7 @@
 import { readlinkSync, type Stats } from 'node:fs'
 import path from 'node:path'
 import { isDraftFolder } from '../../../base/replace-file.js'
-import { attempt, isWithin, listFolder, realPathOf, statsOf } from './host-files.js'
+import { attempt, isWithin, listFolder, realPathOf, statsOf } from '../../host-files.js'
 import { isPrivate } from './private-files.js'
 
 export interface Folder {

@@ -1,6 +1,6 @@
 /** What the machine and this process's cgroups, of version 1 or 2, have to spare. */
 import path from 'node:path'
-import { isWithin, numberAt, readText } from './host-files.js'
+import { isWithin, numberAt, readText } from '../../host-files.js'
 
 /** Processor time that the trial shares with others: the machine's, or a cgroup's quota. */
 export interface CpuPool {

@@ -1,6 +1,6 @@
 /** Finds the files that a program needs in order to run. */
 import path from 'node:path'
-import { isWithin, readStart, readText, realPathOf, statsOf } from './host-files.js'
+import { isWithin, readStart, readText, realPathOf, statsOf } from '../../host-files.js'
 
 const codeFolders = ['bin', 'sbin', 'lib', 'lib32', 'lib64', 'libexec', 'share']
 /** An installation's other folders, such as `var` and `data`, belong to the live service. */

@@ -15,7 +15,7 @@ import {
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { badInput } from '../../../base/failures.js'
 import type { Entry, FileTree, Folder, HostFile } from './file-tree.js'
-import { statsOf } from './host-files.js'
+import { statsOf } from '../../host-files.js'
 import { isRoot, unusedId } from './names.js'
 
 /** The smallest files are copied up to this total, and the others are mounted read-only. */

@@ -1,7 +1,7 @@
 /** The users and host names that a sandbox knows. */
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
-import { readText } from './host-files.js'
+import { readText } from '../../host-files.js'
 import type { SandboxFile } from './types.js'
 
 /** Root's trials run under this id. Debian reserves it, so unlike `nobody` it owns no file and no process. */

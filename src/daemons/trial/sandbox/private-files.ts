@@ -1,7 +1,7 @@
 /** Recognizes the files that a trial must not read. */
 import type { Stats } from 'node:fs'
 import path from 'node:path'
-import { readStart } from './host-files.js'
+import { readStart } from '../../host-files.js'
 
 const credentialFolders = new Set(
   '.ssh .gnupg .aws .azure .kube .docker .git .hg .svn .terraform .countersign .secrets'.split(' '),

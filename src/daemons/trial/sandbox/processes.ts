@@ -1,6 +1,6 @@
 /** Reads a sandbox's processes from the /proc of its outer namespace, which they cannot reach. */
 import { msPerClockTick } from './headroom.js'
-import { listFolder, numberAt, readText } from './host-files.js'
+import { listFolder, numberAt, readText } from '../../host-files.js'
 
 export interface TrialProcess {
   readonly id: string

@@ -3,7 +3,7 @@ import { statfsSync, writeFileSync } from 'node:fs'
 import { CpuBudget, guaranteedShare, type Allowance } from './allowance.js'
 import type { Bubblewrap } from './bubblewrap.js'
 import type { Headroom } from './headroom.js'
-import { attempt } from './host-files.js'
+import { attempt } from '../../host-files.js'
 import { listProcesses, proportionalBytesOf, wantsToRun, type TrialProcess } from './processes.js'
 import type { Limit } from './types.js'
 

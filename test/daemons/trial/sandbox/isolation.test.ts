@@ -16,7 +16,7 @@ import {
 import { createServer, type AddressInfo, type ListenOptions } from 'node:net'
 import { build } from 'esbuild'
 import t from 'tap'
-import { readText } from '../../../../src/daemons/trial/sandbox/host-files.js'
+import { readText } from '../../../../src/daemons/host-files.js'
 import { skipWithoutBubblewrap } from '../../../support/bubblewrap.js'
 import { repositoryRoot } from '../../../support/repository.js'
 import { folderWith, poll } from './harness.js'
