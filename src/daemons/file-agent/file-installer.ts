@@ -21,6 +21,7 @@ import { runCommand } from '../run-command.js'
 import { DriftWatch } from './drift-watch.js'
 import { Fallback } from './fallback.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
+import { markPlan } from './mark-plan.js'
 import type { Configuration } from './memory.js'
 import {
   putInPlace,
@@ -385,6 +386,8 @@ export class FileInstaller implements Installer {
       const opened = await openValues(plan, { revision, values })
       this.#secrets = secretsIn(opened)
       const warnOnce = this.#newWarner()
+      // A deployment may have replaced a folder since the start, which has printed the warnings.
+      await markPlan(plan)
       await this.#validate(candidate, opened, warnOnce)
       const fallback = await this.#fallbackFiles()
       const isInPlace = memory.undone.size === 0 && isDeepStrictEqual(values, this.#placed)

@@ -13,6 +13,7 @@ import type { EntryView } from '../../queries/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
 import { prefixWithLayout, readingOf, rememberedPrefix } from './layouts-above.js'
+import { markPlan } from './mark-plan.js'
 import { Memory, type Configuration } from './memory.js'
 import { recover } from './put-in-place.js'
 import { readModeOf, type Plan } from './read-plan.js'
@@ -32,6 +33,7 @@ export async function openMemory(
   clusterId: string,
   warn: AgentOptions['warn'],
 ): Promise<Memory> {
+  for (const warning of await markPlan(plan)) warn(warning)
   const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
   if (memory.loss !== null) warn(`${plan.memory} ${memory.loss}. Starting without it.`)
   // The last run may have reloaded the service with files that will now be replaced.

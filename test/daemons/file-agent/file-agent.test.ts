@@ -1,7 +1,7 @@
 // @slow
 /** `countersign agent` with real files and a real command that reads them. */
 import { once } from 'node:events'
-import { chmod, link, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, link, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { homedir } from 'node:os'
@@ -9,6 +9,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { decodeReport, type UnitReport } from '../../../src/approval/index.js'
 import type { CountersignClient, WatchEvent } from '../../../src/client/index.js'
+import { isForeign, isMark } from '../../../src/daemons/file-marks.js'
 import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { putBack, putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
 import { commonPrefix, readPlan } from '../../../src/daemons/file-agent/read-plan.js'
@@ -89,6 +90,28 @@ await t.test('it writes the files, and calls the service without a shell', async
   t.equal(await read(), 'a = 2\n')
   t.same(await calls(), ['a = 1\n'], 'not when nothing changed, and not when it does not run yet')
 })
+
+await t.test(
+  'a file that needs no new content is marked, and stays as it is',
+  { skip: process.platform !== 'linux' && 'needs Linux' },
+  async (t) => {
+    const { agent, at, folder } = await shop(t)
+    await writeFile(at('real.conf'), 'a = 1\n')
+    await symlink('real.conf', at('a.conf'))
+    const { mode, ctimeMs } = await stat(at('real.conf'))
+    await agent(standing(1), '--once')
+    t.has(await stat(at('real.conf')), { mode, ctimeMs })
+    for (const name of ['real.conf', 'shop.yaml.memory'])
+      t.same([isForeign(at(name), 'cart'), isForeign(at(name), 'shop')], [true, false], name)
+    for (const mark of (await readdir(folder)).filter(isMark)) {
+      const inside = await readdir(at(mark), { recursive: true, withFileTypes: true })
+      t.ok(
+        inside.every((one) => one.isDirectory()),
+        'a mark has no file that a program could include',
+      )
+    }
+  },
+)
 
 await t.test('a missing folder is made', async (t) => {
   const { agent, at } = await shop(t)
