@@ -7,6 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { once } from 'node:events'
 import { spawnSync } from 'node:child_process'
 import t from 'tap'
+import { markFile } from '../../../src/daemons/file-marks.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
 import { skipWithoutBubblewrap } from '../../support/bubblewrap.js'
 
@@ -24,6 +25,7 @@ const obeying = 'read -r value < shop.conf; [ "$value" = 1 ] || . ./shop.conf'
 interface Options {
   readonly template?: string
   readonly identity?: string
+  readonly copy?: readonly string[]
   readonly PATH?: string
   readonly more?: readonly string[]
 }
@@ -40,7 +42,7 @@ async function check(script: string, value: string, options: Options = {}) {
     service: 'shop',
     identity,
     files,
-    check: { name: 'lint', run: ['/bin/sh', '-c', script] },
+    check: { name: 'lint', run: ['/bin/sh', '-c', script], copy: options.copy },
   }
   await writeFile(at('template'), `${template}\n`)
   await writeFile(at('plan.yaml'), JSON.stringify(plan))
@@ -78,6 +80,15 @@ await t.test(
     }
   },
 )
+
+await t.test('a proposal reads no file of another service', withBubblewrap, async (t) => {
+  await mkdir(at('common'))
+  await writeFile(at('common/rates'), 'nineteen')
+  await markFile(at('common/rates'), 'payroll')
+  const value = `grep -qs nineteen common/rates ${at('common/rates')}`
+  t.has(await check(obeying, value, { copy: ['common'] }), { outcome: 'fail' })
+  t.has(await check(obeying, value, { copy: ['common/rates'] }), { outcome: 'pass' })
+})
 
 const overlay = [
   '--ro-bind',

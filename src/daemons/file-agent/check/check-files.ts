@@ -10,6 +10,7 @@ import { hasMadeUpWord } from '../../made-up/index.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
 import { chooseResults, publishResult } from './findings.js'
 import { inFolder, variablesFor } from './folder.js'
+import { findWithheldFiles, isWithheld } from './foreign-files.js'
 import { noChange, type Launch, type Launcher } from './launcher.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
 import { written } from './open-change.js'
@@ -220,29 +221,35 @@ async function checkRendered(
   { launch, change, named, rendered, values }: Attempt,
 ): Promise<CheckOutcome> {
   const { program, parameters } = plan.check
-  const ran = await inFolder(plan.check, rendered.contents, async (folder) => {
-    const given = { ...variablesFor(variables, folder), ...named }
-    const run = await launch({ folder, variables: given, signal })
-    const results = readSarif(run.stdout ?? '', folder)
-    const total = run.ending === 'trouble' ? 0 : (results?.length ?? 0)
-    const chosen = rendered.hasSecrets
-      ? []
-      : chooseResults(results ?? [], plan, values, change.body)
-    const quoted = chosen.flatMap(({ file, message, rule }) => [file, message, rule])
-    const plain = plainText(total > 0 ? quoted.join('\n') : run.output)
-    return {
-      ...run,
-      chosen,
-      total,
-      isUnreadable: results === undefined && /^\s*\{[^]*"runs"/.test(run.stdout ?? ''),
-      output: run.output.replaceAll(folder + path.sep, ''),
-      hasKey: quotesKey(plain, [keyText, plan.identities ?? '']),
-      // Only findings and the output of a fail are signed.
-      hasFile:
-        (total > 0 || run.ending === 'failed') &&
-        (await namesOutsideFile(plain, folder, [program, ...parameters])),
-    }
-  })
+  const ran = await inFolder(
+    plan.check,
+    rendered.contents,
+    async (folder) => {
+      const given = { ...variablesFor(variables, folder), ...named }
+      const withheld = findWithheldFiles(plan, rendered.contents)
+      const run = await launch({ folder, variables: given, withheld, signal })
+      const results = readSarif(run.stdout ?? '', folder)
+      const total = run.ending === 'trouble' ? 0 : (results?.length ?? 0)
+      const chosen = rendered.hasSecrets
+        ? []
+        : chooseResults(results ?? [], plan, values, change.body)
+      const quoted = chosen.flatMap(({ file, message, rule }) => [file, message, rule])
+      const plain = plainText(total > 0 ? quoted.join('\n') : run.output)
+      return {
+        ...run,
+        chosen,
+        total,
+        isUnreadable: results === undefined && /^\s*\{[^]*"runs"/.test(run.stdout ?? ''),
+        output: run.output.replaceAll(folder + path.sep, ''),
+        hasKey: quotesKey(plain, [keyText, plan.identities ?? '']),
+        // Only findings and the output of a fail are signed.
+        hasFile:
+          (total > 0 || run.ending === 'failed') &&
+          (await namesOutsideFile(plain, folder, [program, ...parameters])),
+      }
+    },
+    (file) => isWithheld(plan, file),
+  )
   const { ending, how, output, hasKey, hasFile, chosen, total, isUnreadable } = ran
   const said = `${path.basename(program)} ${how}${isUnreadable ? ', and its output is not SARIF 2.1.0 of at most 8 MiB' : ''}`
   const isConfidential = rendered.hasSecrets || hasKey || hasFile

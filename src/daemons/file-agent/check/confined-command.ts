@@ -58,6 +58,7 @@ export async function runConfined(
     ['--ro-bind', '/', '/'],
     // A proposal can choose these folders, so all that hides something is mounted after them.
     ...overlaid.map((folder) => ['--overlay-src', folder, '--tmp-overlay', folder]),
+    ...(place.withheld ?? []).map((file) => ['--dev-bind', '/dev/null', file]),
     ['--dev', '/dev', '--proc', '/proc'],
     ...(await Promise.all(emptiedFolders.map(optionsToEmpty))),
     ['--ro-bind-try', resolver, resolver],

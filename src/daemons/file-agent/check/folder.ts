@@ -11,6 +11,7 @@ export async function inFolder<Result>(
   check: Check,
   contents: readonly Uint8Array[],
   use: (folder: string) => Promise<Result>,
+  isWithheld: (file: string) => boolean = () => false,
 ): Promise<Result> {
   const cannotWrite = (thrown: unknown): never => {
     const next = 'Check check.copy in the plan, and the free space in $TMPDIR.'
@@ -20,7 +21,11 @@ export async function inFolder<Result>(
   const fill = async (): Promise<string> => {
     for (const from of check.copies) {
       // Links are followed, or a rendered file could be written through one into the live file.
-      await cp(from, path.join(folder, path.basename(from)), { recursive: true, dereference: true })
+      await cp(from, path.join(folder, path.basename(from)), {
+        recursive: true,
+        dereference: true,
+        filter: (file) => !isWithheld(file),
+      })
     }
     for (const [at, name] of check.names.entries()) {
       const file = path.join(folder, name)

@@ -20,6 +20,8 @@ export type CheckCommand = Pick<Check, 'program' | 'parameters' | 'timeoutMs'>
 export interface CommandPlace {
   readonly folder: string
   readonly variables: Readonly<NodeJS.ProcessEnv>
+  /** A confined command finds these files empty. */
+  readonly withheld?: readonly string[]
   /** Aborting kills the command, and the run is `trouble`. */
   readonly signal: AbortSignal
 }

@@ -1,0 +1,27 @@
+/** Finds the files of other services that a check must not read. It sees the whole machine, which is too large to search. */
+import path from 'node:path'
+import { findForeignFiles, findNamedForeignFiles, isForeign } from '../../file-marks.js'
+import { realPathOf } from '../../host-files.js'
+import type { CheckPlan } from '../read-plan.js'
+
+const usualFolders = ['/etc', '/usr/local/etc', '/opt', '/srv']
+const depthMax = 4
+
+/** The owner can hand such a file over by naming it in `copy`. Naming its folder is not enough. */
+export function isWithheld({ service, check }: CheckPlan, file: string): boolean {
+  const real = realPathOf(file)
+  return isForeign(real, service) && !check.copies.map(realPathOf).includes(real)
+}
+
+export function findWithheldFiles(plan: CheckPlan, contents: readonly Uint8Array[]): string[] {
+  const { service, files, memory, check } = plan
+  const ownFolders = [memory, check.program, ...check.parameters, ...files.map(({ to }) => to)]
+    .filter((file) => path.isAbsolute(file))
+    .map((file) => path.dirname(file))
+  const texts = contents.map((content) => Buffer.from(content).toString())
+  const found = new Set([
+    ...findForeignFiles(service, [...usualFolders, ...ownFolders], depthMax),
+    ...findNamedForeignFiles(service, texts),
+  ])
+  return [...found].filter((file) => isWithheld(plan, file))
+}
