@@ -9,9 +9,9 @@ const script = /\.(?:[cm]?[jt]s|py|rb|pl|php|sh|jar|dll)$/
 const projectFiles = ['package.json', 'pyproject.toml', 'Gemfile', 'composer.json']
 
 export function hostViewOf(
-  view: TriedProgram['view'],
+  { service, view }: TriedProgram,
   commands: readonly TimedCommand[],
-): HostView {
+): Omit<HostView, 'settings'> {
   const named = commands.flatMap((command) =>
     linesOf(command).flatMap((words) =>
       words
@@ -28,6 +28,7 @@ export function hostViewOf(
     !view.folders.includes(place) && !view.hidden.includes(place)
   return {
     ...view,
+    service,
     programs: [...new Set(programs)],
     folders: [...view.folders, ...new Set(named.filter(isNew))],
   }

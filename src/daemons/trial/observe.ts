@@ -1,8 +1,10 @@
 /** Runs a program once, isolated, with one rendering of its values and the stand-ins that this needs. */
+import { findNamedForeignFiles } from '../file-marks.js'
+import { realPathOf } from '../host-files.js'
 import type { HealthCheck } from '../health.js'
 import type { Observation, StepName } from './observation.js'
 import type { Rendering, TriedProgram } from './program.js'
-import { isVisible, openSandbox, type ReadyIsolation } from './sandbox/index.js'
+import { findSettings, isVisible, openSandbox, type ReadyIsolation } from './sandbox/index.js'
 import { findStandIns, type StandIns } from './stand-ins/index.js'
 import { Steps } from './steps.js'
 import { hostViewOf } from './host-view.js'
@@ -29,12 +31,23 @@ export function observerOf(
   const { validator, start, health, requests, memoryBytes } = program
   const steps = [validator, start, health, ...requests].filter((step) => step !== undefined)
   const commands = steps.flatMap((step) => (step instanceof URL ? [] : [step]))
-  const view = hostViewOf(program.view, commands)
+  const own = hostViewOf(program, commands)
   const folders = [...new Set([...commands.map(({ folder }) => folder), ...program.view.folders])]
   return async ({ tried, active, last, signal, waiting }) => {
+    const texts = textsOf(tried, steps)
+    const activeTexts = textsOf(active ?? { files: [], variables: {} }, steps)
+    // The system's folders are searched only near their tops.
+    const foreign = findNamedForeignFiles(own.service, texts).filter(
+      (file) => !own.copies.some(({ from }) => realPathOf(from) === file),
+    )
+    const view = {
+      ...own,
+      settings: findSettings(own, activeTexts, isolation.searchPath),
+      hidden: [...own.hidden, ...foreign],
+    }
     const standIns = await findStandIns({
-      texts: textsOf(tried, steps),
-      activeTexts: textsOf(active ?? { files: [], variables: {} }, steps),
+      texts,
+      activeTexts,
       folders,
       isLive,
       programs: view.programs,

@@ -27,7 +27,7 @@ export interface TriedProgram {
   readonly mayDetach: boolean
   readonly health: HealthCheck | undefined
   readonly requests: readonly HealthCheck[]
-  readonly view: Omit<HostView, 'programs'>
+  readonly view: Pick<HostView, 'folders' | 'hidden' | 'copies'>
   readonly memoryBytes: number
 }
 

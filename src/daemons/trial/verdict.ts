@@ -38,11 +38,11 @@ const messageBytesMax = 500
 
 /** The owner sees such a file on the machine, so the program's words alone would puzzle them. */
 const missingFile =
-  /ENOENT|no such file|: not found|cannot find module|no module named|unable to access/i
+  /ENOENT|no such file|: not found|cannot find module|no module named|unable to access|can(no|')t open/i
 const missingFileNote = {
   level: 'note',
   message:
-    'A trial lacks private files, home folders and data. If the program needs one, name it in "copy" or --trial-copy (docs/trials.md).',
+    'A trial lacks private files, data, the files of other services and most of /etc. If the program needs one, name it in "copy" or --trial-copy (docs/trials.md).',
 } as const
 
 export function verdictOn(comparison: Comparison): Verdict {
@@ -85,9 +85,10 @@ function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failur
   const lines = explainingLines(kind === 'ended' ? fresh : fresh.filter(isWarning))
   const findings = lines.length === 0 ? [] : [findingOf(comparison, 'error', lines)]
   const happened = `with ${subject}, ${clause}`
+  const advised = missingFile.test(lines.join(' ')) ? [...findings, missingFileNote] : findings
   const [usual] = active
   if (usual === undefined)
-    return cannotTell(`${happened}, and there are no active values to compare`, findings)
+    return cannotTell(`${happened}, and there are no active values to compare`, advised)
   const usualFailure = failedStep(usual)
   if (usualFailure !== undefined && (usualFailure.name === 'validator' || step.name === 'start')) {
     const isSame = usualFailure.failure.clause === clause
@@ -101,7 +102,8 @@ function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failur
       message === ''
         ? []
         : [{ level: 'note', message: `With the active values: ${message}` } as const]
-    const advice = missingFile.test(message) ? [missingFileNote] : []
+    const lacksFile = missingFile.test(message) || comparison.proposed.standIns.unseen.length > 0
+    const advice = lacksFile ? [missingFileNote] : []
     return cannotTell(isSame ? why : `${happened}, but ${why}`, [...findings, ...notes, ...advice])
   }
   if (kind === 'limited') return cannotTell(happened, findings)
@@ -113,7 +115,7 @@ function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failur
       ? comparison.newSecrets.length > 0
       : isAboutStandIn(comparison, lines.join(' '))
   if (mayBeStandIn)
-    return cannotTell(`${happened}, perhaps only for lack of a real secret, host or file`, findings)
+    return cannotTell(`${happened}, perhaps only for lack of a real secret, host or file`, advised)
   const sentence =
     step.name === 'validator'
       ? `The validator of ${program.service} refuses ${subject}: ${clause}.`

@@ -2,14 +2,15 @@
 import path from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { badInput } from '../../../base/failures.js'
+import { findForeignFiles, isMark } from '../../file-marks.js'
 import { emptyFolder, FileTree, type Entry, type Folder } from './file-tree.js'
 import { isWithin, listFolder, realPathOf, statsOf } from '../../host-files.js'
 import { findInstallations, isShared, systemFolders } from './installations.js'
 import { isRoot, nameFilesOf } from './names.js'
 import { isInPackage, isPublic, isSuspect } from './private-files.js'
+import { settingsFolders } from './settings.js'
 import type { HostView, SandboxSpec } from './types.js'
 
-const settingsFolders = ['/etc', '/usr/local/etc']
 /** Programs have folders below these compiled in, such as /var/lib/nginx. The sandbox gets them empty. */
 const stateFolders = ['/run', '/var/lib', '/var/log', '/var/cache', '/var/spool']
 
@@ -21,6 +22,8 @@ const splitPartsMax = 8
 const splitEntriesMax = 12
 const namedCopiesMax = 50_000
 const searchedMax = 500_000
+/** This reaches /usr/share/nginx/html. */
+const systemDepthMax = 2
 
 interface Shown {
   readonly tree: FileTree
@@ -45,9 +48,8 @@ export async function isVisible(view: HostView, file: string): Promise<boolean> 
 
 /** Plans just enough files to start the driver. */
 export function planBareFiles(): FileTree {
-  const { tree } = showHost({ folders: [], programs: [], hidden: [], copies: [] }, undefined, [])
-  show(tree, '/etc/ld.so.cache')
-  return tree
+  const nothing = { service: '', folders: [], programs: [], hidden: [], copies: [] }
+  return showHost({ ...nothing, settings: ['/etc/ld.so.cache'] }, undefined).tree
 }
 
 export async function planFiles(
@@ -55,10 +57,12 @@ export async function planFiles(
   searchPath: string | undefined,
 ): Promise<FileTree> {
   const { tree, searched } = showHost(spec, searchPath)
-  for (const folder of new Set([...spec.folders.map(realPathOf), ...settingsFolders]))
-    if (!isShared(folder)) ownFromTop(tree, tree.find(folder))
+  const ownFolders = spec.folders.map(realPathOf).filter((folder) => !isShared(folder))
+  for (const folder of new Set([...ownFolders, ...settingsFolders]))
+    ownFromTop(tree, tree.find(folder))
   await leaveOutPrivate(tree, searched, spec.signal)
-  for (const hidden of tree.hidden) ownFolderAround(tree, hidden)
+  const foreign = findForeignFiles(spec.service, systemFolders, systemDepthMax)
+  for (const hidden of [...tree.hidden, ...foreign]) ownFolderAround(tree, hidden)
 
   for (const folder of stateFolders) {
     tree.makeFolder(folder)
@@ -77,12 +81,8 @@ export async function planFiles(
   return tree
 }
 
-function showHost(
-  view: HostView,
-  searchPath: string | undefined,
-  settings = settingsFolders,
-): Shown {
-  const tree = new FileTree(view.hidden)
+function showHost(view: HostView, searchPath: string | undefined): Shown {
+  const tree = new FileTree(view)
   for (const folder of ['/tmp', '/var/tmp', '/dev/shm', '/run/lock']) tree.makeFolder(folder)
   for (const link of ['/var/run', '/var/lock']) tree.repeatLinks(link)
   const { executables, parts, runtimes } = findInstallations(
@@ -90,8 +90,18 @@ function showHost(
     view.folders,
     searchPath,
   )
+  // A link in /etc does not make the place that it leads to visible.
+  const settings = view.settings.filter((file) =>
+    settingsFolders.some((folder) => isWithin(realPathOf(file), realPathOf(folder))),
+  )
   const searched = [...settings, ...parts, ...view.folders]
   for (const file of [...systemFolders, ...runtimes, ...searched]) show(tree, path.resolve(file))
+  for (const file of view.settings) tree.repeatLinks(file)
+  // The names in these folders are no secret, so a path that is missing there counts as a mistake.
+  for (const from of settingsFolders) {
+    const folder = tree.makeFolder(from)
+    if (folder !== undefined) folder.from = from
+  }
   for (const folder of view.folders.map(realPathOf))
     if (statsOf(folder)?.isFile() !== true) tree.makeFolder(folder)
   for (const file of executables) {
@@ -200,7 +210,10 @@ async function leaveOutPrivate(
       if (one.isSymbolicLink()) continue
       const file = `${folder}/${one.name}`
       const isPlain =
-        (one.isFile() || one.isDirectory()) && !isSuspect(one.name) && !tree.hidden.includes(file)
+        (one.isFile() || one.isDirectory()) &&
+        !isSuspect(folder, one.name) &&
+        !isMark(one.name) &&
+        !tree.hidden.includes(file)
       const needsLook = !isPlain || (checksModes && !hasPublicMode(file))
       if (needsLook && tree.admit(file) === undefined) ownFolderAround(tree, file)
       else if (one.isDirectory()) queue.add(file)

@@ -7,8 +7,10 @@
 import { readlinkSync, type Stats } from 'node:fs'
 import path from 'node:path'
 import { isDraftFolder } from '../../../base/replace-file.js'
+import { isForeign, isMark } from '../../file-marks.js'
 import { attempt, isWithin, listFolder, realPathOf, statsOf } from '../../host-files.js'
 import { isPrivate } from './private-files.js'
+import type { HostView } from './types.js'
 
 export interface Folder {
   readonly kind: 'folder'
@@ -55,8 +57,12 @@ export class FileTree {
   readonly hidden: readonly string[]
   /** A hard link or a bind mount gives a hidden file a second path. */
   readonly #hiddenIdentities: ReadonlySet<string>
+  readonly #service: string
+  readonly #copied: readonly string[]
 
-  constructor(hidden: readonly string[]) {
+  constructor({ service, hidden, copies }: HostView) {
+    this.#service = service
+    this.#copied = copies.map(({ from }) => realPathOf(from))
     this.hidden = hidden.map(realPathOf)
     this.#hiddenIdentities = new Set(
       this.hidden.flatMap((file) => statsOf(file) ?? []).map(identityOf),
@@ -71,6 +77,9 @@ export class FileTree {
     if (this.hidden.some((hidden) => isWithin(from, hidden))) return undefined
     // A draft has the next content of a hidden file, with its opened secrets.
     if (isDraftFolder(from)) return undefined
+    // The owner can hand over another service's file by naming it. Naming its folder is not enough.
+    if (isMark(from) || (isForeign(from, this.#service) && !this.#copied.includes(from)))
+      return undefined
     if (stats.isSymbolicLink()) return attempt(() => ({ kind: 'link', target: readlinkSync(from) }))
     if (!stats.isFile() && !stats.isDirectory()) return undefined
     if (!isNamed && isPrivate(from, stats)) return undefined

@@ -10,6 +10,10 @@ export interface SandboxFile {
 
 /** Which of the host's files a sandbox sees. All paths are absolute. */
 export interface HostView {
+  /** The files that an agent writes for any other service are not visible. */
+  readonly service: string
+  /** The files and folders of /etc that are visible. */
+  readonly settings: readonly string[]
   /** The service's own folders and files. They are seen at the same path, without the private ones. Writes are thrown away. */
   readonly folders: readonly string[]
   /** The commands that will run, by name or path. Their installations become visible. */

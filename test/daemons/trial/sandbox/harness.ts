@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Test } from 'tap'
 import {
   findIsolation,
+  findSettings,
   openSandbox,
   type Isolation,
   type Running,
@@ -17,6 +18,8 @@ export const mebibyte = 2 ** 20
 let found: Promise<Isolation> | undefined
 
 export const specOf = (more: Partial<SandboxSpec>): SandboxSpec => ({
+  service: 'shop',
+  settings: findSettings({ service: 'shop', programs: [], folders: [] }, [], undefined),
   folders: [],
   programs: [],
   hidden: [],

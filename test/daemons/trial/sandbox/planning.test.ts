@@ -29,13 +29,7 @@ await t.test(
   { skip },
   async (t) => {
     const visible = ['app/page', 'app/node_modules/a/token.json', 'tool/bin/run', 'tool/lib/part']
-    const others = [
-      'app/token.json',
-      'app/.git/config',
-      'app/data/key',
-      'tool/var/state',
-      'other/file',
-    ]
+    const others = ['app/.env', 'app/.git/config', 'app/data/key', 'tool/var/state', 'other/file']
     const top = folderWith(
       t,
       Object.fromEntries([...visible, ...others].map((name) => [name, '#!/bin/sh'])),
