@@ -33,7 +33,7 @@ export async function markFile(file: string, service: string): Promise<void> {
 async function makePublicFolder(folder: string): Promise<void> {
   if (statsOf(folder)?.isDirectory() === true) return
   await mkdir(folder, { recursive: true })
-  // Whoever may write beside the file could have put a link here.
+  // Anybody who may write beside the file could have put a link here.
   const handle = await open(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW)
   await handle.chmod(0o755).finally(() => handle.close())
 }

@@ -32,7 +32,7 @@ export const systemFolders: readonly string[] = [
 
 /** Whether a folder holds the files of many programs or of a person, and so is no service's own. */
 export const isShared = (folder: string): boolean =>
-  /^(\/usr\/local)?\/etc(\/(default|sysconfig|conf\.d|opt|ssl|pki|systemd(\/system)?))?$/.test(
+  /^(\/usr\/local)?\/etc(\/(default|sysconfig|(conf|profile)\.d|opt|ssl|pki|systemd(\/system)?))?$/.test(
     folder,
   ) ||
   /^\/(root|(var\/)?home(\/[^/]+)?|tmp|run(\/user(\/\d+)?)?|opt|srv|mnt|media|dev(\/shm)?|usr(\/local)?|var(\/(lib|log|tmp|cache|spool))?)?$/.test(

@@ -18,6 +18,7 @@ const systemSettings = [
   'java java-*-openjdk python3 python3.* perl php php.ini php.d mono dotnet',
 ].flatMap((line) => line.split(' '))
 
+/** Searching a larger program, such as Node.js, would slow every run down. */
 const programBytesMax = 32 * 2 ** 20
 const textBytesMax = 2 ** 20
 const readFilesMax = 2000
@@ -50,7 +51,8 @@ export function findSettings(
     const real = realPathOf(file)
     const isProgram = executables.has(file)
     if (!isProgram && (!isOpen(real, roots) || isForeign(real, service))) continue
-    const content = readStart(real, isProgram ? programBytesMax : textBytesMax) ?? ''
+    const isWhole = isProgram && (statsOf(real)?.size ?? 0) <= programBytesMax
+    const content = readStart(real, isWhole ? programBytesMax : textBytesMax) ?? ''
     const isBinary = content.includes('\0')
     if (isBinary && !isProgram) continue
     const text = isBinary ? content : withoutComments(content)
