@@ -7,7 +7,7 @@ export interface ChaosOptions {
   readonly seconds: number
   readonly seed: number
   readonly nodes: number
-  /** If undefined, each node gets its own loopback address. */
+  /** If undefined, free ports are reserved. */
   readonly basePort: number | undefined
   readonly nemeses: readonly Nemesis[]
   readonly json: boolean
@@ -30,7 +30,7 @@ export const usage = `npm run chaos -- [options]
   --seconds N            of faults for each nemesis (20)
   --seed S               repeats a plan; else by the clock
   --nodes N              1, 3, 5 or 7 (3); of one, few nemeses can be exercised
-  --base-port N          all on 127.0.0.1, with ports from N on; else a loopback address for each node
+  --base-port N          the ports on 127.0.0.1 are counted from N; else free ones are reserved
   --html FILE            where the timeline goes; else a temporary file
   --history FILE         what clients did and saw, as JSON lines; of several nemeses one file each
   --other-build DIR      dist/ of another version, for mixed-version; else an older commit is built

@@ -11,7 +11,7 @@ import {
 import { runProgram } from '../harness/program.js'
 import type { Journal } from './journal.js'
 import { Links, type PeerAddress } from './links.js'
-import { nodeOption, AddressPool } from './address-pool.js'
+import { AddressPool } from '../harness/address-pool.js'
 
 /** The settings of a cluster that a nemesis may change before the nodes start. */
 export interface ClusterPlan {
@@ -28,7 +28,7 @@ export interface ClusterPlan {
 
 export interface ChaosClusterOptions {
   readonly nodes: number
-  /** The first port on 127.0.0.1. If undefined, each node gets its own loopback address. */
+  /** The first port on 127.0.0.1. If undefined, free ports are reserved. */
   readonly basePort: number | undefined
   readonly journal: Journal
   /** Keeps the cluster's folder after the run. */
@@ -92,7 +92,7 @@ export class ChaosCluster {
     const nodes = Array.from({ length: options.nodes }, (_, n) => `node-${n + 1}`)
     const plan: ClusterPlan = { directory, nodes, environment: {}, cleanUps: [] }
     try {
-      const addresses = nodes.map((id) => nodeOption(id, addressPool.node()))
+      const addresses = await addressPool.nodeOptions(options.nodes)
       const words = ['init', '--example', '--dir', directory, ...addresses]
       const { initProgram } = options
       const made = await runProgram(

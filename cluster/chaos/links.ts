@@ -3,7 +3,7 @@
  * connection.
  */
 import type { DirectionFault, LinkFault } from '../harness/fault-proxy.js'
-import type { AddressPool } from './address-pool.js'
+import type { AddressPool } from '../harness/address-pool.js'
 import { ProxyThread } from './proxy-thread.js'
 
 export interface PeerAddress {
@@ -88,7 +88,7 @@ export class Links {
     for (const { id, host, port } of nodes) {
       if (id === node.id) continue
       const link = linkOf(node.id, id)
-      const endpoints = { ...this.#addressPool.proxy(), target: { host, port } }
+      const endpoints = { ...(await this.#addressPool.proxy()), target: { host, port } }
       this.#addresses.set(link, await this.#proxies.open(link, endpoints))
     }
   }

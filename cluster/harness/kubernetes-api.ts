@@ -9,7 +9,6 @@ import { accessSync, constants } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
-import net from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -22,6 +21,7 @@ import {
   makeAuthority,
   type Authority,
 } from '../../src/provisioning/index.js'
+import { reservePort } from './ports.js'
 
 const host = '127.0.0.1'
 const readyWithinMs = 120_000
@@ -90,7 +90,7 @@ export class KubernetesApi {
     const programs = { etcd: findProgram('etcd'), server: findProgram('kube-apiserver') }
     const directory = await mkdtemp(path.join(os.tmpdir(), 'countersign-kubernetes-'))
     const authority = await makeAuthority('kubernetes', { wallMs: Date.now() })
-    const [port = 0, ...etcdPorts] = await freePorts(3)
+    const [port, ...etcdPorts] = await Promise.all([reservePort(), reservePort(), reservePort()])
     const { certificate: ca } = await authorityPem(authority)
     const api = new KubernetesApi(directory, authority, ca, port)
     try {
@@ -286,15 +286,6 @@ function isExecutable(file: string): boolean {
   } catch {
     return false
   }
-}
-
-/** Returns distinct free ports, by binding all of them at once. */
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => net.createServer().listen(0, host))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => (server.address() as net.AddressInfo).port)
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return ports
 }
 
 /** The API server does not start without a key for the tokens of service accounts. */

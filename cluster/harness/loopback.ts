@@ -1,4 +1,4 @@
-/** Hands out unused loopback addresses, so that concurrent test clusters do not collide. */
+/** Hands out unused loopback addresses, for tests that need several hosts. Everything else uses ports.ts. */
 
 let taken = 0
 

@@ -16,7 +16,7 @@ import {
 import type { Json, Signer } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
 import { launch, type RunningCluster } from '../../src/provisioning/launcher/index.js'
-import { loopbackHosts } from './loopback.js'
+import { AddressPool } from './address-pool.js'
 import { runProgram } from './program.js'
 
 /** The output of a command with `--json`. */
@@ -80,7 +80,7 @@ export class ProcessCluster {
     const directory = path.join(folder, 'cluster')
     const { nodes = 3, environment = {} } = options
     const initOptions = (await options.initOptions?.(folder)) ?? ['--example']
-    const places = loopbackHosts(nodes).map((host, n) => `--node=node-${n + 1}=${host}`)
+    const places = await new AddressPool().nodeOptions(nodes)
     const made = await runProgram(['init', ...initOptions, '--dir', directory, ...places])
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     await options.prepare?.(directory)

@@ -1,5 +1,5 @@
 /** A temporary cluster with the autopilot on, whose links between regions are delayed from its first start. */
-import { AddressPool } from '../chaos/address-pool.js'
+import { AddressPool } from '../harness/address-pool.js'
 import { configure, peerAddressOf } from '../chaos/chaos-cluster.js'
 import { Links } from '../chaos/links.js'
 import { ProcessCluster } from '../harness/process-cluster.js'

@@ -26,7 +26,7 @@ const { clusterId, nodes } = stage.cluster.file
 const status = nodes[0]!.status
 const byAddress = `http://${status}/`
 
-// Passkeys need a host name, and localhost is not the node's address.
+// Passkeys need a host name. This tunnel has one, as a forwarded port would.
 const tunnel = net.createServer((socket) => {
   const node = net.connect({ ...splitAddress(status) })
   socket.pipe(node).pipe(socket)

@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { freePort } from '../../cluster/demos/incident/metrics.js'
+import { reservePort } from '../../cluster/harness/ports.js'
 import { plain, signing } from './signing-harness.js'
 
 const nginx = ['/usr/sbin/nginx', '/opt/homebrew/bin/nginx'].find(existsSync) ?? ''
@@ -14,7 +14,7 @@ const documented = /```nginx\n([^`]+)```/.exec(readFileSync('docs/web.md', 'utf8
 
 /** Returns the address of the page. Nothing but `location` is served. */
 async function proxyTo(t: Test, url: string, location = documented): Promise<string> {
-  const [folder, port] = [t.testdir(), await freePort()]
+  const [folder, port] = [t.testdir(), await reservePort()]
   const kinds = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
   writeFileSync(
     path.join(folder, 'nginx.conf'),

@@ -1,7 +1,7 @@
 /** What happens to a cluster over the years, done with the commands of the manual. */
 import path from 'node:path'
-import { splitAddress } from '../../../src/base/address.js'
 import type { NodeProcess } from '../../../src/provisioning/launcher/index.js'
+import { nodeOption } from '../../harness/address-pool.js'
 import { programPath } from '../../harness/program.js'
 import type { ChaosCluster } from '../chaos-cluster.js'
 import { joinerAt, startJoiner } from '../nemeses/membership.js'
@@ -90,7 +90,7 @@ export class Life {
 
   async #replaceAll(): Promise<void> {
     for (const old of this.#nodes) {
-      const joiner = joinerAt(this)
+      const joiner = await joinerAt(this)
       this.#nodes = [...this.#nodes, joiner.node]
       const successor = ['--with', joiner.node.id, '--peer', joiner.peer]
       await governedChange(this, 'node', 'replace', old.id, ...successor)
@@ -124,9 +124,9 @@ export class Life {
 
   async #restore(backup: string): Promise<void> {
     await Promise.all(this.#nodes.map((node) => node.kill()))
-    const joiners = this.#nodes.map(() => joinerAt(this))
+    const joiners = await Promise.all(this.#nodes.map(() => joinerAt(this)))
     this.#nodes = joiners.map(({ node }) => node)
-    const places = joiners.map(({ node, peer }) => `--node=${node.id}=${splitAddress(peer).host}`)
+    const places = joiners.map(({ node, address }) => nodeOption(node.id, address))
     const restore = (...words: readonly string[]) => countersign(this.chaos, 'restore', ...words)
     await restore('prepare', '--backup', backup, '--reason', 'Fire', ...places)
     for (const person of ['alice', 'bob']) await restore('sign', '--as', person)

@@ -5,6 +5,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
+import { loopbackHosts } from '../../harness/loopback.js'
 import { programPath } from '../../harness/program.js'
 import type { ChaosCluster } from '../chaos-cluster.js'
 import { waitFor } from '../nemesis.js'
@@ -28,12 +29,11 @@ export class Readers {
   readonly #chaos: ChaosCluster
   readonly #folder: string
   /** Of the edge and the webhook. */
-  readonly #host: string
+  readonly #host: string = loopbackHosts(1).join()
 
   constructor(chaos: ChaosCluster) {
     this.#chaos = chaos
     this.#folder = path.join(chaos.directory, '../readers')
-    this.#host = chaos.addressPool.node().host
     process.once('exit', () => void this.stop())
   }
 

@@ -78,7 +78,7 @@ export const copiedFolder: Nemesis = {
     await chaos.start(id)
     await node.ready()
 
-    const { host, peerPort, clientPort, statusPort } = chaos.addressPool.node()
+    const { host, peerPort, clientPort, statusPort } = await chaos.addressPool.node()
     const [peer, client, status] = [peerPort, clientPort, statusPort].map(
       (port) => `${host}:${port}`,
     )

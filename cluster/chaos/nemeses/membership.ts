@@ -5,6 +5,7 @@
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { NodeProcess } from '../../../src/provisioning/launcher/index.js'
+import type { NodeAddress } from '../../harness/address-pool.js'
 import { configure, electionTimeoutMs, nodeFolder, raftSettings } from '../chaos-cluster.js'
 import { termOf } from '../node-views.js'
 import { pause, type Nemesis, type Strike } from '../nemesis.js'
@@ -12,12 +13,14 @@ import { governedChange } from '../operator.js'
 
 interface Joiner {
   readonly node: NodeProcess
+  readonly address: NodeAddress
   readonly status: string
   readonly peer: string
 }
 
-export function joinerAt({ chaos }: Pick<Strike, 'chaos'>): Joiner {
-  const { host, peerPort, statusPort } = chaos.addressPool.node()
+export async function joinerAt({ chaos }: Pick<Strike, 'chaos'>): Promise<Joiner> {
+  const address = await chaos.addressPool.node()
+  const { host, peerPort, statusPort } = address
   const id = chaos.newId()
   const status = `${host}:${statusPort}`
   const node = new NodeProcess({
@@ -26,7 +29,7 @@ export function joinerAt({ chaos }: Pick<Strike, 'chaos'>): Joiner {
     config: path.join(nodeFolder(chaos.directory, id), 'node.json'),
     logFile: path.join(chaos.directory, 'logs', `${id}.log`),
   })
-  return { node, status, peer: `${host}:${peerPort}` }
+  return { node, address, status, peer: `${host}:${peerPort}` }
 }
 
 export async function startJoiner(
@@ -70,8 +73,8 @@ export const membership: Nemesis = {
   what: 'a node is added, replaced by another, and that one removed; removed ones run on',
   strike: async (strike) => {
     const { chaos, random, signal } = strike
-    const first = joinerAt(strike)
-    const second = joinerAt(strike)
+    const first = await joinerAt(strike)
+    const second = await joinerAt(strike)
     const [old, young] = [first.node.id, second.node.id]
     try {
       chaos.journal.note('fault', 'is added', [old])

@@ -8,11 +8,11 @@ import os from 'node:os'
 import path from 'node:path'
 import { startWebhook } from '../../harness/admission-webhook.js'
 import { findProgram, KubernetesApi } from '../../harness/kubernetes-api.js'
-import { loopbackHosts } from '../../harness/loopback.js'
+import { localHost, reservePort } from '../../harness/ports.js'
 import { Narrator } from '../../harness/narrator.js'
 import { ProcessCluster } from '../../harness/process-cluster.js'
 import { standInForKubelet } from '../../harness/stand-in-kubelet.js'
-import { freePort, setSources, startStandIn } from '../incident/metrics.js'
+import { setSources, startStandIn } from '../incident/metrics.js'
 import { badRelease } from './bad-release.js'
 import { admissionPolicy, watchPolicy, type Demo } from './demo.js'
 import { firstRelease } from './first-release.js'
@@ -62,8 +62,7 @@ async function setUp(): Promise<Demo> {
   const typed = (command: string): void => {
     narrator.typed(command.replaceAll(`${folder}${path.sep}`, ''))
   }
-  const [host = ''] = loopbackHosts(1)
-  const source = { host, port: await freePort(host) }
+  const source = { host: localHost, port: await reservePort() }
   const options = {
     typed,
     // `--stages` creates the key with which the agent reports.

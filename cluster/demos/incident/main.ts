@@ -13,7 +13,6 @@ import { Application } from './application.js'
 import { diagnose } from './diagnosis.js'
 import {
   errorsOf,
-  freePort,
   hasPrometheus,
   setSources,
   startPrometheus,
@@ -21,7 +20,7 @@ import {
   type Address,
   type MetricsSource,
 } from './metrics.js'
-import { loopbackHosts } from '../../harness/loopback.js'
+import { localHost, reservePort } from '../../harness/ports.js'
 import { Narrator } from '../../harness/narrator.js'
 import { runProgram } from '../../harness/program.js'
 import { ProcessCluster, type Outcome } from '../../harness/process-cluster.js'
@@ -242,9 +241,8 @@ function fail(error: unknown): void {
 
 narrator.scene('a cluster of three nodes starts, each with a detector')
 try {
-  // Each source gets its own loopback address, so that its port stays free until Prometheus starts.
   const addresses = await Promise.all(
-    loopbackHosts(3).map(async (host) => ({ host, port: await freePort(host) })),
+    Array.from({ length: 3 }, async () => ({ host: localHost, port: await reservePort() })),
   )
   const harness = await openCluster(addresses)
   const application = new Application(harness.directory)

@@ -5,7 +5,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import net from 'node:net'
 import path from 'node:path'
 
 const readEveryMs = 1000
@@ -26,18 +25,6 @@ export interface MetricsSource {
   output(): string
   /** Resolves once the source has stopped writing files. */
   stop(): Promise<void>
-}
-
-/** Returns a port that is free right now. On 127.0.0.1 another program may take it at any moment. */
-export async function freePort(host = '127.0.0.1'): Promise<number> {
-  const server = net.createServer()
-  await new Promise<void>((resolve) => {
-    server.listen(0, host, resolve)
-  })
-  const address = server.address()
-  await new Promise((resolve) => server.close(resolve))
-  if (address === null || typeof address === 'string') throw new Error('There is no free port.')
-  return address.port
 }
 
 /** Tells each node of a cluster that has not started yet where its source `metrics` is. */

@@ -5,7 +5,8 @@ import { checkHealing } from '../../../cluster/chaos/first-write.js'
 import { reportsExpiry } from '../../../cluster/chaos/nemeses/certificates.js'
 import { aheadOf } from '../../../cluster/chaos/nemeses/clocks.js'
 import { reportsSetBack } from '../../../cluster/chaos/nemeses/copies.js'
-import { nodeOption, AddressPool } from '../../../cluster/chaos/address-pool.js'
+import { nodeOption, AddressPool } from '../../../cluster/harness/address-pool.js'
+import { tryToReserve } from '../../../cluster/harness/ports.js'
 import { SeededRandom } from '../../../cluster/chaos/seeded-random.js'
 
 const ids = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5']
@@ -31,28 +32,29 @@ await t.test(
   },
 )
 
-await t.test('with a base port all is on 127.0.0.1, and no port is given twice', (t) => {
+await t.test('with a base port all is on 127.0.0.1, and no port is given twice', async (t) => {
   const addressPool = new AddressPool(23_000)
-  const nodes = [addressPool.node(), addressPool.node()]
-  t.equal(nodeOption('node-1', addressPool.node()), '--node=node-1=127.0.0.1:23003:23103:23203')
-  const proxies = [addressPool.proxy(), addressPool.proxy()]
+  const nodes = [await addressPool.node(), await addressPool.node()]
+  t.equal(
+    nodeOption('node-1', await addressPool.node()),
+    '--node=node-1=127.0.0.1:23003:23103:23203',
+  )
+  const proxies = [await addressPool.proxy(), await addressPool.proxy()]
   t.ok([...nodes, ...proxies].every(({ host }) => host === '127.0.0.1'))
   const ports = [
     ...nodes.flatMap(({ peerPort, clientPort, statusPort }) => [peerPort, clientPort, statusPort]),
     ...proxies.map(({ port }) => port),
   ]
   t.equal(new Set(ports).size, ports.length)
-  t.end()
 })
 
-await t.test('without one each has an address of its own', (t) => {
+await t.test('without one all is on 127.0.0.1 too, and every port is reserved', async (t) => {
   const addressPool = new AddressPool()
-  const hosts = [addressPool.node(), addressPool.node(), addressPool.proxy()].map(
-    ({ host }) => host,
-  )
-  t.equal(new Set(hosts).size, 3)
-  t.equal(addressPool.proxy().port, undefined, 'and the system chooses the ports of proxies')
-  t.end()
+  const [node, proxy] = [await addressPool.node(), await addressPool.proxy()]
+  t.same([node.host, proxy.host], ['127.0.0.1', '127.0.0.1'])
+  for (const port of [node.peerPort, node.clientPort, node.statusPort, proxy.port]) {
+    t.notOk(await tryToReserve([port]))
+  }
 })
 
 await t.test('--base-port is a port, with room above it', (t) => {

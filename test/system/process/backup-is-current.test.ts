@@ -3,6 +3,7 @@
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { localHost, reservePort } from '../../../cluster/harness/ports.js'
 import { runProgram } from '../../../cluster/harness/program.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { openConfig } from '../../../src/client/config/index.js'
@@ -19,7 +20,6 @@ await t.test('it has all that a majority has, or it fails', async (t) => {
   t.teardown(() => stage.close())
   const backup = path.join(t.testdir(), 'backup')
   const [first, second, third] = stage.cluster.file.nodes
-  const hostOf = (address = ''): string => address.slice(0, address.lastIndexOf(':'))
   await stage.carry('Before', { '/prod/a': 1 })
   t.match(await stage.countersign('backup', backup, ...patient), { ok: true })
   for (const name of ['', 'log', 'log/checkpoint']) {
@@ -28,9 +28,10 @@ await t.test('it has all that a majority has, or it fails', async (t) => {
 
   const cutOff = stage.cluster.node('node-1')
   await cutOff.stop()
+  const unused = async (): Promise<string> => `${localHost}:${await reservePort()}`
   cutOff.start({
-    COUNTERSIGN_LISTEN_PEER: `${hostOf(first?.client)}:7198`,
-    COUNTERSIGN_PEERS: `node-2=${hostOf(second?.client)}:7199,node-3=${hostOf(third?.client)}:7199`,
+    COUNTERSIGN_LISTEN_PEER: await unused(),
+    COUNTERSIGN_PEERS: `node-2=${await unused()},node-3=${await unused()}`,
   })
   await stage.until(
     'the node that is cut off',
