@@ -15,6 +15,7 @@ import { onSignals, stopSignals } from '../../base/process-signals.js'
 import { lockHolder } from '../../storage/lock-holder.js'
 import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-file.js'
 import { NodeProcess } from './node-process.js'
+import { keepPidFile } from './pid-file.js'
 
 export interface LaunchOptions {
   readonly directory: string
@@ -223,6 +224,9 @@ export async function runCluster(options: RunOptions): Promise<number> {
   })
   print('Starting the nodes ...')
   const cluster = await launch({ ...options, signal: controller.signal })
+  for (const node of cluster.nodes) {
+    keepPidFile(node, path.join(cluster.file.directory, 'logs', `${node.id}.pid`), print)
+  }
   // Cheaper than `leader()`, which needs TLS.
   const roles = await Promise.all(cluster.nodes.map((node) => node.readyAs()))
   const leader = cluster.nodes[roles.indexOf('leader')]?.id

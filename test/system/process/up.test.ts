@@ -1,14 +1,14 @@
 /** `countersign up`: several nodes in one terminal, stopped by Ctrl-C, and all data there again. */
 import { spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { programPath, runProgram } from '../../../cluster/harness/program.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { AddressPool } from '../../../cluster/harness/address-pool.js'
 
 const directory = path.join(t.testdir(), 'cluster')
-const hosts = loopbackHosts(3)
-const places = hosts.map((host, n) => `--node=node-${n + 1}=${host}`)
+const places = await new AddressPool().nodeOptions(3)
+const pidFileOf = (id: string): string => path.join(directory, 'logs', `${id}.pid`)
 
 interface Terminal {
   /** Resolves when this text has been printed. */
@@ -16,8 +16,6 @@ interface Terminal {
   readonly output: () => string
   readonly ended: Promise<number | null>
   interrupt(): void
-  /** Process id of the node that was started first (proc(5): children). */
-  firstNode(): number
 }
 
 function up(...parameters: readonly string[]): Terminal {
@@ -38,10 +36,6 @@ function up(...parameters: readonly string[]): Terminal {
     ended,
     output: () => output,
     interrupt: () => child.kill('SIGINT'),
-    firstNode: () => {
-      const pid = String(child.pid)
-      return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'), 10)
-    },
     async printed(text) {
       const heard = new Promise<void>((resolve) => {
         const look = () => {
@@ -72,7 +66,13 @@ await t.test('the nodes serve, Ctrl-C stops them, and starting again finds all d
 
   const first = up()
   await first.printed('Ctrl-C stops the nodes.')
-  for (const host of hosts) t.match(first.output(), `http://${host}:7300/`, 'the page is named')
+  for (const place of places) {
+    t.match(
+      first.output(),
+      `http://127.0.0.1:${place.split(':').at(-1) ?? ''}/`,
+      'the page is named',
+    )
+  }
   t.match(first.output(), /node-\d .*leader$/m, 'the leader is named')
 
   const { changeId } = await countersign(
@@ -88,9 +88,10 @@ await t.test('the nodes serve, Ctrl-C stops them, and starting again finds all d
   const decided = await countersign('approve', String(changeId), '--as', 'carol')
   t.equal(decided['state'], 'ACTIVE')
 
-  process.kill(first.firstNode(), 'SIGKILL')
+  process.kill(Number(readFileSync(pidFileOf('node-1'), 'utf8')), 'SIGKILL')
   await first.printed('node-1 exited unexpectedly (SIGKILL).')
   await first.printed('countersign node --config ')
+  t.notOk(existsSync(pidFileOf('node-1')), 'no file names a process that has ended')
   const others = await countersign('get', setting)
   t.equal((others['entry'] as { content: { value: number } }).content.value, 2500, 'others serve')
 
@@ -98,8 +99,10 @@ await t.test('the nodes serve, Ctrl-C stops them, and starting again finds all d
   t.equal(await rival.ended, 2, 'a second start of a running cluster fails')
   t.match(rival.output(), /error CONFIG_INVALID: .* Is this cluster running already\?/)
 
+  t.ok(existsSync(pidFileOf('node-2')))
   first.interrupt()
   t.equal(await first.ended, 0, first.output().slice(-300))
+  t.notOk(existsSync(pidFileOf('node-2')))
 
   const second = up('--json')
   await second.printed('"event":"started"')
