@@ -20,6 +20,8 @@ import {
   trialsMethods,
   type Method,
 } from '../wire/index.js'
+import { checkArgument } from './arguments/check-argument.js'
+import * as forms from './arguments/forms.js'
 import { callUntilAnswered, traced, type Attempts, type CallPlan } from './calls.js'
 import { Connections } from './connections.js'
 import { inflateSet } from './inflate-set.js'
@@ -55,7 +57,7 @@ const connectedRestMsMax = 6000
 
 /** Creates a client. Connections are opened on first use. Throws INPUT_INVALID. */
 export function connect(options: ConnectOptions): CountersignClient {
-  return openClient(options).client
+  return openClient(checkArgument(forms.connect, options, 'options')).client
 }
 
 export interface OpenedClient {
@@ -121,7 +123,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
   const submit =
     (method: Method<SignedMessage, SubmitResult>) =>
     async (message: SignedMessage, callOptions?: CallOptions): Promise<SubmitResult> => {
-      const requestId = requestIdOf(message.envelope)
+      const requestId = requestIdOf(checkArgument(forms.signed, message, 'message').envelope)
       const how = { target: 'leader', isWrite: true } as const
       return { ...(await call(method, message, how, callOptions, requestId)), requestId }
     }

@@ -15,6 +15,7 @@ import { tryParseJson } from '../base/parse-json.js'
 import { jsonBytes, decodeLeniently } from '../base/text.js'
 import { badInput, readFailure, unlessRefused } from '../base/failures.js'
 import { notJsonText } from '../base/pasted-text.js'
+import { checkArgument, string } from './arguments/check-argument.js'
 
 export interface ClusterNode {
   readonly id: string
@@ -54,7 +55,7 @@ export interface ClusterDirectory {
 }
 
 export async function readClusterDirectory(directory: string): Promise<ClusterDirectory> {
-  const file = path.join(directory, 'cluster.json')
+  const file = path.join(checkArgument(string, directory, 'directory'), 'cluster.json')
   let text: string
   try {
     text = decodeLeniently(await readFile(file))

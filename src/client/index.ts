@@ -48,7 +48,12 @@ export {
 } from './messages.js'
 export { createWriteCheck, type WriteCheck } from './check-writes.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
-export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
+export {
+  composeProposal,
+  type Proposal,
+  type ProposalInput,
+  type ProposalSource,
+} from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
@@ -98,4 +103,7 @@ export type {
   StatusView,
   UnitsComparisonView,
 } from '../wire/index.js'
+export { readKeyFile } from '../signing/key-file.js'
+export type { AsyncSigner, Signer } from '../signing/index.js'
+export { CountersignError } from '../base/errors.js'
 export { readFailure } from '../base/failures.js'

@@ -56,6 +56,8 @@ import {
   type Json,
   type Signer,
 } from '../signing/index.js'
+import { checkArgument } from './arguments/check-argument.js'
+import * as forms from './arguments/forms.js'
 import { kindOfPaths, openRevision, openRisk } from './raw.js'
 import type { OpenedRevision } from './signed-content.js'
 import { messageLifeMs } from './signing-time.js'
@@ -202,7 +204,8 @@ const inlineBytesMax = 8 * 1024
 const genesisHead: Seen = { size: 0, root: sha256Hex(new Uint8Array(0)) }
 
 /** Composes a proposal. Throws INPUT_INVALID, KIND_MISMATCH or VALUE_NOT_CANONICAL. The nodes check the rest. */
-export function composePropose(input: ProposeInput): Composed<ProposeBody> {
+export function composePropose(given: ProposeInput): Composed<ProposeBody> {
+  const input = checkArgument(forms.propose, given, 'input')
   const detached: Uint8Array[] = []
   const ops = sortedByPath(input.ops).map((op) => opOf(op, detached))
   const epoch = input.base.filter(({ path }) => path === epochPath)
@@ -254,7 +257,8 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
  * Composes a decision on the latest revision of the change, after verifying it. Throws CONTENT_MISMATCH, RULES_CHANGED,
  * RISK_CHANGED or WRONG_CLUSTER if the server's claims do not match its raw data.
  */
-export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
+export function composeDecision(given: DecisionInput): Composed<DecisionBody> {
+  const input = checkArgument(forms.decision, given, 'input')
   const { change, decision } = input
   if (decision === 'reject' && (input.comment ?? '') === '') {
     throw badInput('Give a reason for the rejection.')
@@ -276,7 +280,8 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
 }
 
 /** Composes a message that withdraws, activates or rolls back the latest revision, after verifying it. */
-export function composeAction(input: ActionInput): Composed<ActionBody> {
+export function composeAction(given: ActionInput): Composed<ActionBody> {
+  const input = checkArgument(forms.action, given, 'input')
   const opened = openRead(input)
   const detached: Uint8Array[] = []
   const body: ActionBody = {
@@ -289,7 +294,8 @@ export function composeAction(input: ActionInput): Composed<ActionBody> {
 }
 
 /** Composes a comment on the latest revision, after verifying it. Throws INPUT_INVALID. */
-export function composeComment(input: CommentInput): Composed<CommentBody> {
+export function composeComment(given: CommentInput): Composed<CommentBody> {
+  const input = checkArgument(forms.comment, given, 'input')
   const { change, comment, path, person } = input
   if (comment.trim() === '') throw badInput('The comment is empty. Write what you want to say.')
   const bytes = Buffer.byteLength(comment)
@@ -314,7 +320,8 @@ export function composeComment(input: CommentInput): Composed<CommentBody> {
 }
 
 /** Composes a message that pauses or resumes a staged rollout. */
-export function composeStage(input: StageInput): Composed<StageBody> {
+export function composeStage(given: StageInput): Composed<StageBody> {
+  const input = checkArgument(forms.stage, given, 'input')
   const { change, action, seq, comment } = input
   const opened = openRead(input)
   const detached: Uint8Array[] = []
@@ -335,7 +342,8 @@ export function composeStage(input: StageInput): Composed<StageBody> {
  * Composes the service's next result of a check on the latest revision, after verifying it. Throws INPUT_INVALID, or
  * CONTENT_MISMATCH if a value that would be passed is missing.
  */
-export function composeCheck(input: CheckInput): Composed<CheckBody> {
+export function composeCheck(given: CheckInput): Composed<CheckBody> {
+  const input = checkArgument(forms.check, given, 'input')
   const { change, name, program, outcome, basedOn, person, text = '', link = '' } = input
   const { awaits = [], interim = false } = input
   const opened = openRead(input)
@@ -372,20 +380,23 @@ export function composeCheck(input: CheckInput): Composed<CheckBody> {
 }
 
 /** Composes an acknowledgement, by which a key proves possession and confirms that it has seen the log. */
-export function composeAck(input: AckInput): Composed<AckBody> {
+export function composeAck(given: AckInput): Composed<AckBody> {
+  const input = checkArgument(forms.ack, given, 'input')
   return composed('ack', { ...headOf(input), seen: genesisHead }, [])
 }
 
 /** Composes a service's measurements for `postSamples`. The same message can go to every node. */
 export function composeSamples(
-  input: Pick<SamplesBody, 'clusterId' | 'person' | 'keyId' | 'samples'>,
+  given: Pick<SamplesBody, 'clusterId' | 'person' | 'keyId' | 'samples'>,
 ): Composed<SamplesBody> {
+  const input = checkArgument(forms.samples, given, 'input')
   const { clusterId, person, keyId, samples } = input
   return composed('samples', { v: 1, clusterId, person, keyId, samples }, [])
 }
 
 /** Composes what units have applied, for `report`. `at` must rise with each report of a `source`. */
-export function composeReport(input: Omit<ReportBody, 'v'>): Composed<ReportBody> {
+export function composeReport(given: Omit<ReportBody, 'v'>): Composed<ReportBody> {
+  const input = checkArgument(forms.report, given, 'input')
   const { clusterId, person, keyId, source, at, everyMs, relays, units } = input
   const body = { clusterId, person, keyId, source, at, everyMs, units }
   return composed('report', { v: 1, ...body, ...definedFields({ relays }) }, [])
@@ -396,7 +407,8 @@ export function sign<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
   signer: Signer,
 ): SignedMessage {
-  return withSignature(message, signer.sign(bytesToSign(message, signer)))
+  const covered = bytesToSign(message, signer)
+  return withSignature(message, signer.sign(covered))
 }
 
 /**
@@ -407,22 +419,26 @@ export function signForPreview<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
   signer: Signer,
 ): SignedMessage {
-  return withSignature(message, signer.sign(previewBytes(bytesToSign(message, signer))))
+  const covered = bytesToSign(message, signer)
+  return withSignature(message, signer.sign(previewBytes(covered)))
 }
 
 /** Like {@link sign}, for an asynchronous key such as one in an ssh-agent or a key service. */
 export async function signAsync<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,
   signer: AsyncSigner,
-  { forPreview = false }: { readonly forPreview?: boolean } = {},
+  options?: { readonly forPreview?: boolean },
 ): Promise<SignedMessage> {
+  const forPreview = options?.forPreview ?? false
   const covered = bytesToSign(message, signer)
   return withSignature(message, await signer.sign(forPreview ? previewBytes(covered) : covered))
 }
 
 type OfKey = Composed<{ readonly keyId: Hex32 }>
 
-function bytesToSign({ type, body, bytes }: OfKey, { keyId }: AsyncSigner): Uint8Array {
+function bytesToSign(message: OfKey, signer: AsyncSigner): Uint8Array {
+  const { type, body, bytes } = checkArgument(forms.composed, message, 'message')
+  const { keyId } = checkArgument(forms.signer, signer, 'signer')
   if (keyId === body.keyId) return pae(type, bytes)
   throw new CountersignError('KEY_USE', 'The `keyId` in the body is not that of the signing key.', {
     details: { bodyKeyId: body.keyId, signerKeyId: keyId },
@@ -430,6 +446,9 @@ function bytesToSign({ type, body, bytes }: OfKey, { keyId }: AsyncSigner): Uint
 }
 
 function withSignature(message: OfKey, signature: Uint8Array): SignedMessage {
+  if (!ArrayBuffer.isView(signature)) {
+    throw badInput('`signer.sign` must return bytes. If it returns a promise, use `signAsync`.')
+  }
   const { type, body, bytes, detached } = message
   return { envelope: { type, body: bytes, signature, keyId: body.keyId }, detached }
 }

@@ -10,6 +10,8 @@ import {
   type JsonObject,
   type Signer,
 } from '../signing/index.js'
+import { checkArgument } from './arguments/check-argument.js'
+import * as forms from './arguments/forms.js'
 
 export interface ReadAs<Key extends AsyncSigner = Signer> {
   readonly clusterId: Hex32
@@ -68,7 +70,8 @@ export async function composeReadTokenAsync(
 
 const tokenType = payloadType('read')
 
-function tokenBody({ signer, ...reader }: ReadAs<AsyncSigner>, nowMs: number): Uint8Array {
+function tokenBody(readAs: ReadAs<AsyncSigner>, nowMs: number): Uint8Array {
+  const { signer, ...reader } = checkArgument(forms.readAs, readAs, 'readAs')
   return encodeCanonical(composeReadClaim({ ...reader, keyId: signer.keyId }, nowMs))
 }
 

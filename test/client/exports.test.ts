@@ -4,16 +4,16 @@ import * as config from '../../src/client/config/index.js'
 import * as client from '../../src/client/index.js'
 import * as openfeature from '../../src/client/openfeature/index.js'
 
-const clientNames =
-  `composeAck composeAction composeCheck composeComment composeDecision composeProposal composePropose
+const clientNames = `CountersignError
+  composeAck composeAction composeCheck composeComment composeDecision composeProposal composePropose
   composeReadToken composeReadTokenAsync composeReport composeSamples composeStage connect
   createWriteCheck currentCa
   diffOps diffWayBack earlierObjections featureLevelMax fetchPublicFiles generateIdentity kindOfPaths messageLifeMs
   nextRevisionOf openCheckResult openComment openEvidence openReport openRevision openRisk openSealed
-  openSealedJson outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf
+  openSealedJson outcomeOfRejection readClusterDirectory readCurrent readFailure readKeyFile readLevel recipientsOf requestOf
   requestOfInverse sealJson sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
-    /\s+/,
-  )
+  /\s+/,
+)
 
 await t.test('the entries of the package export what they have exported', (t) => {
   t.same(Object.keys(config), ['CountersignError', 'openConfig'])

@@ -14,6 +14,8 @@ import { isObject } from '../../base/unknown-json.js'
 import { plainWritesOf } from '../../risk/index.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
+import { checkArgument } from '../arguments/check-argument.js'
+import * as forms from '../arguments/forms.js'
 import { deploymentAt } from '../deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
 import { diffRollbackPlan, readCurrent, readLevel } from '../raw.js'
@@ -22,7 +24,7 @@ import type { CountersignClient } from '../types.js'
 import { mayBeFirstValues, type FolderSource } from './first-values.js'
 import { refusalOfSecrets } from './plain-secrets.js'
 import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
-import { signedReason, type ProposalRequest } from './request.js'
+import { signedReason, titleOf, type ProposalRequest } from './request.js'
 
 /** With `list`, the policies are read and the stages that they require are filled in. */
 export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> & FolderSource
@@ -57,7 +59,28 @@ export interface ProposalAuthor extends Pick<
   readonly isAccepted?: (draft: Composed<ProposeBody>) => Promise<boolean>
 }
 
+/** A request of which only the writes are required, with a title or a reason. */
+export type ProposalInput = Pick<ProposalRequest, 'ops'> & Partial<ProposalRequest>
+
+/** Reads the current values and rules, and composes a proposal that fits them. Throws INPUT_INVALID. */
 export async function composeProposal(
+  client: ProposalSource,
+  request: ProposalInput,
+  author: ProposalAuthor,
+): Promise<Proposal> {
+  const { asserts = [], dependsOn = [], ...rest } = checkArgument(forms.request, request, 'request')
+  const title = titleOf(rest)
+  if (title === undefined) {
+    throw failure('INPUT_INVALID', '`request.title` is missing.', 'Give a title or a reason.')
+  }
+  return composeComplete(
+    checkArgument(forms.proposalSource, client, 'client'),
+    { ...rest, title, asserts, dependsOn },
+    checkArgument(forms.author, author, 'author'),
+  )
+}
+
+async function composeComplete(
   client: ProposalSource,
   request: ProposalRequest & { readonly title: string },
   { rate, isAccepted, ...author }: ProposalAuthor,
