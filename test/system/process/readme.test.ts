@@ -1,0 +1,70 @@
+// @slow
+/** The README's lines for programmers, operators and chaos tests run against `npm start`. Only the ports differ. */
+import { execFile } from 'node:child_process'
+import { symlink, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import t from 'tap'
+import { reservePort } from '../../../cluster/harness/ports.js'
+import { distPath, runProgram } from '../../../cluster/harness/program.js'
+import { patternOf, stepsOf } from '../../support/console-steps.js'
+import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
+import { startProgram } from '../../support/started-program.js'
+
+t.setTimeout(600_000)
+
+// With these two, `countersign/client` is found as it is in a clone.
+const cwd = t.testdir({ 'package.json': readRepositoryFile('package.json') })
+await symlink(distPath, path.join(cwd, 'dist'))
+
+// The last port is that of the example service.
+const basePort = await reservePort([1, 2, 3, 101, 102, 103, 201, 202, 203, 251])
+const readme = readRepositoryFile('README.md').replaceAll(':7301/', `:${basePort + 201}/`)
+
+const sectionOf = (heading: string): string =>
+  readme.split(/^#+ /m).find((section) => section.startsWith(`${heading}\n`)) ?? ''
+
+const codeIn = (page: string): string =>
+  [...page.matchAll(/```(?:sh|js)\n([^]*?)```/g)].map(([, code = '']) => code).join('')
+
+async function shell(lines: string, folder = cwd): Promise<string> {
+  return (await promisify(execFile)('sh', ['-ec', lines], { cwd: folder })).stdout
+}
+
+await t.test('a program proposes and approves, before and after a node is killed', async (t) => {
+  await runProgram(['init', '--example', '--dir=.countersign', `--base-port=${basePort}`], { cwd })
+  const started = startProgram(t, [], { cwd, program: path.join(distPath, 'cluster', 'start.js') })
+  await started.printed('Ctrl-C stops the nodes')
+  t.equal(await shell(codeIn(sectionOf('Propose from a program'))), 'bob OPEN\ncarol ACTIVE\n')
+
+  const steps = stepsOf(sectionOf('Read the status'))
+  t.equal(steps.length, 3)
+  for (const { command, shown } of steps) {
+    // A node takes a moment to notice that another has come or gone.
+    const giveUpAtMs = performance.now() + 90_000
+    let printed = await shell(command)
+    for (const line of shown) {
+      while (!patternOf(line).test(printed) && performance.now() < giveUpAtMs) {
+        await delay(200)
+        printed = await shell(command)
+      }
+      t.match(printed, patternOf(line))
+    }
+  }
+  await started.printed('countersign node --config .countersign/nodes/node-3/node.json')
+
+  await writeFile(path.join(cwd, 'change.mjs'), codeIn(readRepositoryFile('docs/client.md')))
+  t.match(await shell('node change.mjs'), 'The value is 5.', "the manual's program")
+  started.child.kill('SIGINT')
+  t.equal(await started.ended, 0)
+})
+
+await t.test('the chaos run passes', async (t) => {
+  const steps = stepsOf(sectionOf('Run a chaos test'))
+  t.equal(steps.length, 1)
+  for (const { command, shown } of steps) {
+    const printed = await shell(command, repositoryRoot)
+    for (const line of shown) t.match(printed, patternOf(line))
+  }
+})
