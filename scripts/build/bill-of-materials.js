@@ -54,7 +54,7 @@ export function billOfMaterials(root, dist, parts, changes) {
   const ownUrl = npmUrl(own.name, own.version)
   const needed = new Set([...needs.values()].flat())
   const direct = [...components].filter(
-    ([ref, { name }]) => !needed.has(ref) || name in own.devDependencies,
+    ([ref, { name }]) => !needed.has(ref) || name in own.dependencies,
   )
   needs.set(ownUrl, sorted(direct.map(([ref]) => ref)))
 

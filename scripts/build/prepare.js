@@ -5,6 +5,9 @@
  * With `--global`, that inner `npm install` is global too (npm 10 and 11). It then installs none of the build's
  * packages, and links the temporary clone into the global folder. `prepare` is the only script that runs in that case,
  * so it repairs both.
+ *
+ * Making that link also deletes the dependencies that the outer npm has unpacked so far. So package.json names one small
+ * package in `bundleDependencies`: npm finishes a package that has any before it unpacks the other dependencies.
  */
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import path from 'node:path'

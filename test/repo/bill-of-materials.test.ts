@@ -5,7 +5,7 @@ import path from 'node:path'
 import t from 'tap'
 import { distPath } from '../../cluster/harness/program.js'
 import { version } from '../../src/base/version.js'
-import { readRepositoryFile, repositoryRoot } from '../support/repository.js'
+import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
 
 interface Component {
   readonly type: string
@@ -63,6 +63,23 @@ await t.test('it lists the packages in the program and in the page, and no other
   t.same(listedIn('program'), mappedIn('bundle'))
   t.same(listedIn('page'), mappedIn('src/web'))
   t.equal(metadata.component.purl, `pkg:npm/countersign@${version()}`)
+  t.end()
+})
+
+await t.test('`dependencies` names the bundled packages that our code imports', (t) => {
+  const manifest = JSON.parse(readRepositoryFile('package.json')) as Readonly<
+    Record<'dependencies' | 'devDependencies', object>
+  >
+  const bundled = new Set(components.map(({ name }) => name))
+  const specifier = /\b(?:from |import |import\(|require\()'((?:@[\w-]+\/)?\w[\w.-]*)['/]/g
+  const imported = repositoryFiles()
+    .filter((file) => /^src\/.*\.c?[jt]sx?$/.test(file))
+    .flatMap((file) => [...readRepositoryFile(file).matchAll(specifier)])
+    .map(([, name = '']) => name)
+  const shipped = (names: readonly string[]): string[] =>
+    [...new Set(names)].filter((name) => bundled.has(name)).sort()
+  t.same(Object.keys(manifest.dependencies).sort(), shipped(imported))
+  t.same(shipped(Object.keys(manifest.devDependencies)), [])
   t.end()
 })
 

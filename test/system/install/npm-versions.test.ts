@@ -13,6 +13,14 @@ import { npmVersions, withNpm } from './real-npm.js'
 
 const real = (name: string): string => readRepositoryFile(`scripts/build/${name}`)
 
+const own = JSON.parse(readRepositoryFile('package.json')) as {
+  readonly scripts: Readonly<Record<'prepare' | 'postpack', string>>
+  readonly dependencies: Readonly<Record<string, string>>
+  readonly bundleDependencies: readonly string[]
+}
+/** `level` brings an install script, which fails if npm has lost the folder of its package. */
+const needed = ['level', ...own.bundleDependencies]
+
 const root = t.testdir({
   repository: {
     '.npmrc': readRepositoryFile('.npmrc'),
@@ -24,13 +32,16 @@ const root = t.testdir({
       bin: { countersign: 'dist/main.js' },
       exports: './dist/main.js',
       files: ['dist'],
-      scripts: { prepare: 'node scripts/build/prepare.js' },
+      scripts: { prepare: own.scripts.prepare, postpack: own.scripts.postpack },
+      dependencies: Object.fromEntries(needed.map((name) => [name, own.dependencies[name]])),
+      bundleDependencies: own.bundleDependencies,
       devDependencies: { esbuild: 'file:tool' },
     }),
     tool: { 'package.json': '{ "name": "esbuild", "version": "1.0.0" }' },
     scripts: {
       build: {
         'prepare.js': real('prepare.js'),
+        'postpack.js': real('postpack.js'),
         'setup.js': real('setup.js'),
         'setup-lock.js': real('setup-lock.js'),
         'declarations.js': '',
@@ -53,7 +64,7 @@ async function shell(line: string, cwd: string, env = process.env): Promise<stri
 
 const repository = path.join(root, 'repository')
 await shell(
-  `npm install --package-lock-only --ignore-scripts
+  `npm install --ignore-scripts
   git init --quiet && git add .
   git -c user.name=test -c user.email=test@example.org commit --quiet --no-gpg-sign -m First`,
   repository,
@@ -80,29 +91,40 @@ await t.test('all pages and pipelines give the same two commands', (t) => {
 })
 
 for (const major of npmVersions) {
-  await t.test(`npm ${major} installs the command and the library from git`, async (t) => {
-    const folder = path.join(root, `npm-${major}`)
-    const [prefix, project] = [path.join(folder, 'global'), path.join(folder, 'project')]
-    const env = { ...(await withNpm(major, path.join(folder, 'npm'))), npm_config_prefix: prefix }
-    await mkdir(path.join(prefix, 'lib'), { recursive: true })
-    await mkdir(project)
-    t.match(await shell('npm --version', project, env), new RegExp(`^${major}\\.`))
+  await t.test(
+    `npm ${major} installs the command and the library from git, and packs one package`,
+    async (t) => {
+      const folder = path.join(root, `npm-${major}`)
+      const [prefix, project] = [path.join(folder, 'global'), path.join(folder, 'project')]
+      const env = { ...(await withNpm(major, path.join(folder, 'npm'))), npm_config_prefix: prefix }
+      await mkdir(path.join(prefix, 'lib'), { recursive: true })
+      await mkdir(project)
+      t.match(await shell('npm --version', project, env), new RegExp(`^${major}\\.`))
 
-    for (const time of ['the first time', 'as an upgrade']) {
-      // The manual says so: npm 10 fails before any script of ours runs if the package is already there.
-      if (major === 10) await shell('npm uninstall --global countersign', project, env)
-      await shell(filled(globally), project, env)
-      t.equal(await shell(path.join(prefix, 'bin/countersign'), project, env), 'built\n', time)
-    }
+      for (const time of ['the first time', 'as an upgrade']) {
+        // The manual says so: npm 10 fails before any script of ours runs if the package is already there.
+        if (major === 10) await shell('npm uninstall --global countersign', project, env)
+        await shell(filled(globally), project, env)
+        t.equal(await shell(path.join(prefix, 'bin/countersign'), project, env), 'built\n', time)
+      }
 
-    const load = `node --eval "import('countersign')"`
-    await writeFile(path.join(project, 'package.json'), '{ "private": true }')
-    await shell(filled(locally), project, env)
-    t.equal(await shell(load, project, env), 'built\n')
-    const [setting = ''] = /(?<=`)allow-git=\w+/.exec(readRepositoryFile('docs/operating.md')) ?? []
-    await writeFile(path.join(project, '.npmrc'), `${setting}\n`)
-    await rm(path.join(project, 'node_modules'), { recursive: true })
-    await shell('npm ci', project, env)
-    t.equal(await shell(load, project, env), 'built\n', 'from the lock file')
-  })
+      const load = `node --eval "import('countersign')"`
+      await writeFile(path.join(project, 'package.json'), '{ "private": true }')
+      await shell(filled(locally), project, env)
+      t.equal(await shell(load, project, env), 'built\n')
+      const [setting = ''] =
+        /(?<=`)allow-git=\w+/.exec(readRepositoryFile('docs/operating.md')) ?? []
+      await writeFile(path.join(project, '.npmrc'), `${setting}\n`)
+      await rm(path.join(project, 'node_modules'), { recursive: true })
+      await shell('npm ci', project, env)
+      t.equal(await shell(load, project, env), 'built\n', 'from the lock file')
+
+      await shell('npm pack --dry-run && npm pack', repository, env)
+      t.equal(await shell('git status --porcelain', repository), '?? countersign-1.0.0.tgz\n')
+      await writeFile(path.join(folder, 'package.json'), '{ "private": true }')
+      await shell('mv ../repository/*.tgz . && npm install --offline ./*.tgz', folder, env)
+      t.equal(await shell('ls node_modules', folder), 'countersign\n')
+      t.equal(await shell(load, folder, env), 'built\n', 'from the packed file')
+    },
+  )
 }

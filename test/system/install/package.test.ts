@@ -65,6 +65,7 @@ linkPackagesOfUser(folder)
 await t.test('npm installs one package, which needs no script', (t) => {
   t.match(stdout, 'added 1 package')
   t.equal(stderr, '')
+  t.notOk(existsSync(path.join(installed, 'node_modules')))
   t.end()
 })
 

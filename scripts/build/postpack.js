@@ -1,0 +1,42 @@
+/**
+ * Takes `dependencies` out of the file that `npm pack` has just written. They are in the bundle already, and npm would
+ * install them again. This edits a copy, so an interruption cannot leave the clone's package.json changed.
+ */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+
+const { env } = process
+
+function npm(cwd, ...words) {
+  const line = [env['npm_execpath'], ...words, '--loglevel=error', '--json=false']
+  return execFileSync(process.execPath, line, { cwd, encoding: 'utf8' }).trim()
+}
+
+function repack(file) {
+  const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-pack-'))
+  try {
+    execFileSync('tar', ['-xzf', file], { cwd: folder })
+    const copy = path.join(folder, 'package')
+    const manifest = JSON.parse(readFileSync(path.join(copy, 'package.json'), 'utf8'))
+    delete manifest.dependencies
+    delete manifest.bundleDependencies
+    // They need a clone, and the next command would run them.
+    delete manifest.scripts
+    writeFileSync(path.join(copy, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+    npm(copy, 'pack', copy, `--pack-destination=${path.dirname(file)}`)
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+// A dry run and `npm publish` write no file.
+if (env['npm_command'] === 'pack' && env['npm_config_dry_run'] !== 'true') {
+  const name = `${env['npm_package_name']}-${env['npm_package_version']}.tgz`
+  const cwd = env['INIT_CWD']
+  repack(path.resolve(cwd, npm(cwd, 'config', 'get', 'pack-destination'), name))
+  console.error(
+    `Repacked ${name} without dependencies. The checksums that npm prints are from before that.`,
+  )
+}
