@@ -1,11 +1,9 @@
-/**
- * Takes `dependencies` out of the file that `npm pack` has just written. They are in the bundle already, and npm would
- * install them again. This edits a copy, so an interruption cannot leave the clone's package.json changed.
- */
+/** Takes the dependencies out of the file that `npm pack` has just written. */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { dropDependencies } from './drop-dependencies.js'
 
 const { env } = process
 
@@ -17,14 +15,9 @@ function npm(cwd, ...words) {
 function repack(file) {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-pack-'))
   try {
-    execFileSync('tar', ['-xzf', file], { cwd: folder })
+    execFileSync('tar', ['--exclude=package/node_modules', '-xzf', file], { cwd: folder })
     const copy = path.join(folder, 'package')
-    const manifest = JSON.parse(readFileSync(path.join(copy, 'package.json'), 'utf8'))
-    delete manifest.dependencies
-    delete manifest.bundleDependencies
-    // They need a clone, and the next command would run them.
-    delete manifest.scripts
-    writeFileSync(path.join(copy, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+    dropDependencies(copy)
     npm(copy, 'pack', copy, `--pack-destination=${path.dirname(file)}`)
   } finally {
     rmSync(folder, { recursive: true, force: true })
@@ -37,6 +30,6 @@ if (env['npm_command'] === 'pack' && env['npm_config_dry_run'] !== 'true') {
   const cwd = env['INIT_CWD']
   repack(path.resolve(cwd, npm(cwd, 'config', 'get', 'pack-destination'), name))
   console.error(
-    `Repacked ${name} without dependencies. The checksums that npm prints are from before that.`,
+    `Repacked ${name} without dependencies. The sizes and checksums that npm prints are from before that.`,
   )
 }

@@ -4,13 +4,12 @@
  *
  * With `--global`, that inner `npm install` is global too (npm 10 and 11). It then installs none of the build's
  * packages, and links the temporary clone into the global folder. `prepare` is the only script that runs in that case,
- * so it repairs both.
- *
- * Making that link also deletes the dependencies that the outer npm has unpacked so far. So package.json names one small
- * package in `bundleDependencies`: npm finishes a package that has any before it unpacks the other dependencies.
+ * so it repairs both. The link would also destroy dependencies that the outer npm unpacks meanwhile. It unpacks none,
+ * because package.json sets `bundleDependencies`.
  */
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import path from 'node:path'
+import { dropDependencies } from './drop-dependencies.js'
 import { setUp } from './setup.js'
 
 const root = realpathSync(path.resolve(import.meta.dirname, '..', '..'))
@@ -34,6 +33,7 @@ function replaceLinkWithFolder() {
 if (isGlobal || existsSync(path.join(root, 'node_modules', 'esbuild'))) {
   await setUp()
   await import('./declarations.js')
+  if (isTemporary) dropDependencies(root)
   if (isGlobal && isTemporary) replaceLinkWithFolder()
 } else {
   console.error('Not built: the packages for development were left out, and the build needs them.')

@@ -15,11 +15,9 @@ const real = (name: string): string => readRepositoryFile(`scripts/build/${name}
 
 const own = JSON.parse(readRepositoryFile('package.json')) as {
   readonly scripts: Readonly<Record<'prepare' | 'postpack', string>>
-  readonly dependencies: Readonly<Record<string, string>>
-  readonly bundleDependencies: readonly string[]
+  readonly dependencies: { readonly level: string }
+  readonly bundleDependencies: boolean
 }
-/** `level` brings an install script, which fails if npm has lost the folder of its package. */
-const needed = ['level', ...own.bundleDependencies]
 
 const root = t.testdir({
   repository: {
@@ -33,7 +31,8 @@ const root = t.testdir({
       exports: './dist/main.js',
       files: ['dist'],
       scripts: { prepare: own.scripts.prepare, postpack: own.scripts.postpack },
-      dependencies: Object.fromEntries(needed.map((name) => [name, own.dependencies[name]])),
+      // It brings an install script, which fails if npm has lost the folder of its package.
+      dependencies: { level: own.dependencies.level },
       bundleDependencies: own.bundleDependencies,
       devDependencies: { esbuild: 'file:tool' },
     }),
@@ -42,6 +41,7 @@ const root = t.testdir({
       build: {
         'prepare.js': real('prepare.js'),
         'postpack.js': real('postpack.js'),
+        'drop-dependencies.js': real('drop-dependencies.js'),
         'setup.js': real('setup.js'),
         'setup-lock.js': real('setup-lock.js'),
         'declarations.js': '',
@@ -118,6 +118,7 @@ for (const major of npmVersions) {
       await rm(path.join(project, 'node_modules'), { recursive: true })
       await shell('npm ci', project, env)
       t.equal(await shell(load, project, env), 'built\n', 'from the lock file')
+      t.equal(await shell('find node_modules -name level', project), '', 'nothing comes with it')
 
       await shell('npm pack --dry-run && npm pack', repository, env)
       t.equal(await shell('git status --porcelain', repository), '?? countersign-1.0.0.tgz\n')
