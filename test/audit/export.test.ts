@@ -1,3 +1,4 @@
+// @integration
 /** Leaves as lines for other systems: what each format asks for, and that no value breaks out of its place. */
 import fc from 'fast-check'
 import t from 'tap'

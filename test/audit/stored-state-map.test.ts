@@ -1,3 +1,4 @@
+// @integration
 /** The state map in pages against the one in memory: through restarts, late writes and damage. */
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.js'

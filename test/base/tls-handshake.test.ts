@@ -1,3 +1,4 @@
+// @integration
 import { once } from 'node:events'
 import net, { type AddressInfo } from 'node:net'
 import tls from 'node:tls'

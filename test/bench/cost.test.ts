@@ -1,3 +1,4 @@
+// @integration
 /** The statistics behind the benchmarks' figures. */
 import t from 'tap'
 import { median } from './cost.js'

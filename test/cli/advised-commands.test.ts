@@ -1,3 +1,4 @@
+// @integration
 /** Every command that a message or the manual advises exists, with the options that it is given. */
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** What people sign in a drill, whose preparer writes cluster.json and runs the nodes. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

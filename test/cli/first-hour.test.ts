@@ -1,3 +1,4 @@
+// @integration
 /** Mistakes of somebody who has never used it: each answer says what is wrong and what to do next. */
 import { mkdir, rename } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** What the cluster's folder answers need not be said, and is said by the command instead. */
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'

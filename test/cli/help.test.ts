@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { errorCodes, errorTable } from '../../src/base/error-table.js'
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Runs the commands of the tutorial and of the README on one state machine, and finds each line that they show. */
 import path from 'node:path'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** A client that reaches the nodes only through one address, behind which a balancer deals out connections. */
 import t, { type Test } from 'tap'
 import { connect } from '../../src/client/index.js'

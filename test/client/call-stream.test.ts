@@ -1,3 +1,4 @@
+// @integration
 /** The calls of a busy client share a stream, and nothing shows of that but the cost. */
 import { setImmediate as turn } from 'node:timers/promises'
 import { Client, credentials, Server, ServerCredentials } from '@grpc/grpc-js'

@@ -1,3 +1,4 @@
+// @integration
 /** How much of a call's time one attempt gets. */
 import type { Client } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import {
   composeAck,

@@ -1,3 +1,4 @@
+// @integration
 import tls from 'node:tls'
 import t from 'tap'
 import { Connections } from '../../src/client/connections.js'

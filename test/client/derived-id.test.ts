@@ -1,3 +1,4 @@
+// @integration
 /** Somebody who proposes first under a derived id, or under its short id, stops no job. */
 import t from 'tap'
 import { Readership } from '../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 import t, { type Test } from 'tap'
 import { Connections } from '../../src/client/connections.js'
 import { LeaderSearch, LeaderProbe } from '../../src/client/leader.js'

@@ -1,3 +1,4 @@
+// @integration
 /** What becomes of grants, stages and reviews at a restore: verified readers can prove every value afterwards. */
 import t from 'tap'
 import type { Rule, Stage } from '../../src/approval/index.js'

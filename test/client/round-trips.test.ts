@@ -1,3 +1,4 @@
+// @integration
 /** What saves a distant reader round trips at its start. */
 import t from 'tap'
 import { openConfig } from '../../src/client/config/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Reads find the one address that answers, among machines that neither answer nor refuse. */
 import { connectivityState } from '@grpc/grpc-js'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** A reader who signs, and servers whose clocks are not his. */
 import t, { type Test } from 'tap'
 import { Callers } from '../../src/server/access/index.js'

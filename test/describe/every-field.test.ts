@@ -1,3 +1,4 @@
+// @integration
 /** No changed field of a document goes unsaid, and each has words of its own. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** What layouts do to settings, as signers and the risk report are told. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import type { PolicyDocument } from '../../src/approval/index.js'
 import { describeDocuments } from '../../src/describe/describe.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Forms that the files of well-known systems have, in examples of our own. */
 import t from 'tap'
 import { readConfiguration } from '../../src/formats/settings/configuration-file.js'

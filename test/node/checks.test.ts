@@ -1,3 +1,4 @@
+// @integration
 /** Checks on running nodes: results come in over gRPC, and reach a node that is far behind in a snapshot. */
 import t from 'tap'
 import {

@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { featureLevelMax } from '../../src/approval/index.js'
 import type { WatchBatch } from '../../src/node/ports/index.js'

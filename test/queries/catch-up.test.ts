@@ -1,3 +1,4 @@
+// @integration
 /** A watcher that was away costs by its own values or by what happened since, whichever is less. */
 import t from 'tap'
 import { batchesOf, isFor, type WrittenBatch } from '../../src/queries/values/watch.js'

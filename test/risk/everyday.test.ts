@@ -1,3 +1,4 @@
+// @integration
 /** Edits that teams make every week raise no tier, and their harmful look-alikes do. */
 import t from 'tap'
 import { parse } from 'yaml'

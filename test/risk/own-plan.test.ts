@@ -1,3 +1,4 @@
+// @integration
 /** What a change names for its own rollback becomes active with its approvals, so it is rated with it. */
 import fc from 'fast-check'
 import t from 'tap'

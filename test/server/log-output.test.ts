@@ -1,3 +1,4 @@
+// @integration
 /** A node outlives its log: a full disk, a reader that stands still, a reader that is gone. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @integration
 /** What a node serves on its ports once it knows that it was removed, and whose word it takes for that. */
 import t, { type Test } from 'tap'
 import { connect } from '../../src/client/index.js'

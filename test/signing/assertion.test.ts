@@ -1,3 +1,4 @@
+// @integration
 /** Signatures of passkeys and security keys: one encoding each, and the same answer from every library. */
 import { createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @integration
 /** The page, the verifier of one file and some machines lack libsodium: what they have instead must answer the same. */
 import { createHash } from 'node:crypto'
 import { ed25519, ED25519_TORSION_SUBGROUP } from '@noble/curves/ed25519.js'

@@ -1,3 +1,4 @@
+// @integration
 import { generateKeyPairSync } from 'node:crypto'
 import { chmod, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** Passkeys and security keys in the state machine, in receipts and in the audit log (feature level 10). */
 import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Comments (feature level 14): who may write them, how many, and that they decide nothing. */
 import fc from 'fast-check'
 import t from 'tap'

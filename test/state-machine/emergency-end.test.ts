@@ -1,3 +1,4 @@
+// @integration
 /** Whatever people do in between: no emergency outlives its time without somebody who stands behind it. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

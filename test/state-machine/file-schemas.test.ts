@@ -1,3 +1,4 @@
+// @integration
 /** A schema for a folder sees the file that its reader gets after a change. */
 import t from 'tap'
 import type { Op } from '../../src/approval/index.js'

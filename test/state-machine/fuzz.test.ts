@@ -1,3 +1,4 @@
+// @integration
 /**
  * Valid messages with one or two members replaced by what nobody expects, signed properly, and
  * carried as far as they get. Whatever they say, they are judged: an exception would stop all nodes.

@@ -1,3 +1,4 @@
+// @integration
 /** Access as an effect, lapses by path and dependent changes (feature level 16). */
 import t from 'tap'
 import type { Op } from '../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** What a node has kept from earlier checks of restrictions never alters the result of an entry. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Changes with more paths than a leaf can hold. */
 import t from 'tap'
 import { limits } from '../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A layout can turn `1` into `1.0` at `db/port`, which a rule may guard as `db.port` (feature level 16). */
 import t from 'tap'
 import { encodeDetached, type Json } from '../../src/signing/index.js'

@@ -1,3 +1,4 @@
+// @integration
 import fc from 'fast-check'
 import t from 'tap'
 import { payloadType, signBody } from '../../src/signing/index.js'

@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { features } from '../../src/approval/bodies/features.js'
 import { decodeGenesis } from '../../src/approval/index.js'

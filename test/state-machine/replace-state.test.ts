@@ -1,3 +1,4 @@
+// @integration
 /** A snapshot takes the place of the state under the same machine and the same readers. */
 import fc from 'fast-check'
 import t from 'tap'

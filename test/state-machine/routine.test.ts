@@ -1,3 +1,4 @@
+// @integration
 /** Standing approvals and temporary changes (feature level 16). */
 import t from 'tap'
 import { limits } from '../../src/approval/limits.js'

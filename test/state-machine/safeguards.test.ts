@@ -1,3 +1,4 @@
+// @integration
 /** Feature level 11: one key can neither block the others nor undo what they decided. */
 import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'

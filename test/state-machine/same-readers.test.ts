@@ -1,3 +1,4 @@
+// @integration
 /** Anybody who may read a value can verify it (feature level 16). */
 import fc from 'fast-check'
 import t from 'tap'

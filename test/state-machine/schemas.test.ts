@@ -1,3 +1,4 @@
+// @integration
 /** Schemas at apply (feature level 5): whatever stands at a path passes every schema over it. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** A service with a scope: what its key cannot do, what it reads, and when its values count as the first. */
 import t from 'tap'
 import type { Rule } from '../../src/approval/index.js'

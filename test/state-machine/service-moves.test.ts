@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { partIds, partOf } from '../../src/approval/index.js'
 import { MoveScene, moveStories } from '../support/state-machine/move-stories.js'

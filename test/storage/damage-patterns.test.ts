@@ -1,3 +1,4 @@
+// @integration
 /**
  * A log of four entries on three nodes, each copy sound or rotten: all 2^12 patterns. Where every
  * entry has a sound copy somewhere, every node gets its whole log back, without a majority and

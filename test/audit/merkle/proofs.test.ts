@@ -1,3 +1,4 @@
+// @integration
 /**
  * Proofs of every leaf of every tree up to `sizeMax` leaves, and between any two such trees, against a naive
  * tree. Every single bit is flipped in trees up to 9 leaves; above, one bit of each proof, another one

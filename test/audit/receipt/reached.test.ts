@@ -1,3 +1,4 @@
+// @integration
 /** Rules that bind a change beyond its paths can add demands to a receipt, and nothing else. */
 import t from 'tap'
 import { checkReceipt, renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'

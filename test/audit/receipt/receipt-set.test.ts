@@ -1,3 +1,4 @@
+// @integration
 /** A set of receipts proves what its files prove, and nothing else. */
 import t from 'tap'
 import { decodeUnpacked, unpackReceipts } from '../../../src/audit/receipt/decode-receipt.js'

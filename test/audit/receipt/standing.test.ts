@@ -1,3 +1,4 @@
+// @integration
 /** A receipt proves a use by its standing approval, and an end by the change that was signed with it. */
 import t from 'tap'
 import { parseTrustPolicy, renderTrustPolicy } from '../../../src/audit/index.js'

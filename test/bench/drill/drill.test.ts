@@ -1,3 +1,4 @@
+// @integration
 /** Tests the drill's clock and incidents, on which its figures depend. */
 import t from 'tap'
 import { figuresOf } from './figures.js'

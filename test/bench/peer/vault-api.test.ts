@@ -1,3 +1,4 @@
+// @integration
 /** The client that measures Vault keeps its connections, and counts no refusal as work. */
 import { once } from 'node:events'
 import { createServer } from 'node:https'

@@ -1,3 +1,4 @@
+// @integration
 /** The benchmark of stalls has a row for everything that a node does. */
 import { subscribe } from 'node:diagnostics_channel'
 import { readdirSync, readFileSync } from 'node:fs'

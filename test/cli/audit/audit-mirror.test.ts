@@ -1,3 +1,4 @@
+// @integration
 /** `countersign audit proof` and `audit fsck`: what a mirror can show, and what it shows of itself. */
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /**
  * `countersign audit monitor` against a log over HTTP that grows, splits, rolls back, serves what is wrong,
  * is slow, and is away: what is an alarm, and what is none.

@@ -1,3 +1,4 @@
+// @integration
 /** What docs/audit-reference.md shows of mirrors, run against the log of that page. */
 import t from 'tap'
 import { readRepositoryFile } from '../../support/repository.js'

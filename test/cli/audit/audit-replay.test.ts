@@ -1,3 +1,4 @@
+// @integration
 /** Replays a cluster's log from its genesis alone, over HTTP and from a mirror. */
 import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'

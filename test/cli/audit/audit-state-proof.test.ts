@@ -1,3 +1,4 @@
+// @integration
 /** Proves from a mirror what value a path had after a leaf, and verifies the proof from its file alone. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign audit verify`: what it says, and how it ends. */
 import t from 'tap'
 import { ExampleLog, exampleCosigner, vkeyOf } from '../../support/example-log.js'

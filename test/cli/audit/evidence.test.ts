@@ -1,3 +1,4 @@
+// @integration
 /** Evidence for an auditor: what it lists, and that the auditor notices every way of making it say something else. */
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign certificate`, where no node runs: which files it makes, and what it refuses. */
 import { X509Certificate } from 'node:crypto'
 import { readFile, rename, rm, stat } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @integration
 /**
  * Advice about rollbacks, stages and blocked changes works. Each row brings a situation about, takes the command from the
  * printed text, and runs it. Afterwards the named changes must be in their states, and all others as they were.

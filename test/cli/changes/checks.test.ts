@@ -1,3 +1,4 @@
+// @integration
 /** What people and models see of a change's checks, and `countersign report-check`. */
 import { Readable } from 'node:stream'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Questions, answers, tickets and what waits for whom, with a real state machine. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** Features and risk of the code between two commits, from clones that the test makes. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'

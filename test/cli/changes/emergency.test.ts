@@ -1,3 +1,4 @@
+// @integration
 /** Break glass at the terminal: `propose --emergency`, and `ratify`. */
 import path from 'node:path'
 import t from 'tap'

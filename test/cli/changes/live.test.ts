@@ -1,3 +1,4 @@
+// @integration
 /** "Is it live?" at the terminal: `show`, `get`, `incident show` and `--wait`. The test scripts what units report. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

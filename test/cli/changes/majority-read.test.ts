@@ -1,3 +1,4 @@
+// @integration
 /** One node of three answers from the past or leaves something out, and it is the one that the command talks to. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

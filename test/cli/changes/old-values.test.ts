@@ -1,3 +1,4 @@
+// @integration
 /** What a signer is shown does not rest on a node's word about the old values. */
 import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Commands keep paths with different readers in separate changes, and `--rewrite` separates those of earlier ones. */
 import path from 'node:path'
 import t from 'tap'

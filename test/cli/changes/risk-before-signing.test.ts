@@ -1,3 +1,4 @@
+// @integration
 /** The risk report stands there before the question, and the question names the worst of it. */
 import path from 'node:path'
 import t from 'tap'

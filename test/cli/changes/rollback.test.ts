@@ -1,3 +1,4 @@
+// @integration
 /** The rollback plan that approvers see before they sign, and `countersign rollback`. */
 import path from 'node:path'
 import t from 'tap'

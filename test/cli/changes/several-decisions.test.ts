@@ -1,3 +1,4 @@
+// @integration
 /** `approve ID ID ID`: one review of all, one question, a signature each. */
 import path from 'node:path'
 import t from 'tap'

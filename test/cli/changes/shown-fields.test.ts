@@ -1,3 +1,4 @@
+// @integration
 /** For every kind of signed message: each field that has an effect is part of what its signer is shown. */
 import { readFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /**
  * What is signed is what was shown: for each command that asks before it signs, something happens between the
  * question and the yes.

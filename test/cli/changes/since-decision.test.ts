@@ -1,3 +1,4 @@
+// @integration
 /** A person who decided on an earlier revision sees what has changed since. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** A change that goes out in stages, at the terminal: who has it, where it stands, and who stops it. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** The commands show the times that will hold, and refuse a change that would only expire (docs/timing.md). */
 import path from 'node:path'
 import t, { type Test } from 'tap'

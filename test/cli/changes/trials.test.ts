@@ -1,3 +1,4 @@
+// @integration
 /** What authors, approvers and models see of a change's trials. */
 import { writeFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign autopilot show`, with what a real state machine tells. */
 import path from 'node:path'
 import t from 'tap'

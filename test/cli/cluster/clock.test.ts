@@ -1,3 +1,4 @@
+// @integration
 /** A cluster that is ahead, because the clocks of its nodes were, at the command line. */
 import path from 'node:path'
 import t from 'tap'

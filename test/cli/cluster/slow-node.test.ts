@@ -1,3 +1,4 @@
+// @integration
 /** Commands that ask each node by itself: a silent one holds nobody up, unless the caller wants to wait. */
 import path from 'node:path'
 import t from 'tap'

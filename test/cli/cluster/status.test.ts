@@ -1,3 +1,4 @@
+// @integration
 /** `status` at a terminal of 80 columns, also when nodes are down. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** What a Tab offers, asked as shells ask it, and once through a real bash. */
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'

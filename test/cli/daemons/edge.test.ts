@@ -1,3 +1,4 @@
+// @integration
 /** `countersign edge` and `edge certificate`: what they are told, and what they say. */
 import { X509Certificate } from 'node:crypto'
 import { readFile } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign gate` up to the receipt: which change it finds, and each way in which it ends without one. */
 import { createHash } from 'node:crypto'
 import path from 'node:path'

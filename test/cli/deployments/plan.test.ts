@@ -1,3 +1,4 @@
+// @integration
 /** `gate --plan` and `verify-artifact --plan`. The last test needs OpenTofu. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @integration
 /** `verify-artifact --max-age` with an approval from before a restore. */
 import t from 'tap'
 import { deploymentPath } from '../../../src/client/deployments/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** What approvers read of a deployment, and what `deployments` lists, against a real state machine. */
 import { execFileSync } from 'node:child_process'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** What people read when an approval of a deployment ends. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** `verify-artifact` with an approval under a standing approval, and with one that ends. */
 import t from 'tap'
 import { deploymentPath } from '../../../src/client/deployments/index.js'

@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { noise } from '../../incidents/signals.js'
 import { run } from '../terminal.js'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign incident`, with what a real state machine tells. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** `init --invite` and `join` in this process, with a thief of the invitation, a cheating founder and interruptions. */
 import { EventEmitter, once } from 'node:events'
 import { existsSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @integration
 /** A founder's `join` sums genesis up only if the summary hides nothing. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

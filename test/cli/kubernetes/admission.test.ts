@@ -1,3 +1,4 @@
+// @integration
 /** `countersign admission`, `admission check` and `admission schema`: what they are told, and what they say. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

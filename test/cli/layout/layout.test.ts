@@ -1,3 +1,4 @@
+// @integration
 /** What is printed at a terminal fits its width; what goes into a pipe is left alone. */
 import fc from 'fast-check'
 import stringWidth from 'string-width'

@@ -1,3 +1,4 @@
+// @integration
 /** The loader of the bundle keeps compiled code, and runs the same without it. */
 import { execFile } from 'node:child_process'
 import fs from 'node:fs'

@@ -1,3 +1,4 @@
+// @integration
 import { access, readFile, readdir, rm, stat } from 'node:fs/promises'
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'

@@ -1,3 +1,4 @@
+// @integration
 /** Nodes that make their keys on their own machines. Each machine is a folder. */
 import { X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'

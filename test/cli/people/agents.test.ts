@@ -1,3 +1,4 @@
+// @integration
 /** The agents that people have: named in ssh's configuration, with certificates, or in front of a smart card. */
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'

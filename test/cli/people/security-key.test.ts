@@ -1,3 +1,4 @@
+// @integration
 /** People register the security keys of their ssh-agents, and a policy asks for them. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** Somebody joins and works with the ssh key that they have, and no key file of ours. */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

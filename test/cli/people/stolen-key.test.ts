@@ -1,3 +1,4 @@
+// @integration
 /** What is said about the open changes of a key, before and after it is revoked. */
 import path from 'node:path'
 import { Readable } from 'node:stream'

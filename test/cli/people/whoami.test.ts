@@ -1,3 +1,4 @@
+// @integration
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { featureLevelMax } from '../../../src/approval/index.js'

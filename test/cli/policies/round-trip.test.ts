@@ -1,3 +1,4 @@
+// @integration
 /** A policy is printed, edited, checked and proposed, and only the edit changes. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** The example of docs/schemas.md, from the file to the refusal. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** `policy check` warns about a field above the cluster's level, and about a ticket prefix that ends within a name. */
 import t from 'tap'
 import { founders } from '../../support/state-machine/audit-harness.js'

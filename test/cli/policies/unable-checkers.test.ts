@@ -1,3 +1,4 @@
+// @integration
 /** `policy check` says when a service that a check names cannot sign. */
 import t from 'tap'
 import { checkedHarness } from '../../support/state-machine/checks.js'

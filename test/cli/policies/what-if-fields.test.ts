@@ -1,3 +1,4 @@
+// @integration
 /** `policy what-if` accounts for every field of a rule. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 import path from 'node:path'
 import t from 'tap'
 import { loneMachine } from '../lone-machine.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A change of settings is shown as the file that readers get, and the file hides nothing. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @integration
 /** In a cluster with stages, the everyday commands print at most one screen, and each fact once. */
 import path from 'node:path'
 import t from 'tap'

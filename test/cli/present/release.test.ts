@@ -1,3 +1,4 @@
+// @integration
 import fc from 'fast-check'
 import t from 'tap'
 import { changeLines, diffLines } from '../../../src/cli/present/diff.js'

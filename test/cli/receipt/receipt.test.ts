@@ -1,3 +1,4 @@
+// @integration
 /** `countersign receipt`, `audit verify` of what it gives, and the verifier that needs nothing of ours. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @integration
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { exampleTeam } from '../example-team.js'
 import { run } from '../terminal.js'

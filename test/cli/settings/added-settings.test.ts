@@ -1,3 +1,4 @@
+// @integration
 /** Changes that add different settings to one file: docs/file-formats.md#added-settings. */
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'

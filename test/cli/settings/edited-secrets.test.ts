@@ -1,3 +1,4 @@
+// @integration
 /** Who can know whether the secret in a file is the sealed one, and what happens where nobody can. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign import` in a pipeline: what approvers are told, and values that were rolled back. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

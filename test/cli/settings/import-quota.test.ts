@@ -1,3 +1,4 @@
+// @integration
 /** An import that needs more changes than one person may have open. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** An import is one change, and says so if it cannot be. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Files go in as paths and a layout, and come back as they were: docs/files.md#layouts. */
 import { Readable } from 'node:stream'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @integration
 /** In a cluster that was founded below level 13, a pipeline gets the same paths from the same files as before. */
 import path from 'node:path'
 import t from 'tap'

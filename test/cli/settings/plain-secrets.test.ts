@@ -1,3 +1,4 @@
+// @integration
 /** The command line under `secrets: sealed`, which the example cluster has for /prod/. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

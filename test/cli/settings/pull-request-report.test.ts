@@ -1,3 +1,4 @@
+// @integration
 /** The status and the comment for a real change. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

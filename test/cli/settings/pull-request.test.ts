@@ -1,3 +1,4 @@
+// @integration
 /** `countersign import --pull-request` with a real state machine and a stand-in for GitHub. */
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

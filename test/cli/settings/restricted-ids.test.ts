@@ -1,3 +1,4 @@
+// @integration
 /** The id of a change is public, so that of a restricted one does not follow from its values. */
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'

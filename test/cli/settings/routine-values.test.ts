@@ -1,3 +1,4 @@
+// @integration
 /** Commands that copy values meet temporary changes and the uses of a standing approval. */
 import path from 'node:path'
 import t from 'tap'

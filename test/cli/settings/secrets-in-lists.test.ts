@@ -1,3 +1,4 @@
+// @integration
 /** A list with secrets, from its import to each kind of reader. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

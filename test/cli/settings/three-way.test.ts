@@ -1,3 +1,4 @@
+// @integration
 /** `import`, `drift` and `pull` where the base is unknown or misleading, and where the author is asked. */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /**
  * Two people edit their own copies of one file, while a pipeline and rollbacks change the cluster. A model that knows
  * every secret says what each command must do. COPY_SEEDS=N tries more histories, and COPY_SEED=N one.

@@ -1,3 +1,4 @@
+// @integration
 /** An item without an id or a name never gets the secret of another. */
 import t from 'tap'
 import { tick } from '../lone-machine.js'

@@ -1,3 +1,4 @@
+// @integration
 /** What commands say when a use or an end does not go as usual. */
 import t from 'tap'
 import { run } from '../terminal.js'

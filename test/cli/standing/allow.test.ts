@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { readRepositoryFile } from '../../support/repository.js'
 import { shopTeam } from './shop-team.js'

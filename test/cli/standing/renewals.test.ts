@@ -1,3 +1,4 @@
+// @integration
 /** A kill switch outlives the keys that approved it, and does not expire unnoticed. */
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign top`: what it shows, what keys do, and that the terminal is given back. */
 import { EventEmitter } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,3 +1,4 @@
+// @integration
 /** A team that leaves takes its values along, and deletes them. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'

@@ -1,3 +1,4 @@
+// @integration
 /** `get --format` prints a prefix or a value as a file. */
 import t from 'tap'
 import { readAtOneRevision } from '../../../src/cli/values/get-as-file.js'

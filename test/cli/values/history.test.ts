@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { atOnce } from '../../../src/base/steps.js'

@@ -1,3 +1,4 @@
+// @integration
 /** `--proven`: the command line believes genesis.json, and no node. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'

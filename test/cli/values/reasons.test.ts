@@ -1,3 +1,4 @@
+// @integration
 /** A reason is shown wherever its write is met again. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A request to a log that does not answer ends at its time limit. */
 import { once } from 'node:events'
 import { createServer } from 'node:http'

@@ -1,3 +1,4 @@
+// @integration
 /** `revertAfterMs` and the connection for reports, against a node behind real ports. */
 import { once } from 'node:events'
 import net from 'node:net'

@@ -1,3 +1,4 @@
+// @integration
 /** The library and the OpenFeature provider find what `import` has written by its name in the file. */
 import path from 'node:path'
 import { ProviderEvents } from '@openfeature/server-sdk'

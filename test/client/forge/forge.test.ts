@@ -1,3 +1,4 @@
+// @integration
 /** The calls to GitHub and GitLab, against a server on loopback that answers as their API descriptions say. */
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'

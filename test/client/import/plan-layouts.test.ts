@@ -1,3 +1,4 @@
+// @integration
 /** Plans layouts for several copies of one file, against a map that stands for the cluster. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @integration
 /** A file that was printed from the cluster, and edited in one place, differs from it in that place only. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

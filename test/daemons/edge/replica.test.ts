@@ -1,3 +1,4 @@
+// @integration
 import t, { type Test } from 'tap'
 import { proveConsistency } from '../../../src/audit/index.js'
 import { EdgePort } from '../../../src/daemons/edge/edge-port.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Below feature level 11 a change can have the id under which a restore writes. Readers tell the two apart. */
 import path from 'node:path'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** A linter's SARIF, from the runner to the lines of a review. */
 import { writeFile } from 'node:fs/promises'
 import t from 'tap'

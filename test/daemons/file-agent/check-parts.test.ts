@@ -1,3 +1,4 @@
+// @integration
 /** The parts of the check runner that need no cluster. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** `countersign agent --check`, with a real state machine, real files and a real command. */
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'

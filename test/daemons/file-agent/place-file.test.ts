@@ -1,3 +1,4 @@
+// @integration
 /** The agent changes the content of a file, and nothing else. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import {

@@ -1,3 +1,4 @@
+// @integration
 /** Templates of the file agent: what comes out, and what a mistake is answered with. */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'

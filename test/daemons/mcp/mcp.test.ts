@@ -1,3 +1,4 @@
+// @integration
 /** `countersign mcp`, with a real state machine behind it and a client that writes lines. */
 import path from 'node:path'
 import { Readable } from 'node:stream'

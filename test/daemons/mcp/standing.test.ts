@@ -1,3 +1,4 @@
+// @integration
 /** An AI agent uses a standing approval only if that names it, and sees which values will end. */
 import path from 'node:path'
 import { Readable } from 'node:stream'

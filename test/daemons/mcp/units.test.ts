@@ -1,3 +1,4 @@
+// @integration
 /** What `explain_change` and `explain_incident` say of the units that run a change. */
 import path from 'node:path'
 import { Readable } from 'node:stream'

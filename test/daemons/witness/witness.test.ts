@@ -1,3 +1,4 @@
+// @integration
 /** `countersign witness` and `witness init`: founding, configuration, and what is served over HTTP. */
 import { readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** Histories in which the model once found a fault. They are written out, because a seed changes its meaning with the generator. */
 import t from 'tap'
 import { featureLevelMax, type Rule } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A search finds nothing on the real core, and what is planted it finds. */
 import t from 'tap'
 import type { Message } from '../../../src/raft/index.js'

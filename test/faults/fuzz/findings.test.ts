@@ -1,3 +1,4 @@
+// @integration
 /**
  * Input that once crashed a reader, or took time out of all proportion. The long texts have no assertion on time:
  * read in quadratic time, they would outlast the limit of the test.

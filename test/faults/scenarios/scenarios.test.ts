@@ -1,3 +1,4 @@
+// @integration
 /**
  * Every scenario as a subtest. COUNTERSIGN_WRITE_DOCS=1 writes test/faults/scenarios/README.md, which otherwise
  * must be what the files say.

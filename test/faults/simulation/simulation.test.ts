@@ -1,3 +1,4 @@
+// @integration
 /**
  * Fixed seeds on every run. SIMULATION_SEED=n replays one seed and prints what it did;
  * SIMULATION_SEEDS=n runs n more, from 100,000 on (or from SIMULATION_FROM).

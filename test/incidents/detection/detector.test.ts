@@ -1,3 +1,4 @@
+// @integration
 import { usualSettings, type DetectorSettings } from '../../../src/incidents/detection/detector.js'
 import { casesOf } from '../../support/property-seed.js'
 import fc from 'fast-check'

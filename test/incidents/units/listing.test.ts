@@ -1,3 +1,4 @@
+// @integration
 /** The list of units while reports go on arriving between its steps. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 import fc from 'fast-check'
 import t from 'tap'
 import { limits, rolloutPosition } from '../../../src/approval/index.js'

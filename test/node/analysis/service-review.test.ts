@@ -1,3 +1,4 @@
+// @integration
 /** The review says which services could not start with a change, and blames no other change. */
 import t from 'tap'
 import {

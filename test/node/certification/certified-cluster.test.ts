@@ -1,3 +1,4 @@
+// @integration
 /** Nodes in one process certify their audit log, and the tests verify it as an outsider would. */
 import t from 'tap'
 import {

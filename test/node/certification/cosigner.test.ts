@@ -1,3 +1,4 @@
+// @integration
 import { pino } from 'pino'
 import t from 'tap'
 import { cosignatureVerifier, cosignedAt, renderCheckpoint } from '../../../src/audit/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A node that makes another state of the same entries: it is named, ends, and leaves evidence. */
 import t from 'tap'
 import { decodeLeaf } from '../../../src/audit/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** When a node gives a receipt, and what it says when it cannot. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** A raise of the feature level that waits for its start is asked about again when the start has come. */
 import t from 'tap'
 import { featureLevelMax } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Whatever is on its way through the log, an honest leader appends nothing that counts as forged. */
 import t from 'tap'
 import type { ClusterNode } from '../../../src/node/cluster-node.js'

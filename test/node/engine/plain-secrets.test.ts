@@ -1,3 +1,4 @@
+// @integration
 /** Under `secrets: sealed`, the leader keeps a plain secret out of the log, whichever client sends it. */
 import { pino } from 'pino'
 import t from 'tap'

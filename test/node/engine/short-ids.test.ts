@@ -1,3 +1,4 @@
+// @integration
 /** The eight digits by which people name a change stay its own. */
 import t from 'tap'
 import { composePropose, sign } from '../../../src/client/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A change that goes out in stages, as ten units on three nodes get it. */
 import t from 'tap'
 import type { Reader, Stage } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A voter dies for good, and a standby takes its place: real cores and machines, no human hand. */
 import t from 'tap'
 import { pino } from 'pino'

@@ -1,3 +1,4 @@
+// @integration
 /** What each detector signs, and what comes of it. */
 import t from 'tap'
 import { decodeDetached } from '../../../src/signing/index.js'

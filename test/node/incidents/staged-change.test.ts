@@ -1,3 +1,4 @@
+// @integration
 /** A change goes out in stages over one real state machine, and detectors of three nodes watch the units. */
 import t from 'tap'
 import type { Signal, Stage } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** The consensus configuration follows the governed documents under /sys/nodes. */
 import t from 'tap'
 import type { Json } from '../../../src/signing/index.js'

@@ -1,3 +1,4 @@
+// @integration
 import t, { type Test } from 'tap'
 import { pino, type Logger } from 'pino'
 import { DeliveredMarks, markOf } from '../../../src/node/notifications/delivered.js'

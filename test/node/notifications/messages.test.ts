@@ -1,3 +1,4 @@
+// @integration
 /** What people see in a chat and programs get as JSON, from a real state machine. */
 import assert from 'node:assert/strict'
 import path from 'node:path'

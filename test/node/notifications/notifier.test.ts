@@ -1,3 +1,4 @@
+// @integration
 /** Notices from a real state machine to a real receiver; time is made by the test. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

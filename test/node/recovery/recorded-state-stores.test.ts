@@ -1,3 +1,4 @@
+// @integration
 /** A state store that an earlier build has left opens whole, and goes on. Recorded by record-state-store.ts. */
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

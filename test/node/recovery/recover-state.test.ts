@@ -1,3 +1,4 @@
+// @integration
 /** Where the state of a restarted node comes from, and what is read for it. */
 import t from 'tap'
 import { recordHashHex } from '../../../src/audit/index.js'

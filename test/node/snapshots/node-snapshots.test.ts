@@ -1,3 +1,4 @@
+// @integration
 /** Snapshots in a running cluster: saved, fetched by those far behind, and started from. */
 import t from 'tap'
 import type { WatchBatch } from '../../../src/node/ports/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Spans as a collector gets them. */
 import { once } from 'node:events'
 import http from 'node:http'

@@ -1,3 +1,4 @@
+// @integration
 import fc from 'fast-check'
 import net from 'node:net'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 import { once } from 'node:events'
 import net from 'node:net'
 import { Client, credentials, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js'

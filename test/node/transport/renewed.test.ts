@@ -1,3 +1,4 @@
+// @integration
 /** New connections get a renewed certificate, and open streams are not affected. */
 import { connect } from 'node:tls'
 import t from 'tap'

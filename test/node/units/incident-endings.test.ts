@@ -1,3 +1,4 @@
+// @integration
 /** When an incident began and what ended it, from the reports of units to the words that people read. */
 import t from 'tap'
 import { unitReportsTrigger } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Two nodes of three keep their records of the units of /staging/, on a real state machine. */
 import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'

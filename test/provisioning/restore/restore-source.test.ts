@@ -1,3 +1,4 @@
+// @integration
 /** What the signer of a restore verifies before signing. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /**
  * Replays a log from its leaves and genesis. If colluding nodes broke the rules, the replay names the leaf. The tests
  * simulate collusion by altering the state from outside the state machine.

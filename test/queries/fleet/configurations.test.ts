@@ -1,3 +1,4 @@
+// @integration
 /** Units are grouped by the values that they really have. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

@@ -1,3 +1,4 @@
+// @integration
 /** The rows and cells of the view of services, and who sees what of them. */
 import t from 'tap'
 import type { KnownUnit } from '../../../src/incidents/index.js'

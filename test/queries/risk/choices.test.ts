@@ -1,3 +1,4 @@
+// @integration
 /** The report of a standing approval rates its choices, and routine changes do not spoil later reports. */
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'

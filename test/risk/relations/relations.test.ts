@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { parse } from 'yaml'
 import { isRecord } from '../../../src/risk/changes/differences.js'

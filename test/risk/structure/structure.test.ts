@@ -1,3 +1,4 @@
+// @integration
 import fc from 'fast-check'
 import t from 'tap'
 import { isList, isRecord } from '../../../src/risk/changes/differences.js'

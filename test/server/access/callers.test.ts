@@ -1,3 +1,4 @@
+// @integration
 /** One person who does too much is held back, and nobody else is. */
 import t from 'tap'
 import { Callers } from '../../../src/server/access/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** No answer tells somebody who may not read a value whether they have guessed it. */
 import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** A prepared answer equals the one that is made afresh, for every caller and after every kind of change. */
 import fc from 'fast-check'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** The audit log over HTTP: what a client of static tiles asks for, and what a hostile one tries. */
 import net from 'node:net'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @integration
 /** Everybody who reaches the status port can list changes, but only some may read values there. */
 import { once } from 'node:events'
 import http from 'node:http'

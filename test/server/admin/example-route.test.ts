@@ -1,3 +1,4 @@
+// @integration
 /** Who gets the keys of an example cluster, from the folders that `init` writes to the answer of the route. */
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** Search, what waits and rollbacks over HTTP, of a real state machine. */
 import t, { type Test } from 'tap'
 import { windowEnd, type EffectiveRule, type Window } from '../../../src/approval/index.js'

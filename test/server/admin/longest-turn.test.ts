@@ -1,3 +1,4 @@
+// @integration
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { afterEachTurn } from '../../../src/base/turns.js'

@@ -1,3 +1,4 @@
+// @integration
 /** However many read over HTTP, the event loop keeps turning, so that a leader sends its heartbeats. */
 import { once } from 'node:events'
 import net from 'node:net'

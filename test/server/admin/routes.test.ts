@@ -1,3 +1,4 @@
+// @integration
 import { gunzipSync } from 'node:zlib'
 import { once } from 'node:events'
 import net from 'node:net'

@@ -1,3 +1,4 @@
+// @integration
 /** `GET /status` on nodes that are applying entries. */
 import t from 'tap'
 import { statusView } from '../../../src/server/admin/status-view.js'

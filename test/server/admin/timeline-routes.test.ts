@@ -1,3 +1,4 @@
+// @integration
 /** The timeline and the freezes over HTTP, of a real state machine. */
 import t, { type Test } from 'tap'
 import { composeReadToken } from '../../../src/client/index.js'

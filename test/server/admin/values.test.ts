@@ -1,3 +1,4 @@
+// @integration
 /** The configuration for people: folders, search and history, each within what its reader may see. */
 import fc from 'fast-check'
 import t, { type Test } from 'tap'

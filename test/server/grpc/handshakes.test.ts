@@ -1,3 +1,4 @@
+// @integration
 /** Handshakes share the budget of a turn, so that a fleet can connect at once. */
 import { EventEmitter, once } from 'node:events'
 import net from 'node:net'

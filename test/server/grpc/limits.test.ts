@@ -1,3 +1,4 @@
+// @integration
 /** Limits that show only on the wire: of a connection, and of what all watches hold together. */
 import { once } from 'node:events'
 import { Client, credentials } from '@grpc/grpc-js'

@@ -1,3 +1,4 @@
+// @integration
 /** An operator who has the id out of an error finds the line of the node. */
 import t, { type Test } from 'tap'
 import { startApi } from '../../../src/server/grpc/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** Health and reflection, as the tools of gRPC ask for them. */
 import { once } from 'node:events'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** What an error costs in headers, and what of it always arrives. */
 import { status } from '@grpc/grpc-js'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Tunnels between real client ports: where they lead, whom the caller believes, and what bounds them. */
 import { once } from 'node:events'
 import http from 'node:http'

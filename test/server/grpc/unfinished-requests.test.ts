@@ -1,3 +1,4 @@
+// @integration
 /** Callers that begin and do not go on: each costs one connection for a while, never memory. */
 import { once } from 'node:events'
 import type http2 from 'node:http2'

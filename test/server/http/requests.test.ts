@@ -1,3 +1,4 @@
+// @integration
 /** A read over HTTP knows when its caller has gone, also if it was pipelined behind another. */
 import { once } from 'node:events'
 import net from 'node:net'

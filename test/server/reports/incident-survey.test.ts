@@ -1,3 +1,4 @@
+// @integration
 /** What a node's status says of units that fail or are lost while nothing is undone. */
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'

@@ -1,3 +1,4 @@
+// @integration
 /** The rate limit on reports, on a clock that stands still until the test moves it. */
 import t from 'tap'
 import { limits, type UnitReport } from '../../../src/approval/index.js'

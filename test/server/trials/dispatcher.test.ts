@@ -1,3 +1,4 @@
+// @integration
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { epochPath, limits } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** `sk-` keys through an ssh-agent. */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'

@@ -1,3 +1,4 @@
+// @integration
 /** Keys that OpenSSH has made, in its files and in its agent. */
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'

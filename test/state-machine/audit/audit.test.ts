@@ -1,3 +1,4 @@
+// @integration
 /** The leaves that apply makes, the tree and the state map below them, and the log told again. */
 import t from 'tap'
 import {

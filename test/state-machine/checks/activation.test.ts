@@ -1,3 +1,4 @@
+// @integration
 /** Which changes wait for a check, on every way to activation, and which never do. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

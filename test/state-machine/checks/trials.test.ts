@@ -1,3 +1,4 @@
+// @integration
 /** Who may sign a trial, and when it blocks (feature level 16). */
 import t from 'tap'
 import { reachOf } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @integration
 /** What one cluster accepts from another and what it refuses, regardless of who submits it. */
 import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'

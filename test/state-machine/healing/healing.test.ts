@@ -1,3 +1,4 @@
+// @integration
 /** Nodes agree on what to do about an unhealthy node: how many must agree, and what none can do alone. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** The rollback plan that approvers sign with a change: who may use it, when, how often, and what it restores. */
 import fc from 'fast-check'
 import t from 'tap'

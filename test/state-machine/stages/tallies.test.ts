@@ -1,3 +1,4 @@
+// @integration
 /** Stages that wait for reports of units: what a majority of the nodes decides, and what one cannot. */
 import t from 'tap'
 import {

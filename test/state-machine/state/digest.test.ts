@@ -1,3 +1,4 @@
+// @integration
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'

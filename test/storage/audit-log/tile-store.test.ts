@@ -1,3 +1,4 @@
+// @integration
 /**
  * The store of tiles and bundles against the naive tree: whatever the steps in which a log grows, every
  * size that was committed can be read, proven and checked, and what is damaged is named.

@@ -1,3 +1,4 @@
+// @integration
 /** The state store with its derived pages in page files: through restarts, power cuts, damage and an older build. */
 import assert from 'node:assert/strict'
 import { cp, readdir, rm } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @integration
 /** The index of pages: what it answers, and what it costs a start and a read as the store grows. */
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'

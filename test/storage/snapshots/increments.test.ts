@@ -1,3 +1,4 @@
+// @integration
 /** A chain of a whole file and increments reads, travels and survives like one whole file. */
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'

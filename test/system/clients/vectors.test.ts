@@ -1,3 +1,4 @@
+// @integration
 /** The files that the clients in other languages are tested with say what this code does. */
 import t from 'tap'
 import { checkReceiptFile } from '../../../src/audit/receipt/index.js'

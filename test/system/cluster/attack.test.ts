@@ -1,3 +1,4 @@
+// @integration
 /** The frame of `npm run attack`: an attack that nobody notices fails the run, whatever else went well. */
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'

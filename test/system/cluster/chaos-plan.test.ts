@@ -1,3 +1,4 @@
+// @integration
 /** What the chaos program decides without a cluster: places, clocks, and which lines of a log count. */
 import t from 'tap'
 import { parseOptions, UsageError } from '../../../cluster/chaos/arguments.js'

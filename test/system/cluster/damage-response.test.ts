@@ -1,3 +1,4 @@
+// @integration
 /** Which responses to a damaged file the nemesis `byte-flip` accepts, against scripted nodes. */
 import t from 'tap'
 import { startOnDamage } from '../../../cluster/chaos/nemeses/damage-response.js'

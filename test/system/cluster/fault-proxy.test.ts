@@ -1,3 +1,4 @@
+// @integration
 /** The proxy of one link, with plain sockets at both ends. */
 import net from 'node:net'
 import t, { type Test } from 'tap'

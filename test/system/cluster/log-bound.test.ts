@@ -1,3 +1,4 @@
+// @integration
 /** The chaos program's check that logs are compacted, against mocks of `/status`. */
 import Fastify from 'fastify'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Clusters share 127.0.0.1, and never a port. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

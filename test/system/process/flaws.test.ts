@@ -1,3 +1,4 @@
+// @integration
 /** The attacks edit the bundled program by patterns, which a change of the source can silently break. */
 import { readFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @integration
 /** A frozen node still accepts connections, but never answers. Every call to it must still end. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @integration
 /** What becomes of the nodes of a program that a signal ends. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @integration
 /** The prompt for a secret in a real terminal, with another question after it. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @integration
 /** What eases the start in a full cluster: warnings in place of denials, shared targets, and exceptions. */
 import t from 'tap'
 import { approvalAnswer } from '../../../../src/daemons/kubernetes/admission/approval-answer.js'

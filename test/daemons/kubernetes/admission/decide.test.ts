@@ -1,3 +1,4 @@
+// @integration
 /** The decision about one review, for a copy that is given as data. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Decisions under a policy with `releases`. test/system/kubernetes/releases.test.ts shows what Kubernetes adds. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @integration
 /** Who loses connections and bytes when callers hold too many. */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'

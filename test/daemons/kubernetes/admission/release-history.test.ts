@@ -1,3 +1,4 @@
+// @integration
 import t from 'tap'
 import { releasePath } from '../../../../src/kubernetes/index.js'
 import { admissionLimits } from '../../../../src/daemons/kubernetes/admission/limits.js'

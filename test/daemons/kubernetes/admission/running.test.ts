@@ -1,3 +1,4 @@
+// @integration
 /** The list of what runs and would be denied, from the output of kubectl. */
 import { Readable } from 'node:stream'
 import t from 'tap'

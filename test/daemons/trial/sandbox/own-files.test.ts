@@ -1,3 +1,4 @@
+// @integration
 /** A trial sees the system's programs and what belongs to its own service. */
 import { generateKeyPairSync } from 'node:crypto'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'

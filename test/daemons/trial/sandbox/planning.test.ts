@@ -1,3 +1,4 @@
+// @integration
 import { readdirSync, symlinkSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import t from 'tap'

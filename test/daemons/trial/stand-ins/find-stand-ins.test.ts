@@ -1,3 +1,4 @@
+// @integration
 import { existsSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import t from 'tap'

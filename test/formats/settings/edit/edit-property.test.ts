@@ -1,3 +1,4 @@
+// @integration
 /** `SETTINGS_SEED` and `EDIT_RUNS` choose other and more edits. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
