@@ -28,10 +28,9 @@ export const secretNameEnd = `(?:${certain}|${likely})(?:[-_.]?(?:${variants}))?
 
 /** After these words, a name refers to a secret that is stored elsewhere (`existingSecret`), or counts (`max_tokens`). */
 const referring = 'existing|external|from|pull|max'
-const harmless = new RegExp(
-  `public|(by|com|(proxy|cgi|uwsgi|grpc)[_ ])pass$|(${referring})[-_. ]?secret$|max[-_. ]?token$`,
-  'i',
-)
+const harmless = /public|(by|com)pass$|max[-_. ]?token$/i
+/** These mostly name a server or a stored secret, but `PROXY_PASS` can be the password for a proxy. */
+const pointing = new RegExp(`(proxy|cgi|uwsgi|grpc)[_ ]pass$|(${referring})[-_. ]?secret$`, 'i')
 const doubtful = new RegExp(`^(old)?pwd$|(${referring}|tls)[-_.]?(secret|token)$`, 'i')
 /** These last words describe a secret without holding it, as in `password_file`, `token_ttl` and `secret_name`. */
 const describing = new RegExp(
@@ -64,11 +63,16 @@ const spaced = (name: string): string =>
 /** Matches `PGPASSWORD` and `token_old`. The nodes refuse these, so a new word here can stop a released program. */
 export function isCertainSecretName(whole: string): boolean {
   const name = whole.slice(-nameLengthMax)
-  return certainName.test(name) && !harmless.test(name) && !doubtful.test(name)
+  return certainName.test(name) && ![harmless, pointing, doubtful].some((one) => one.test(name))
 }
 
 /** Also matches `DB_PW`, `rootpw` and `WIFI_PSK`. Only `value` tells a shell's `PWD` from that of a database. */
 export function isSecretName(name: string, value = ''): boolean {
+  return isCertainSecretName(name) || (isSealedName(name, value) && !pointing.test(spaced(name)))
+}
+
+/** Also matches `PULL_SECRET`. `import` seals these, because a value that is sealed in vain still reaches its service. */
+export function isSealedName(name: string, value: string): boolean {
   if (isCertainSecretName(name)) return true
   const words = spaced(name)
   const isFolder = /^(old)?pwd$/.test(words) && /^([.~]{0,2}\/|[A-Z]:[\\/])/.test(value)

@@ -16,6 +16,8 @@ const certain = namesIn(
 )
 const likely = namesIn(`DB_PW dbPw rootpw olcRootPW LDAP_BINDPW pw DB_PSWD REGISTRY_PSW WIFI_PSK
   PresharedKey HASH_SALT hmac.key Pwd EXTERNAL_TOKEN DB_PW_2 DB_PW_OLD DB_PASS_RO`)
+/** Released scripts propose harmless values under such names, such as the salt of an experiment. */
+const onlyReported = namesIn('PresharedKey HASH_SALT hmac.key EXTERNAL_TOKEN')
 const harmless: Readonly<Record<string, Json>> = {
   PW_MIN_LENGTH: 1024,
   PW_BROWSER: 'chromium',
@@ -30,8 +32,6 @@ const harmless: Readonly<Record<string, Json>> = {
   UPWARD: 'always-1',
   MAX_TOKEN: 4096,
   PUBLIC_API_KEY: 'maps-12',
-  existingSecret: 'shop-db',
-  uwsgi_pass: 'app:3031',
   REQUIRE_PW: true,
   DB_PW: '${DB_PW}',
 }
@@ -78,14 +78,15 @@ await t.test('the nodes refuse only under a certain name', async (t) => {
 
 await t.test('all users agree on a secret, wherever its name stands', async (t) => {
   for (const name of [...certain, ...likely]) {
-    t.same(verdictsOn(name, secret), all(true), name)
+    const expected = { ...all(true), refused: !onlyReported.includes(name) }
+    t.same(verdictsOn(name, secret), expected, name)
     for (const value of [
       { db: { [name]: secret } },
       [{ name, value: secret }],
       `host=db\nport=1\n${name}=${secret}\n`,
       `host db\nport 1\n${name} ${secret}\n`,
     ])
-      t.same(verdictsOn('settings', value), all(true), JSON.stringify(value))
+      t.same(verdictsOn('settings', value), expected, JSON.stringify(value))
     const quoted = [
       maskSecrets(diffOf(`/prod/${name}`, secret)),
       shown({ words: wordsOf(name).split(' ') }, secret),
@@ -96,6 +97,11 @@ await t.test('all users agree on a secret, wherever its name stands', async (t) 
     t.ok(hintsAtAccess(name), name)
     t.match(credentialKindOf(wordsOf(name)), /^(password|token)$/, name)
   }
+})
+
+await t.test('only `import` takes a name that mostly points elsewhere for a secret', async (t) => {
+  for (const name of namesIn('HTTP_PROXY_PASS uwsgi_pass PULL_SECRET existingSecret'))
+    t.same(verdictsOn(name, secret), { ...all(false), sealed: true }, name)
 })
 
 await t.test('all users agree on what only resembles a secret', async (t) => {

@@ -3,7 +3,7 @@
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../../approval/index.js'
-import { isSecretName } from '../../base/secret-names.js'
+import { isSealedName } from '../../base/secret-names.js'
 import {
   isIndirect,
   isPlaceholder,
@@ -224,7 +224,7 @@ function secretsIn(
 }
 
 function isSecret(path: string, value: Scalar): boolean {
-  const isNamed = isSecretName(path.slice(path.lastIndexOf('/') + 1), String(value))
+  const isNamed = isSealedName(path.slice(path.lastIndexOf('/') + 1), String(value))
   // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4
   if (plainSecretsIn('', value).size > 0 || passwordHash.test(value)) return true

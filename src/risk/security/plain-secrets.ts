@@ -37,7 +37,7 @@ export interface PlainWrite {
   readonly value: Json
   /** True if a node's risk report names a secret in the value. It does not say which, so an active one counts too. */
   readonly isReported?: boolean
-  /** True if its author has just entered it, and can be asked. A likely name, such as `DB_PW`, is then enough. */
+  /** True if its author has just entered it, and can be asked. The short name of a password, such as `DB_PW`, is then enough. */
   readonly isEntered?: boolean
 }
 
@@ -89,8 +89,9 @@ export function checkSecrets(
         ruleMatches(rule, path) && !(rule.notSecret ?? []).some((glob) => globMatches(glob, path)),
     )
     if (binding.length === 0) continue
-    const active = secretsIn(path, activeAt(path) ?? null, isEntered)
-    const isKnown = [...secretsIn(path, value, isEntered)].every((secret) => active.has(secret))
+    const names = isEntered ? 'passwords' : 'certain'
+    const active = secretsIn(path, activeAt(path) ?? null, names)
+    const isKnown = [...secretsIn(path, value, names)].every((secret) => active.has(secret))
     if (isKnown && isReported !== true) continue
     paths.add(path)
     for (const { name } of binding) rules.add(name)
@@ -108,31 +109,34 @@ export function checkSecrets(
 const namedMax = 10
 
 export function plainSecretsIn(path: Path, value: Json): ReadonlySet<Scalar> {
-  return secretsIn(path, value, true)
+  return secretsIn(path, value, 'likely')
 }
 
-function secretsIn(path: Path, value: Json, takesLikely: boolean): ReadonlySet<Scalar> {
+function secretsIn(path: Path, value: Json, names: Scan['names']): ReadonlySet<Scalar> {
   const found = new Set<Scalar>()
   const replace = (secret: Scalar): Scalar => {
     found.add(secret)
     return secret
   }
-  replaceSecrets(path, value, { replace, takesLikely })
+  replaceSecrets(path, value, { replace, names })
   return found
 }
 
 /** Returns the value with a placeholder for each secret, so that it can be sent for a preview. */
 export function withoutPlainSecrets(path: Path, value: Json): Json {
-  return replaceSecrets(path, value, { replace: () => '<secret>', takesLikely: true })
+  return replaceSecrets(path, value, { replace: () => '<secret>', names: 'likely' })
 }
 
 interface Scan {
   readonly replace: (secret: Scalar) => Scalar
-  readonly takesLikely: boolean
+  /** Each takes more names than the one before. */
+  readonly names: 'certain' | 'passwords' | 'likely'
 }
 
-const isNamed = ({ takesLikely }: Scan, name: string, value?: string): boolean =>
-  takesLikely ? isSecretName(name, value) : isCertainSecretName(name)
+const isNamed = ({ names }: Scan, name: string, value?: string): boolean =>
+  names === 'likely' || (names === 'passwords' && mentionsPassword(name))
+    ? isSecretName(name, value)
+    : isCertainSecretName(name)
 
 function replaceSecrets(path: Path, whole: Json, scan: Scan): Json {
   const walk = (name: string, value: Json): Json => {
@@ -178,7 +182,7 @@ function inText(name: string, text: string, scan: Scan): Scalar {
     .replace(afterKeyword, inWord)
     .replace(directive, (all, start: string, key: string, word: string) =>
       // nginx passes requests on to a `host:port` with directives such as `grpc_pass`.
-      scan.takesLikely && isSecretName(key, word) && !/:[\d/]|^[\d.]+$/.test(word)
+      scan.names !== 'certain' && isNamed(scan, key, word) && !/:[\d/]|^[\d.]+$/.test(word)
         ? inWord(all, start, word)
         : all,
     )
