@@ -1,8 +1,9 @@
 /**
  * Records for which service the file agent writes a file, so that no trial or check of another service reads it.
  *
- * The mark lies beside the file, because all users and containers that see the file share only that place. It is a
- * hidden folder without any file, which programs that include a whole folder skip, as they skip a draft.
+ * The mark lies beside the file, because all users and containers that see the file share only that place. It is two
+ * hidden folders: one says that the file has a service, and the other says which. Programs that include a whole folder
+ * skip them, as they skip a draft. They are empty, so that whoever may delete the file may delete them too.
  */
 import { createHash } from 'node:crypto'
 import { mkdir, open, rmdir, constants } from 'node:fs/promises'
@@ -19,14 +20,19 @@ const digestOf = (name: string): string =>
 const markOf = (file: string): string =>
   path.join(path.dirname(file), markPrefix + digestOf(path.basename(file)))
 
+const ownerMarkOf = (file: string, service: string): string =>
+  `${markOf(file)}-${digestOf(service)}`
+
 export const isMark = (file: string): boolean => path.basename(file).startsWith(markPrefix)
 
 /** `file` must not be a link. It need not exist yet. */
 export async function markFile(file: string, service: string): Promise<void> {
-  const [mark, own] = [markOf(file), digestOf(service)]
+  const [folder, mark, own] = [path.dirname(file), markOf(file), ownerMarkOf(file, service)]
   await makePublicFolder(mark)
-  await makePublicFolder(path.join(mark, own))
-  for (const { name } of listFolder(mark)) if (name !== own) await rmdir(path.join(mark, name))
+  if (statsOf(own) !== undefined) return
+  for (const other of listFolder(folder).map(({ name }) => path.join(folder, name)))
+    if (other.startsWith(`${mark}-`)) await rmdir(other)
+  await makePublicFolder(own)
 }
 
 /** A program that descends into every folder would fail at one that the agent's umask has closed. */
@@ -40,9 +46,12 @@ async function makePublicFolder(folder: string): Promise<void> {
 
 /** Whether an agent writes this file for another service. `file` must not be a link. */
 export function isForeign(file: string, service: string): boolean {
-  const mark = markOf(file)
-  return statsOf(mark) !== undefined && statsOf(path.join(mark, digestOf(service))) === undefined
+  return statsOf(markOf(file)) !== undefined && statsOf(ownerMarkOf(file, service)) === undefined
 }
+
+/** A result may be wrong without such a file. The text names none, because a proposal could then list a folder. */
+export const withheldText =
+  'It ran without the files of other services in the folders that it uses. If the program reads one, name that file in "copy".'
 
 /** Searches the upper levels of folders that are too large to be searched whole. A depth of 0 skips their subfolders. */
 export function findForeignFiles(

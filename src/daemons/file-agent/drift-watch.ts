@@ -15,6 +15,8 @@ interface Options {
   readonly files: readonly PlannedFile[]
   readonly report: (isDrifted: boolean) => void
   readonly warn: (text: string) => void
+  /** Runs before each look at the files. */
+  readonly onTick?: () => Promise<unknown>
 }
 
 interface Reading {
@@ -49,6 +51,7 @@ export class DriftWatch {
   async run(): Promise<void> {
     const { signal } = this.#stop
     while (!signal.aborted) {
+      await this.#options.onTick?.()
       await this.check()
       await delay(checkEveryMs, undefined, { signal, ref: false }).catch(() => undefined)
     }

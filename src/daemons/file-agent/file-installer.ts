@@ -87,6 +87,8 @@ export class FileInstaller implements Installer {
     this.#drift = new DriftWatch({
       files: plan.files,
       report: (isDrifted) => this.#reporter?.setDrifted(isDrifted),
+      // `git clean` takes a mark away, and leaves an ignored file.
+      onTick: () => markPlan(plan, 'existing'),
       warn,
     })
     this.#fallback = new Fallback(plan, memory)

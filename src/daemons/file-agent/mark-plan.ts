@@ -6,7 +6,10 @@ import { statsOf } from '../host-files.js'
 import type { Plan } from './read-plan.js'
 
 /** Returns warnings. A missing mark must not keep a service from its files. */
-export async function markPlan({ service, files, release, memory }: Plan): Promise<string[]> {
+export async function markPlan(
+  { service, files, release, memory }: Plan,
+  which: 'all' | 'existing' = 'all',
+): Promise<string[]> {
   // No other system runs trials or confines checks.
   if (process.platform !== 'linux') return []
   const warnings: string[] = []
@@ -14,7 +17,7 @@ export async function markPlan({ service, files, release, memory }: Plan): Promi
     if (file === undefined) continue
     const target = await followLinks(file).catch(() => file)
     const stats = statsOf(target)
-    if (stats?.isFile() === false) continue
+    if (stats === undefined ? which === 'existing' : !stats.isFile()) continue
     await markFile(target, service).catch((thrown: unknown) => {
       if (stats === undefined || (stats.mode & 0o004) === 0) return
       warnings.push(

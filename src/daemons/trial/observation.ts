@@ -30,6 +30,8 @@ export interface Observation {
   /** Only the last one can have a failure. */
   readonly steps: readonly Step[]
   readonly replies: readonly Reply[]
+  /** Set if the values name a folder that holds files of other services. */
+  readonly lacksForeignFiles?: boolean
 }
 
 export const failedStep = ({ steps }: Observation): (Step & { failure: Failure }) | undefined =>

@@ -62,7 +62,7 @@ export function observerOf(
       const variables = { ...tried.variables, HOME: '/tmp', TMPDIR: '/tmp' }
       const seen = await new Steps(sandbox, { program, variables, logs, signal, waiting }).run(last)
       signal.throwIfAborted()
-      return { ...seen, standIns }
+      return { ...seen, standIns, lacksForeignFiles: foreign.length > 0 }
     } finally {
       await sandbox.close()
     }

@@ -4,6 +4,7 @@ import type { CheckOutcome } from '../../approval/index.js'
 import type { ReportedFinding } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 import { cleanLines, shortened } from '../file-agent/index.js'
+import { withheldText } from '../file-marks.js'
 import { locate } from './locate.js'
 import { explainingLines, isWarning, newLines, withoutPreamble } from './messages.js'
 import { failedStep, type Failure, type Observation, type Step } from './observation.js'
@@ -47,7 +48,10 @@ const missingFileNote = {
 
 export function verdictOn(comparison: Comparison): Verdict {
   const failed = failedStep(comparison.proposed)
-  return failed === undefined ? verdictOnStart(comparison) : verdictOnFailure(comparison, failed)
+  const verdict =
+    failed === undefined ? verdictOnStart(comparison) : verdictOnFailure(comparison, failed)
+  if (comparison.proposed.lacksForeignFiles !== true) return verdict
+  return { ...verdict, findings: [...verdict.findings, { level: 'note', message: withheldText }] }
 }
 
 function verdictOnStart(comparison: Comparison): Verdict {

@@ -86,7 +86,9 @@ await t.test('a proposal reads no file of another service', withBubblewrap, asyn
   await writeFile(at('common/rates'), 'nineteen')
   await markFile(at('common/rates'), 'payroll')
   const value = `grep -qs nineteen common/rates ${at('common/rates')}`
-  t.has(await check(obeying, value, { copy: ['common'] }), { outcome: 'fail' })
+  const withheld = await check(obeying, value, { copy: ['common'] })
+  t.has(withheld, { outcome: 'fail' })
+  t.match(JSON.stringify(withheld), 'ran without the files of other services')
   t.has(await check(obeying, value, { copy: ['common/rates'] }), { outcome: 'pass' })
 })
 

@@ -6,6 +6,8 @@ import { badInput } from '../../../base/failures.js'
 import type { OpenedRevision } from '../../../client/index.js'
 import type { ReportedFinding } from '../../../client/review/index.js'
 import type { Json } from '../../../signing/index.js'
+import { findNamedForeignFiles, withheldText } from '../../file-marks.js'
+import { realPathOf } from '../../host-files.js'
 import { hasMadeUpWord } from '../../made-up/index.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
 import { chooseResults, publishResult } from './findings.js'
@@ -221,12 +223,16 @@ async function checkRendered(
   { launch, change, named, rendered, values }: Attempt,
 ): Promise<CheckOutcome> {
   const { program, parameters } = plan.check
+  const texts = rendered.contents.map((content) => Buffer.from(content).toString())
+  const lacking = findNamedForeignFiles(plan.service, texts).filter((file) =>
+    isWithheld(plan, file),
+  )
   const ran = await inFolder(
     plan.check,
     rendered.contents,
     async (folder) => {
       const given = { ...variablesFor(variables, folder), ...named }
-      const withheld = findWithheldFiles(plan, rendered.contents)
+      const withheld = [...new Set([...findWithheldFiles(plan), ...lacking.map(realPathOf)])]
       const run = await launch({ folder, variables: given, withheld, signal })
       const results = readSarif(run.stdout ?? '', folder)
       const total = run.ending === 'trouble' ? 0 : (results?.length ?? 0)
@@ -248,10 +254,15 @@ async function checkRendered(
           (await namesOutsideFile(plain, folder, [program, ...parameters])),
       }
     },
-    (file) => isWithheld(plan, file),
+    (file) => {
+      const isLeftOut = isWithheld(plan, file)
+      if (isLeftOut) lacking.push(file)
+      return isLeftOut
+    },
   )
+  const caveat = lacking.length === 0 ? '' : `${withheldText} `
   const { ending, how, output, hasKey, hasFile, chosen, total, isUnreadable } = ran
-  const said = `${path.basename(program)} ${how}${isUnreadable ? ', and its output is not SARIF 2.1.0 of at most 8 MiB' : ''}`
+  const said = `${caveat}${path.basename(program)} ${how}${isUnreadable ? ', and its output is not SARIF 2.1.0 of at most 8 MiB' : ''}`
   const isConfidential = rendered.hasSecrets || hasKey || hasFile
   const passed = ending === 'passed'
   if (passed && total === 0) return { passed, text: `${said}.`, output: [], isConfidential }

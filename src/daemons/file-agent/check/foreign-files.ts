@@ -1,6 +1,6 @@
 /** Finds the files of other services that a check must not read. It sees the whole machine, which is too large to search. */
 import path from 'node:path'
-import { findForeignFiles, findNamedForeignFiles, isForeign } from '../../file-marks.js'
+import { findForeignFiles, isForeign } from '../../file-marks.js'
 import { realPathOf } from '../../host-files.js'
 import type { CheckPlan } from '../read-plan.js'
 
@@ -13,15 +13,12 @@ export function isWithheld({ service, check }: CheckPlan, file: string): boolean
   return isForeign(real, service) && !check.copies.map(realPathOf).includes(real)
 }
 
-export function findWithheldFiles(plan: CheckPlan, contents: readonly Uint8Array[]): string[] {
+export function findWithheldFiles(plan: CheckPlan): string[] {
   const { service, files, memory, check } = plan
   const ownFolders = [memory, check.program, ...check.parameters, ...files.map(({ to }) => to)]
     .filter((file) => path.isAbsolute(file))
     .map((file) => path.dirname(file))
-  const texts = contents.map((content) => Buffer.from(content).toString())
-  const found = new Set([
-    ...findForeignFiles(service, [...usualFolders, ...ownFolders], depthMax),
-    ...findNamedForeignFiles(service, texts),
-  ])
-  return [...found].filter((file) => isWithheld(plan, file))
+  return findForeignFiles(service, [...usualFolders, ...ownFolders], depthMax).filter((file) =>
+    isWithheld(plan, file),
+  )
 }
