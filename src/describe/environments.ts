@@ -51,7 +51,7 @@ export class Environments {
     return (
       one.rest === two.rest &&
       one.environment !== two.environment &&
-      [one, two].some(({ environment }) => this.#names.has(environment))
+      [one, two].every(({ environment }) => this.#names.has(environment))
     )
   }
 

@@ -169,7 +169,7 @@ export async function decide(
     : await selectNamed(selector, asked, ids, options.code ?? [])
   const read = selection.changes
   if (read.length === 0) {
-    reportDecisions(session, asked, [], selection.leftOut)
+    reportDecisions(session, asked, [], { skipped: selection.leftOut })
     session.output.note(
       `No routine change waits for the approval of ${author.person}.`,
       selection.notes,
@@ -220,8 +220,12 @@ export async function decide(
     else outcomes.push({ found, result })
   }
   const [only] = outcomes
-  if (only === undefined || read.length > 1 || options.all)
-    reportDecisions(session, word, outcomes, selection.leftOut, active)
+  if (only === undefined || read.length > 1 || selection.leftOut !== undefined)
+    reportDecisions(session, word, outcomes, {
+      skipped: selection.leftOut,
+      active,
+      all: options.all,
+    })
   else if (only.result instanceof CountersignError) throw only.result
   else await reportOne(decider, only.found, only.result)
   return [...outcomes.map(({ found }) => found), ...active].map(({ change: { changeId } }) => ({

@@ -135,13 +135,19 @@ export interface Outcome {
   readonly result: SubmitResult | CountersignError
 }
 
+interface Circumstances {
+  readonly skipped: readonly Skipped<OpenChange>[] | undefined
+  readonly active?: readonly OpenChange[]
+  /** The option `--all`. */
+  readonly all?: true | undefined
+}
+
 /** If any decision failed, throws with the code of the first failure. */
 export function reportDecisions(
   { output }: Session,
   word: DecisionWord,
   outcomes: readonly Outcome[],
-  skipped?: readonly Skipped<OpenChange>[],
-  active: readonly OpenChange[] = [],
+  { skipped, active = [], all }: Circumstances,
 ): void {
   output.note(
     active.map((one) => `Change ${nameOf(one)} is active already, and needs no further approval.`),
@@ -170,7 +176,7 @@ export function reportDecisions(
       .map(({ found }) => shortId(found.change.changeId))
     if (word === 'approve' && open.length > 0) {
       output.note(
-        `Ask the next approver to run: countersign approve ${skipped === undefined ? open.join(' ') : '--all'}`,
+        `Ask the next approver to run: countersign approve ${all ? '--all' : open.join(' ')}`,
       )
     }
     return

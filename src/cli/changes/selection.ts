@@ -86,7 +86,16 @@ export async function selectNamed(
       : unprovenLines(session, unsigned, word)
   // A waiting job withdraws the second change once the first is closed, so the second is stopped first.
   const changes = chosen.flatMap((group) => (word === 'approve' ? group : group.toReversed()))
-  return { changes, isGathered: changes.every(isSignable), notes, warnings }
+  const why = 'It is linked to a named change, but is not proven to do the same.'
+  const leftOut = codes.length === 0 &&
+    unsigned.length > 0 && [{ group: unsigned, why, isApprovable: true }]
+  return {
+    changes,
+    isGathered: changes.every(isSignable),
+    notes,
+    warnings,
+    ...(leftOut && { leftOut }),
+  }
 }
 
 /** Each is read, verified and shown whole. */

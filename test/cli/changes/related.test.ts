@@ -99,6 +99,7 @@ const families: readonly { first: Draft; same?: Draft; others: readonly Draft[] 
       { ops: [put('/prod/till/size', 500)] },
       { ops: [put('/prod/till/limit', 5)] },
       { ops: [put('/prod/mail/size', 5)] },
+      { ops: [put('/mail/till/size', 5)] },
       { ops: [put('/staging/mail/size', 5)] },
       { ops: [size, put('/prod/till/url', 'elsewhere')] },
       { ops: [size], lasts: '1h' },
@@ -271,7 +272,8 @@ for (const command of ['retire till', 'rename till desk']) {
       const ids = await proposeParts(command)
       await revise(ids.at(at)!, edit)
       t.strictSame(await signedBy(`approve ${ids[0]!} --yes`), ids.slice(0, 1))
-      const { stderr } = await as('carol', `approve ${ids[0]!} --yes --json`)
+      const { stderr, json } = await as('carol', `approve ${ids[0]!} --yes --json`)
+      t.match(json.result, { changes: { length: 1 }, leftOut: { length: ids.length - 1 } })
       const [, advice = ''] = /countersign (approve [0-9a-f ]+)/.exec(stderr) ?? []
       t.strictSame(await signedBy(advice.trim()), ids.slice(1), 'the advice names the rest')
     })
