@@ -68,7 +68,7 @@ await t.test('it lists the packages in the program and in the page, and no other
 
 await t.test('`dependencies` names the bundled packages that our code imports', (t) => {
   const manifest = JSON.parse(readRepositoryFile('package.json')) as Readonly<
-    Record<'dependencies' | 'devDependencies', object>
+    Record<'dependencies' | 'devDependencies' | 'bundleDependencies', object>
   >
   const bundled = new Set(components.map(({ name }) => name))
   const specifier = /\b(?:from |import |import\(|require\()'((?:@[\w-]+\/)?\w[\w.-]*)['/]/g
@@ -79,6 +79,7 @@ await t.test('`dependencies` names the bundled packages that our code imports', 
   const shipped = (names: readonly string[]): string[] =>
     [...new Set(names)].filter((name) => bundled.has(name)).sort()
   t.same(Object.keys(manifest.dependencies).sort(), shipped(imported))
+  t.same(manifest.bundleDependencies, Object.keys(manifest.dependencies))
   t.same(shipped(Object.keys(manifest.devDependencies)), [])
   t.end()
 })

@@ -16,7 +16,7 @@ const real = (name: string): string => readRepositoryFile(`scripts/build/${name}
 const own = JSON.parse(readRepositoryFile('package.json')) as {
   readonly scripts: Readonly<Record<'prepare' | 'postpack', string>>
   readonly dependencies: { readonly level: string }
-  readonly bundleDependencies: boolean
+  readonly bundleDependencies: readonly string[]
 }
 
 const root = t.testdir({
@@ -33,7 +33,7 @@ const root = t.testdir({
       scripts: { prepare: own.scripts.prepare, postpack: own.scripts.postpack },
       // It brings an install script, which fails if npm has lost the folder of its package.
       dependencies: { level: own.dependencies.level },
-      bundleDependencies: own.bundleDependencies,
+      bundleDependencies: own.bundleDependencies.filter((name) => name === 'level'),
       devDependencies: { esbuild: 'file:tool' },
     }),
     tool: { 'package.json': '{ "name": "esbuild", "version": "1.0.0" }' },
