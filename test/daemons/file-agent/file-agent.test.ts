@@ -6,6 +6,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { homedir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { decodeReport, type UnitReport } from '../../../src/approval/index.js'
 import type { CountersignClient, WatchEvent } from '../../../src/client/index.js'
@@ -104,11 +105,7 @@ await t.test(
     for (const name of ['real.conf', 'shop.yaml.memory'])
       t.same([isForeign(at(name), 'cart'), isForeign(at(name), 'shop')], [true, false], name)
     for (const mark of (await readdir(folder)).filter(isMark)) {
-      const inside = await readdir(at(mark), { recursive: true, withFileTypes: true })
-      t.ok(
-        inside.every((one) => one.isDirectory()),
-        'a mark has no file that a program could include',
-      )
+      t.same(await readdir(at(mark)), [], 'a mark has nothing that a program could include')
     }
   },
 )
@@ -455,6 +452,25 @@ await t.test('with a key it reports a refusal, its end, and that it has left', a
   t.match(reports.at(-1), { ...last, problem: undefined })
   t.same(await calls(), ['a = 1\n', 'a = 2\n', 'a = bad\n', 'a = 2\n', 'a = 3\n'])
 })
+
+await t.test(
+  'a running agent restores a mark that was deleted',
+  { skip: process.platform !== 'linux' && 'needs Linux' },
+  async (t) => {
+    const { agent, at, folder } = await shop(t)
+    const { client, until } = hearing(standing(1))
+    async function* watch(): AsyncGenerator<WatchEvent, void> {
+      yield { kind: 'started', revision, address: '' }
+      yield* [batchOf(2), { kind: 'progress', revision }]
+      await until((last) => last.revision === revision)
+      for (const mark of (await readdir(folder)).filter(isMark))
+        await rm(at(mark), { recursive: true })
+      while (!isForeign(at('a.conf'), 'cart')) await delay(50)
+    }
+    const ran = await agent({ ...client, watch }, '--as', 'alice', '--unit', 'shop-1')
+    t.same([ran.exit, isForeign(at('a.conf'), 'cart')], [0, true], ran.stderr)
+  },
+)
 
 await t.test('new files count once the service is healthy, and a fix does not wait', async (t) => {
   let failedChecks = 0
