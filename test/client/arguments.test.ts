@@ -74,7 +74,7 @@ const calls = {
   sign: [message, signer],
   signAsync: [message, signer, { forPreview: true }],
   signForPreview: [message, signer],
-} satisfies Partial<Record<keyof typeof library, readonly unknown[]>>
+} satisfies Partial<Record<Exclude<keyof typeof library, 'valueOf'>, readonly unknown[]>>
 
 type Name = keyof typeof calls
 
@@ -117,6 +117,10 @@ await t.test('a request needs only its writes, and a title or a reason', async (
   t.equal(message.body.title, 'One')
   t.equal(message.body.asserts, undefined)
   await t.resolves(call('composeProposal', emptyCluster, { ops, title: 'One', asserts: null }, who))
+})
+
+await t.test('digits in a string count as a number', async (t) => {
+  await t.resolves(call('connect', { ...local, deadlineMs: '5000' }))
 })
 
 await t.test('the error names the mistake', async (t) => {

@@ -27,9 +27,15 @@ export function formOf(wanted: string, fits: (value: unknown) => boolean): Form 
 }
 
 export const string = formOf('a string', (value) => typeof value === 'string')
-export const number = formOf('a number', (value) => typeof value === 'number')
 export const callable = formOf('a function', (value) => typeof value === 'function')
 export const bytes = formOf('a Uint8Array', (value) => ArrayBuffer.isView(value))
+
+/** Released programs pass digits from an environment variable. */
+export const number: Form = (value, at) => {
+  if (typeof value === 'number') return value
+  if (typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)) return Number(value)
+  throw wrongType(value, at, 'a number')
+}
 
 export function oneOf(...words: readonly string[]): Form {
   return formOf(`one of ${words.join(', ')}`, (value) => words.some((word) => word === value))
