@@ -47,7 +47,7 @@ await t.test('a file that hangs, crashes or fails takes no other file with it', 
   const timers = t.capture(globalThis, 'setTimeout', setTimeout)
   const reachLimit = (): void => {
     const [fire] = timers.args().find(([, ms]) => ms === limitMs)!
-    fire()
+    if (typeof fire === 'function') Reflect.apply(fire, undefined, [])
   }
   const start = (files: readonly string[]) => {
     const env = { TEST_FILES: JSON.stringify(files), TAP_TIMEOUT: '600' }

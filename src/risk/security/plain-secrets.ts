@@ -52,7 +52,7 @@ export function plainWritesOf(
   decode: typeof decodeDetached = decodeDetached,
 ): readonly PlainWrite[] {
   const parts = new Map(detached.map((bytes) => [detachedDigest(bytes), bytes]))
-  const planned = rollback !== undefined && 'ops' in rollback ? (rollback.ops ?? []) : []
+  const planned = rollback?.ops ?? []
   const partOf = (digest = ''): Json | undefined => {
     const bytes = parts.get(digest)
     const part = bytes && decode(bytes)

@@ -62,8 +62,17 @@ await t.test('settings are those that programs and approved values name', { skip
   const etc = folderWith(
     t,
     filesOf([
-      ...['localtime', 'shop/a', 'proxyd/a', 'proxy/main', 'sites/a.conf', 'apps/shop'],
-      ...['payroll/rates', 'payroll.conf', 'sites/other', 'apps/payroll', 'closed/a'],
+      'localtime',
+      'shop/a',
+      'proxyd/a',
+      'proxy/main',
+      'sites/a.conf',
+      'apps/shop',
+      'payroll/rates',
+      'payroll.conf',
+      'sites/other',
+      'apps/payroll',
+      'closed/a',
     ]),
   )
   chmodSync(`${etc}/closed`, 0o700)
