@@ -1,3 +1,4 @@
+// @integration
 /** Two processes with the certificate, the id and the incarnation of one node. */
 import t, { type Test } from 'tap'
 import { OwnRun } from '../../../src/node/transport/one-identity.js'

@@ -1,3 +1,4 @@
+// @integration
 /** How a restored cluster reaches a node that does not know it any more. */
 import t from 'tap'
 import { showRestore } from '../../../src/node/transport/index.js'

@@ -1,3 +1,4 @@
+// @integration
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { term } from '../../../src/raft/index.js'
