@@ -3,7 +3,7 @@
  *
  * The mark lies beside the file, because all users and containers that see the file share only that place. It is two
  * hidden folders: one says that the file has a service, and the other says which. Programs that include a whole folder
- * skip them, as they skip a draft. They are empty, so that whoever may delete the file may delete them too.
+ * skip them, as they skip a draft. They are empty, so that anybody who may delete the file may delete them too.
  */
 import { createHash } from 'node:crypto'
 import { mkdir, open, rmdir, constants } from 'node:fs/promises'
