@@ -170,7 +170,10 @@ export function reportDecisions(
         ],
   )
   if (first === undefined) {
-    output.result({ changes, ...definedFields({ leftOut, alreadyActive }) }, () => lines)
+    // A script that has named one change looks for its fields at the top.
+    const isOne = all === undefined && skipped !== undefined && changes.length === 1
+    const only = isOne ? changes[0] : undefined
+    output.result({ ...only, changes, ...definedFields({ leftOut, alreadyActive }) }, () => lines)
     const open = outcomes
       .filter(({ result }) => 'state' in result && result.state === 'OPEN')
       .map(({ found }) => shortId(found.change.changeId))

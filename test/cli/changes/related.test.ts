@@ -273,6 +273,7 @@ for (const command of ['retire till', 'rename till desk']) {
       await revise(ids.at(at)!, edit)
       t.strictSame(await signedBy(`approve ${ids[0]!} --yes`), ids.slice(0, 1))
       const { stderr, json } = await as('carol', `approve ${ids[0]!} --yes --json`)
+      t.match(json.result, { changeId: ids[0] })
       t.match(json.result, { changes: { length: 1 }, leftOut: { length: ids.length - 1 } })
       const [, advice = ''] = /countersign (approve [0-9a-f ]+)/.exec(stderr) ?? []
       t.strictSame(await signedBy(advice.trim()), ids.slice(1), 'the advice names the rest')
