@@ -54,11 +54,17 @@ const layers = {
   },
   client: {
     types: ['raft', 'state-machine', 'queries', 'storage'],
-    npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption', 'diff', '@openfeature/server-sdk'],
+    npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption', 'diff'],
+    node: 'any',
+  },
+  unit: { types: ['raft', 'state-machine', 'queries', 'storage'], node: ['crypto', 'timers'] },
+  library: {
+    types: ['raft', 'state-machine', 'queries', 'storage'],
+    npm: ['@openfeature/server-sdk'],
     node: 'any',
   },
   node: {
-    types: ['storage', 'client'],
+    types: ['storage', 'client', 'unit', 'library'],
     npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'],
     node: 'any',
   },
@@ -122,14 +128,11 @@ const inner = [
   'signing/ssh',
   'audit/receipt',
   'kubernetes/comparison',
-  'client/config',
   'client/deployments',
-  'client/openfeature',
   'client/review',
   'client/evidence',
   'client/follow',
   'client/invitations',
-  'client/unit',
   'node/config',
   'node/transport',
   'node/tracing',
@@ -146,13 +149,13 @@ const inner = [
 
 const innerDoors = [
   // Our own readers share these. In the client's index, they would be exports of the package for good.
-  '^src/client/(delivery|held-sealed|joined-folder|read-token|secret-opener)\\.ts$',
+  '^src/client/(delivery|held-sealed|joined-folder|proofs|read-token|secret-opener)\\.ts$',
   // Every command reads the learned nodes. Through the index it would load all that a reader needs.
   '^src/client/follow/kept-nodes\\.ts$',
   // Commands and nodes load this file on demand. Through the index they would load all that composes a change.
   '^src/client/client\\.ts$',
   // `exec` needs more of the library than the package exports through the index.
-  '^src/client/config/open-config\\.ts$',
+  '^src/library/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
   '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
@@ -198,7 +201,7 @@ const bundled = [
 ]
 
 /** What services import; package.json names them. */
-const packaged = ['^src/client/(config|openfeature)/']
+const packaged = ['^src/library/']
 
 /** Written by pbjs as `import Long = require("long")`, and never loaded. */
 const generatedLong = '^src/wire/generated/'
@@ -315,15 +318,15 @@ const rulesForAll = [
   {
     name: 'library-stays-small',
     comment: "The library that services install must not depend on the operators' tools.",
-    from: { path: '^src/(client|web|node|server)/', pathNot: inClientTools },
+    from: { path: '^src/(client|unit|library|web|node|server)/', pathNot: inClientTools },
     to: { path: [inClientTools, '^src/formats/'], pathNot: settingsTree },
   },
   {
     name: 'cli-installs-nothing',
     comment:
-      'What a unit runs with is decided in client/config/ and daemons/. A command prints their events.',
+      'What a unit runs with is decided in unit/. A command prints the events of daemons/.',
     from: { path: '^src/cli/' },
-    to: { path: '^src/client/unit/' },
+    to: { path: '^src/unit/' },
   },
   {
     name: 'cluster-folders',
@@ -333,7 +336,7 @@ const rulesForAll = [
       path: '^(src|test)/',
       // signing, audit: the demos forge approvals and logs, which the client must not offer.
       pathNot: [
-        '^src/(client|client/config|node/config|signing|audit)/index\\.ts$',
+        '^src/(client|library|node/config|signing|audit)/index\\.ts$',
         '^src/signing/key-file\\.ts$',
         // Who runs a node that is in the way.
         '^src/storage/lock-holder\\.ts$',

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import http from 'node:http'
 import { splitAddress } from '../../src/base/address.js'
-import { openConfig, type Config } from '../../src/client/config/index.js'
+import { openConfig, type Config } from '../../src/library/index.js'
 import { readClusterDirectory } from '../../src/client/index.js'
 import { FaultProxy } from '../harness/fault-proxy.js'
 import type { UnitPlan } from './fleet.js'

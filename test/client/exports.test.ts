@@ -1,8 +1,8 @@
 /** Programs import these names, so none may go or be renamed. A new export is added here. */
 import t from 'tap'
-import * as config from '../../src/client/config/index.js'
+import * as config from '../../src/library/index.js'
 import * as client from '../../src/client/index.js'
-import * as openfeature from '../../src/client/openfeature/index.js'
+import * as openfeature from '../../src/library/openfeature/index.js'
 
 const clientNames = `CountersignError
   composeAck composeAction composeCheck composeComment composeDecision composeProposal composePropose

@@ -1,7 +1,7 @@
 // @integration
 /** What saves a distant reader round trips at its start. */
 import t from 'tap'
-import { openConfig } from '../../src/client/config/index.js'
+import { openConfig } from '../../src/library/index.js'
 import { LeaderSearch } from '../../src/client/leader.js'
 import { configMethods } from '../../src/wire/index.js'
 import { upstream } from '../daemons/edge/upstream.js'

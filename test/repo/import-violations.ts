@@ -98,7 +98,7 @@ const rulesForAll: readonly Violation[] = [
   {
     rule: 'cli-installs-nothing',
     file: 'src/cli/installer.ts',
-    content: value('../client/unit/index.js'),
+    content: value('../unit/index.js'),
   },
   {
     rule: 'inner-door',
@@ -142,12 +142,12 @@ const rulesForAll: readonly Violation[] = [
   },
   {
     rule: 'library-stays-small',
-    file: 'src/client/config/large.ts',
+    file: 'src/client/follow/large.ts',
     content: value('../import/index.js'),
   },
   {
     rule: 'library-stays-small',
-    file: 'src/client/unit/gated.ts',
+    file: 'src/client/follow/gated.ts',
     content: value('../gate/index.js'),
   },
   {
@@ -223,7 +223,7 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
   'src/client/gate/index.ts': 'export const used = 1\n',
-  'src/client/unit/index.ts': 'export const used = 1\n',
+  'src/unit/index.ts': 'export const used = 1\n',
   'src/client/import/index.ts': 'export const used = 1\n',
   'src/daemons/edge/replica.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',

@@ -6,7 +6,7 @@ import type { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { runProgram } from '../../cluster/harness/program.js'
 import { run } from '../../cluster/outages/shop-cluster.js'
 import { People } from '../../cluster/harness/people.js'
-import { openConfig, type ConfigOptions } from '../../src/client/config/index.js'
+import { openConfig, type ConfigOptions } from '../../src/library/index.js'
 
 export const password = 'kT9vq2LmX4wz8Rb1'
 

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import path from 'node:path'
-import { openConfig, type Config } from '../../../src/client/config/index.js'
+import { openConfig, type Config } from '../../../src/library/index.js'
 import type { Json } from '../../../src/signing/index.js'
 import { Narrator } from '../../harness/narrator.js'
 import type { ProcessCluster } from '../../harness/process-cluster.js'

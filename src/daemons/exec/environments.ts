@@ -1,7 +1,7 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
 import { badInput } from '../../base/failures.js'
 import { SecretOpener } from '../../client/secret-opener.js'
-import { isUnset } from '../../client/unit/index.js'
+import { isUnset } from '../../unit/index.js'
 import { deliver, type Environment } from '../../formats/settings/deliver.js'
 import type { Json } from '../../signing/index.js'
 

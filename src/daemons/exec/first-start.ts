@@ -3,7 +3,7 @@
  * get a part of its first values. What the nodes answer here can only delay the start, and not for long.
  */
 import { isLayoutPath } from '../../approval/index.js'
-import type { Unit } from '../../client/config/open-config.js'
+import type { Unit } from '../../library/open-config.js'
 
 /** Time for staged new values to reach a first start. Exceeded: it starts without them. See docs/limits.md#exec. */
 export const selectionWaitMsMax = 15_000

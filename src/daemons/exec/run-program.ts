@@ -2,7 +2,7 @@
 import type { CountersignError } from '../../base/errors.js'
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
-import { openUnit, type UnitOptions } from '../../client/config/open-config.js'
+import { openUnit, type UnitOptions } from '../../library/open-config.js'
 import { freshText } from '../../client/follow/index.js'
 import { Bystanders } from './bystanders.js'
 import { Environments, type EnvironmentOptions } from './environments.js'

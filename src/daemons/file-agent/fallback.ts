@@ -1,6 +1,6 @@
 /** Finds what the agent may go back to: the values of the files in place, without those that were rolled back. */
 import { isAtOrBelow } from '../../approval/index.js'
-import { PastWrites, type Edits, type PastSource } from '../../client/unit/index.js'
+import { PastWrites, type Edits, type PastSource } from '../../unit/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Configuration, Memory } from './memory.js'
 import type { Plan } from './read-plan.js'

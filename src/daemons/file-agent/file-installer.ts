@@ -14,7 +14,7 @@ import {
   type Reporter,
   type Service,
   type ValuesView,
-} from '../../client/unit/index.js'
+} from '../../unit/index.js'
 import { textsIn, Undeliverable } from '../../formats/settings/deliver.js'
 import { askHealth } from '../health.js'
 import { runCommand } from '../run-command.js'

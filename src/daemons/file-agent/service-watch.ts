@@ -1,5 +1,5 @@
 /** Says which revision the agent's service runs with. New files count only once it is healthy with them. */
-import type { DatedProblem } from '../../client/unit/index.js'
+import type { DatedProblem } from '../../unit/index.js'
 import { Health } from '../health.js'
 
 interface Options {

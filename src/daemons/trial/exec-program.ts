@@ -1,6 +1,6 @@
 /** The trial of a program under `exec`. */
 import { badInput } from '../../base/failures.js'
-import { isUnset } from '../../client/unit/index.js'
+import { isUnset } from '../../unit/index.js'
 import { deliver } from '../../formats/settings/deliver.js'
 import { programIdOf, trialMemoryBytes, trialStartMs, type TriedProgram } from './program.js'
 import { inheritedStandIns } from './stand-ins/index.js'

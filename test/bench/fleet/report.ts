@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import type * as Library from '../../../src/client/config/index.js'
+import type * as Library from '../../../src/library/index.js'
 import {
   composeDecision,
   composePropose,

@@ -3,7 +3,7 @@
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { openConfig, type Config } from '../../../src/client/config/index.js'
+import { openConfig, type Config } from '../../../src/library/index.js'
 import { connect } from '../../../src/client/index.js'
 import { skippedPathsMax, Skips } from '../../../src/client/skips.js'
 import { EdgeStore } from '../../../src/storage/index.js'

@@ -6,7 +6,7 @@ import t from 'tap'
 import { localHost, reservePort } from '../../../cluster/harness/ports.js'
 import { runProgram } from '../../../cluster/harness/program.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { openConfig } from '../../../src/client/config/index.js'
+import { openConfig } from '../../../src/library/index.js'
 import { openSnapshotStore, systemDisk } from '../../../src/storage/index.js'
 
 const patient = ['--timeout', '60s']

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { programPath } from '../../../cluster/harness/program.js'
-import { openConfig } from '../../../src/client/config/index.js'
+import { openConfig } from '../../../src/library/index.js'
 import { run } from '../../cli/terminal.js'
 
 const workingDirectory = t.testdir()

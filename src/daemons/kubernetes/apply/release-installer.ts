@@ -1,7 +1,7 @@
 /** Gives each release of a target to Kubernetes, ends the work on the one before, and reports the outcome. */
 import { CountersignError } from '../../../base/errors.js'
 import type { SettledEvent } from '../../../client/follow/index.js'
-import type { Reporter } from '../../../client/unit/index.js'
+import type { Reporter } from '../../../unit/index.js'
 import { canonicalText } from '../../../signing/index.js'
 import {
   createReporter,

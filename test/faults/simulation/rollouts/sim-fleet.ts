@@ -1,6 +1,6 @@
 /** Programs under a supervisor, which starts them again, deploys and scales. They report as `exec` does. */
 import { withTurn, type UnitReport } from '../../../../src/approval/index.js'
-import type { TurnTaker } from '../../../../src/client/unit/turn-taker.js'
+import type { TurnTaker } from '../../../../src/unit/turn-taker.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimLink } from './sim-link.js'
 import { everyMs } from './sim-units.js'

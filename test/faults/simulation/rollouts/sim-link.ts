@@ -1,6 +1,6 @@
 /** What connects the units of a simulated fleet with the cluster: their reports, and the real code with which they take turns. */
 import type { UnitReport } from '../../../../src/approval/index.js'
-import { TurnTaker } from '../../../../src/client/unit/turn-taker.js'
+import { TurnTaker } from '../../../../src/unit/turn-taker.js'
 import type { SimCluster } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'
 import { everyMs } from './sim-units.js'

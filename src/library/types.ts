@@ -1,0 +1,103 @@
+/** The options of `openConfig`, and what `exec` gets beyond a service's configuration. */
+import type { Reader, ReadMode, UnitProblem } from '../approval/index.js'
+import type { Adoption } from '../incidents/index.js'
+import type { EntryView } from '../queries/index.js'
+import type { Upstreams } from '../client/follow/index.js'
+import type { TrustOptions } from '../client/index.js'
+import type { TurnTaker } from '../unit/index.js'
+import type { HeldConfig, ConfigValues } from './config.js'
+import type { ReportOptions } from './unit-options.js'
+
+/** Where the configuration is served: nodes, edges, or both. */
+export interface ClusterPlace {
+  /** `host:port` of their client ports. */
+  readonly addresses: readonly string[]
+  /**
+   * The cluster's CA as PEM, or a function that returns it for each new connection. Without it there is no TLS, which
+   * is allowed for loopback addresses only.
+   */
+  readonly ca?: Uint8Array | string | (() => Uint8Array | string)
+}
+
+export interface ConfigOptions {
+  /** A folder with `cluster.json`, `genesis.json` and `ca.pem`, as `countersign init` writes them; or addresses. */
+  readonly cluster: string | ClusterPlace
+  /**
+   * The `host:port` through which every node is reached, such as a load balancer or a forwarded port. It must lead to a
+   * node that has `tunnel` set. Each node is still verified by its own address.
+   */
+  readonly via?: string | undefined
+  /**
+   * If set, every value is verified against its receipt, so no node or edge has to be trusted. Default: the
+   * `genesis.json` of the folder. With addresses and no `trust`, values are not verified.
+   */
+  readonly trust?: TrustOptions
+  /** The prefix that the service reads, such as `/prod/payments/`. Default: everything. */
+  readonly prefix?: string
+  /** The name of the service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
+  readonly service?: string
+  /** The process, for staged rollouts: `{ unit: 'payments-7' }`. Default: the service as a whole. */
+  readonly reader?: Reader
+  /**
+   * A folder in which this service caches its last good values. It starts from them if no node or edge answers. Default:
+   * `cache/SERVICE` in the cluster folder, if the service has joined there.
+   */
+  readonly cacheDir?: string
+  /** The text of the service's identity file (docs/sealed-values.md). `secret` needs it. */
+  readonly identity?: string
+  /** How long the cluster may take to answer at the start. Default 5 000 ms. */
+  readonly startWithinMs?: number
+  /**
+   * Checks new values before the service gets them. If it throws or rejects, the service keeps its last good values.
+   * It may be called several times for one change, and must not change anything.
+   */
+  readonly validate?: (candidate: ConfigValues) => unknown
+  /**
+   * Tells the cluster what this unit has applied or refused (docs/unit-reports.md). It needs `reader` or `service`. `true`
+   * reports without a key, which only an edge on the same machine accepts.
+   */
+  readonly report?: boolean | ReportOptions
+  /** Asked at each heartbeat of `report`. If it throws, rejects or takes too long, the unit is reported as failing. */
+  readonly health?: () => unknown
+  /**
+   * If the cluster is lost within this time after a change, and stays so for as long again, the service goes back to
+   * the values before that change. It needs `trust`, or a folder as `cluster`. Default: never.
+   */
+  readonly revertAfterMs?: number
+}
+
+export interface UnitOptions extends Omit<ConfigOptions, 'validate' | 'cluster'> {
+  /** Upstreams are started here, and stopped by the caller. */
+  readonly cluster: ConfigOptions['cluster'] | Upstreams
+  readonly validate?: (candidate: HeldConfig) => unknown
+}
+
+/** A configuration that is held for another process, as by `exec`. The package does not export it. */
+export interface Unit {
+  readonly config: HeldConfig
+  /** The revision of the latest rollback that has reached it, or 0. The end of a temporary change is none. */
+  readonly rolledBackAt: number
+  /** Returns what makes it wait for its turn, or undefined if it does not report. */
+  takeTurns(note: (text: string) => void): TurnTaker | undefined
+  /** Sets the one listener for new revisions, also for those that change no value. */
+  onValues(listener: () => void): void
+  /** Reports what the process runs with. Until then, the unit is waiting. */
+  report(revision: number, failure: UnitProblem | undefined): void
+  /** Reports how the health check fails while the process starts. Null ends that. */
+  setUnready(failure: string | null): void
+  /** Returns a function that caches the present values. Call it when the process is well with them, also after `close`. */
+  cacheLater(): () => Promise<void>
+  /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */
+  adoptions(signal: AbortSignal, changeIds: readonly string[]): Promise<readonly Adoption[]>
+  /** The latest writes under its prefix, also those that no stage has brought to it. Empty unless a node says that one is staged. */
+  latestEntries(signal: AbortSignal): Promise<readonly EntryView[]>
+  close(last: { readonly hasLeft: boolean }): Promise<void>
+}
+
+export interface Supervised {
+  /** A job uses its key only to read. */
+  readonly isJob: boolean
+  /** Labels that only its reports carry. */
+  readonly labels: NonNullable<Reader['labels']>
+  readonly readMode?: ReadMode
+}

@@ -1,0 +1,108 @@
+// @slow
+/** A program that ran once starts again without the cluster, and its cache is never in its way. */
+import { mkdirSync, readdirSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { CountersignError } from '../../src/base/errors.js'
+import { LastGood } from '../../src/library/last-good.js'
+import { probationMs } from '../../src/library/limits.js'
+import { shopCluster, until, valuesOf } from '../unit/units.js'
+
+const down = { cluster: { addresses: ['127.0.0.1:1'] }, startWithinMs: 50 }
+
+await t.test(
+  'a unit of another name starts from the cache, and then gets its own stage',
+  async (t) => {
+    const cluster = await shopCluster(t)
+    const cacheDir = t.testdir()
+    const labels = [{ name: 'canary', value: 'yes' }]
+    cluster.write({ POOL: 1 })
+    cluster.write(
+      { POOL: 2, NEW: 1 },
+      {
+        stages: [
+          { labels, bake: '1h' },
+          { share: 100, bake: '1m' },
+        ],
+      },
+    )
+    await (await cluster.start({ cacheDir, reader: { unit: 'shop-a', labels } })).config.close()
+    await t.rejects(cluster.start({ ...down, cacheDir, service: 'billing' }), {
+      code: 'UNREACHABLE',
+    })
+
+    const receipt = cluster.node.receipt.bind(cluster.node)
+    cluster.node.receipt = () => Promise.reject(new CountersignError('UNKNOWN_CHANGE', 'Gone.'))
+    const other = await cluster.start({ cacheDir, reader: { unit: 'shop-b' } })
+    t.strictSame(valuesOf(other), { POOL: 2, NEW: 1 })
+    t.equal(other.config.status.isFresh, false)
+    cluster.node.receipt = receipt
+    await until(() => other.config.status.isFresh)
+    t.strictSame(valuesOf(other), { POOL: 1 })
+    await other.config.close()
+  },
+)
+
+await t.test('a change that the cache leaves out arrives with its fix', async (t) => {
+  const cluster = await shopCluster(t)
+  const cacheDir = t.testdir()
+  const atStart = async (options = {}) => {
+    const unit = await cluster.start({ cacheDir, ...options })
+    await unit.config.close()
+    return valuesOf(unit)
+  }
+  for (const writes of [{ HOST: 'a' }, { HOST: 'b', PROXY: null }, { POOL: 2 }])
+    cluster.write(writes)
+  t.strictSame(await atStart(), { HOST: 'a', POOL: 2 })
+  t.strictSame(await atStart(down), { HOST: 'a', POOL: 2 })
+  cluster.write({ PROXY: undefined })
+  t.strictSame(await atStart(), { HOST: 'b', POOL: 2 })
+})
+
+await t.test('a cache that cannot be read is a problem, and stops nothing', async (t) => {
+  const cluster = await shopCluster(t)
+  const cacheDir = t.testdir()
+  cluster.write({ POOL: 1 })
+  await (await cluster.start({ cacheDir })).config.close()
+  const file = path.join(cacheDir, readdirSync(cacheDir)[0] ?? '')
+  rmSync(file)
+  mkdirSync(file)
+  const unit = await cluster.start({ cacheDir })
+  t.strictSame(valuesOf(unit), { POOL: 1 })
+  t.match(await new Promise((resolve) => unit.config.on('problem', resolve)), {
+    code: 'CACHE_FAILED',
+  })
+  await unit.config.close()
+})
+
+for (const [name, afterMs, rolledBackAt, failedWith, kept] of [
+  ['an early failure brings back the earlier values', probationMs, 0, 20, 10],
+  ['a late failure does not', probationMs + 1, 0, 20, 20],
+  ['nor one after the earlier values were rolled back', 0, 20, 20, 20],
+  ['nor a failure with values that were never cached', 0, 0, 30, 20],
+] as const) {
+  await t.test(name, async (t) => {
+    let [nowMs, written] = [0, 0]
+    const at = (revision: number) => ({
+      revision,
+      values: [['/a', { value: 1, revision }]] as const,
+    })
+    const lastGood = new LastGood({
+      cache: {
+        write({ revision }) {
+          written = revision
+          return Promise.resolve()
+        },
+      },
+      kept: at(10),
+      progress: () => ({ received: 30, confirmedAt: 0 }),
+      rolledBackAt: () => rolledBackAt,
+      problem: (error) => t.error(error),
+      nowMs: () => nowMs,
+    })
+    await lastGood.well(at(20))
+    nowMs += afterMs
+    await lastGood.unwell(failedWith)
+    t.equal(written, kept)
+  })
+}
