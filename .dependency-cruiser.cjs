@@ -211,6 +211,7 @@ const pureFolders = [
   ...folders.filter((folder) => layers[folder].pure),
   'client/deployments',
   'client/review',
+  'unit/decision',
 ]
 const packagesOf = (names) => names.map((name) => `node_modules/(@types/)?${name}(/|$)`)
 const builtinsOf = (names) => names.map((name) => `^(node:)?${name}(/|$)`)

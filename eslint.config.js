@@ -15,6 +15,7 @@ const pureFolders = [
   'queries',
   'client/deployments',
   'client/review',
+  'unit/decision',
 ]
 const pureFiles = [
   ...pureFolders.map((folder) => `src/${folder}/**/*.ts`),

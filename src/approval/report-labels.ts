@@ -24,11 +24,13 @@ export function withLabel(report: UnitReport, name: string, value: string): Unit
 }
 
 /** The reasons why a unit can lack a change while it takes later ones. Each has a label that lists their deliveries. */
-type Gap = 'held-back' | 'skipped'
+type Gap = 'held-back' | 'skipped' | 'ahead'
 
 const gapLabels: Readonly<Record<Gap, string>> = {
   'held-back': 'countersign/held-back',
   skipped: 'countersign/skipped',
+  // This one lists the later ones, and the unit's revision stays below what it lacks. So no older node lifts a stop.
+  ahead: 'countersign/ahead',
 }
 
 /** Keeps the newest revisions if the label cannot hold all. */
@@ -52,19 +54,22 @@ export function gapsIn(
 export interface ReportedTurn {
   readonly state: 'waiting' | 'taking'
   readonly revision: number
+  /** Behind stopped turns, the deliveries that it could take alone, or the one that it takes. */
+  readonly alone?: readonly number[]
 }
 
 const turnLabel = 'countersign/turn'
 
 export function withTurn(report: UnitReport, turn: ReportedTurn | undefined): UnitReport {
-  return turn ? withLabel(report, turnLabel, `${turn.state} ${turn.revision}`) : report
+  if (turn === undefined) return report
+  return withLabel(report, turnLabel, [turn.state, turn.revision, ...(turn.alone ?? [])].join(' '))
 }
 
 export function turnOf({ labels }: Pick<UnitReport, 'labels'>): ReportedTurn | undefined {
   const label = labels?.find(({ name }) => name === turnLabel)
   if (label === undefined) return undefined
-  const [state, revision] = label.value.split(' ')
+  const [state, revision, ...alone] = label.value.split(' ')
   return state === 'waiting' || state === 'taking'
-    ? { state, revision: Number(revision) || 0 }
+    ? { state, revision: Number(revision) || 0, ...(alone.length > 0 && { alone: alone.map(Number) }) }
     : undefined
 }

@@ -270,9 +270,10 @@ async function* messages(
       if (signal.aborted) return
       const message = method.response.decode(bytes)
       if (message.kind === 'progress') {
-        const { membersDigest, ...progress } = message
+        const { membersDigest, caughtUp, ...progress } = message
         plan.onMembers?.(membersDigest)
-        yield progress
+        // The events of the client's own watch keep their released fields.
+        yield plan.skips === undefined ? progress : { ...progress, ...definedFields({ caughtUp }) }
       } else yield message
     }
   } catch (error) {

@@ -7,16 +7,14 @@ import { tryParseJson } from '../base/parse-json.js'
 import { sha256Hex } from '../signing/index.js'
 import type { Skip } from '../client/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../client/held-sealed.js'
-import { keptValuesIn, type KeptValues } from '../unit/index.js'
+import { valuesIn, type StoredRecord } from '../unit/index.js'
 import { cacheCharactersMax } from './limits.js'
 
-export interface CachedValues extends KeptValues {
+export interface CachedValues extends StoredRecord {
   /** The newest revision that was received. It is above `revision` if the service does not run with it. */
   readonly received?: number
   /** When the values were last confirmed to be up to date (wall clock, in ms). */
   readonly confirmedAt: number
-  /** The values from before, until a program has been healthy with the new ones for a while, or this time has come. */
-  readonly former?: (KeptValues & { readonly untilMs: number }) | undefined
   /** The changes that the values lack. */
   readonly skipped?: readonly Skip[]
 }
@@ -45,6 +43,8 @@ export class CacheFile {
   readonly #of: string
   readonly #service: string
   #last: Promise<void> = Promise.resolve()
+  /** The write that waits for the last one. A later call replaces its content. */
+  #next: { kept: CachedValues; readonly done: Promise<void> } | undefined
 
   constructor(folder: string, prefix: string, owner: CacheOwner) {
     this.#file = path.join(folder, `config-${hashOf(prefix).slice(0, 12)}.json`)
@@ -63,20 +63,24 @@ export class CacheFile {
     if (end < 0 || hashOf(content) !== text.slice(0, end)) return null
     const { format, of, service, signed, ...values } = (tryParseJson(content) ?? {}) as Stored
     if (format !== 1 || (of !== this.#of && service !== this.#service)) return null
-    restoreSignedNotes(allValuesIn(values), signed)
-    if (of === this.#of) return { ...values, needsListing: false }
-    return {
-      ...values,
-      needsListing: true,
-      former: values.former && { ...values.former, needsListing: true },
-    }
+    restoreSignedNotes(valuesIn(values), signed)
+    return { ...values, needsListing: of !== this.#of }
   }
 
   /** Resolves when the file is durable. Keeps a newer revision written by another process. Throws CACHE_FAILED. */
   write(kept: CachedValues): Promise<void> {
-    const turn = this.#last.then(() => this.#write(kept))
-    this.#last = turn.catch(() => undefined)
-    return turn
+    if (this.#next !== undefined) {
+      this.#next.kept = kept
+      return this.#next.done
+    }
+    const done = this.#last.then(() => {
+      const latest = this.#next?.kept ?? kept
+      this.#next = undefined
+      return this.#write(latest)
+    })
+    this.#next = { kept, done }
+    this.#last = done.catch(() => undefined)
+    return done
   }
 
   async #write(kept: CachedValues): Promise<void> {
@@ -90,7 +94,7 @@ export class CacheFile {
       of: kept.needsListing === true ? '' : this.#of,
       service: this.#service,
       ...kept,
-      signed: signedNotesOf(allValuesIn(kept)),
+      signed: signedNotesOf(valuesIn(kept)),
     }
     const content = JSON.stringify(stored)
     if (content.length > cacheCharactersMax) {
@@ -120,11 +124,6 @@ export class CacheFile {
     return new CountersignError('CACHE_FAILED', message, { cause: thrown })
   }
 }
-
-const allValuesIn = (cached: CachedValues): ReturnType<typeof keptValuesIn> => [
-  ...keptValuesIn(cached),
-  ...(cached.former ? keptValuesIn(cached.former) : []),
-]
 
 const hashOf = (text: string): string => sha256Hex(Buffer.from(text))
 

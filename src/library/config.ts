@@ -9,8 +9,13 @@ import { canonicalText, type Json } from '../signing/index.js'
 import { freshText, type Freshness, type FreshnessEvents } from '../client/follow/index.js'
 import { sealedIn } from '../client/held-sealed.js'
 import { openSealed, openSealedJson } from '../client/index.js'
-import type { ConfigChange, OpenedSecrets, ValuesView, VersionedValue } from '../unit/index.js'
-import { SettingNames } from './setting-names.js'
+import type { OpenedSecrets, VersionedValue } from '../unit/index.js'
+import { SettingNames, type ValuesView } from './setting-names.js'
+
+export interface ConfigChange {
+  readonly revision: number
+  readonly paths: readonly string[]
+}
 
 /** How current the values are. */
 export interface ConfigStatus extends Freshness {
@@ -95,7 +100,7 @@ export interface Source {
 
 export class HeldConfig implements Config, FreshnessEvents {
   readonly #prefix: string
-  readonly #values: ValuesView
+  #values: ValuesView
   readonly #secrets: OpenedSecrets | undefined
   readonly #listeners: Listeners = {
     change: new Set(),
@@ -123,6 +128,11 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   followedBy(source: Source): void {
     this.#source = source
+  }
+
+  use(values: ValuesView): void {
+    this.#values = values
+    this.#names = undefined
   }
 
   get status(): ConfigStatus {
@@ -228,7 +238,6 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   /** Resolves when all listeners are done, with what those threw that failed. */
   async change(change: ConfigChange): Promise<readonly unknown[]> {
-    this.#names = undefined
     // A new secret in a list is a change of the list.
     const paths = [...new Set(change.paths.flatMap((path) => [listOfPart(path) ?? path, path]))]
     return (await Promise.all(this.#notify('change', { ...change, paths }))).flat()
@@ -321,7 +330,7 @@ export class HeldConfig implements Config, FreshnessEvents {
 const takesMapping = (fallback: unknown): boolean => fallback === null || isObject(fallback)
 
 function refuseUnset(path: string): never {
-  throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
+  throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`, { details: { path } })
 }
 
 /** Writes to the log of a service that does not listen, or cannot yet. The text may come from a node. */

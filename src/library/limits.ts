@@ -7,13 +7,7 @@ export const cacheCharactersMax = 64 * 1024 * 1024
 export const usualStartMs = 5_000
 /** Time for one call of `validate`. Exceeded: the values are refused. */
 export const validateMsMax = 10_000
-/** Time for which a program must be healthy with new values. Exceeded: the cache forgets the values from before. */
-export const probationMs = 60_000
-/** Time for which the cache keeps those if no program runs that long. Exceeded: the same. */
-export const formerKeptMs = 24 * 60 * 60 * 1000
 
 // Users do not meet the rest.
 /** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */
 export const keepConfirmedEveryMs = 60_000
-/** The pauses between the attempts of a service that has started from the cache of another unit. */
-export const listAgainMs = { minMs: 500, maxMs: 4_000 }

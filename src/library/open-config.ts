@@ -9,26 +9,37 @@ import { openClient, type OpenedClient } from '../client/client.js'
 import { Upstreams } from '../client/follow/index.js'
 import { readClusterDirectory, type ReadAs } from '../client/index.js'
 import { cacheFolderOf, listJoinedServices, makeCacheFolder } from '../client/joined-folder.js'
+import { OpenedSecrets, Values } from '../unit/index.js'
 import { CacheFile } from './cache-file.js'
-import { warn, type Config } from './config.js'
+import { HeldConfig, warn, type Config } from './config.js'
 import { checkUnitOptions, reportKeyOf } from './unit-options.js'
-import { ConfigSource } from './config-source.js'
-import type { ConfigOptions, Supervised, Unit, UnitOptions } from './types.js'
+import { Service } from './service.js'
+import type { ConfigOptions, Role, UnitOptions } from './types.js'
+import { UnitSource } from './unit-source.js'
 
-export type { ClusterPlace, ConfigOptions, Unit, UnitOptions } from './types.js'
+export type { ClusterPlace, ConfigOptions, UnitOptions } from './types.js'
+export type { UnitSource }
 
 /**
  * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
  * then rejects with the cause (UNREACHABLE, UNPROVEN ...). It rejects with VALUES_REFUSED if `validate` accepts neither
- * the current nor the cached values. With `report`, it waits instead if `validate` only misses values that are not set.
+ * the current nor any earlier values. With `report`, it waits instead if `validate` only misses values that are not set.
  */
 export async function openConfig(options: ConfigOptions): Promise<Config> {
   const { cacheDir = await usualCacheOf(options) } = options
-  return (await openUnit({ ...options, ...definedFields({ cacheDir }) })).config
+  const secrets = new OpenedSecrets(options.identity ?? '')
+  const config = new HeldConfig(options.prefix ?? '/', new Values(), secrets)
+  const role: Role = { listener: config, secrets, healthChanged: () => service.noteHealth() }
+  const source = await openUnit({ ...options, ...definedFields({ cacheDir }) }, role)
+  const service = new Service({ options, config, secrets, source })
+  config.followedBy(service)
+  await service.start()
+  workDone('start of a unit')
+  return config
 }
 
 /** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
-export async function openUnit(options: UnitOptions, supervised?: Supervised): Promise<Unit> {
+export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSource> {
   const { prefix = '/', service, cacheDir } = options
   if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
     throw new CountersignError(
@@ -65,19 +76,18 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
       local: true,
       ...(trust && { trust }),
       ...(reader && { reader }),
-      ...(key && { readAs: { ...key, notCounted, isRequired: supervised !== undefined } }),
+      ...(key && { readAs: { ...key, notCounted, isRequired: role.supervised !== undefined } }),
     })
   const aside = openClient(upstreams.place)
-  const parts = { options, supervised, prefix, reader, key, cache, kept, dial, aside }
-  const source = new ConfigSource({ ...parts, upstreams, trust })
-  if (found instanceof CountersignError) source.config.problem(found)
+  const parts = { options, role, prefix, reader, key, cache, kept, dial, aside }
+  const source = new UnitSource({ ...parts, upstreams, trust })
+  if (found instanceof CountersignError) role.listener.problem(found)
   try {
-    await source.start()
-    workDone('start of a unit')
+    await source.connect()
     return source
   } catch (thrown) {
     if (found instanceof CountersignError) warn(found.message)
-    await source.abandon()
+    await source.close()
     throw thrown
   }
 }

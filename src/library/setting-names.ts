@@ -3,7 +3,12 @@ import { isLayoutPath, isPath, segmentsOfName } from '../approval/index.js'
 import { hasPlaceholder, joinParts } from '../formats/settings/sealed-parts.js'
 import { jsonOf, layoutPathsOver, treeOf } from '../formats/settings/tree.js'
 import type { Json } from '../signing/index.js'
-import type { ValuesView, VersionedValue } from '../unit/index.js'
+import type { VersionedValue } from '../unit/index.js'
+
+export interface ValuesView extends Iterable<readonly [string, VersionedValue]> {
+  readonly revision: number
+  get(path: string): VersionedValue | undefined
+}
 
 /** A name may come from a request, and the search takes quadratic time in the number of its slashes. */
 const searchedPartsMax = 64

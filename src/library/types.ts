@@ -1,11 +1,10 @@
-/** The options of `openConfig`, and what `exec` gets beyond a service's configuration. */
-import type { Reader, ReadMode, UnitProblem } from '../approval/index.js'
-import type { Adoption } from '../incidents/index.js'
-import type { EntryView } from '../queries/index.js'
-import type { Upstreams } from '../client/follow/index.js'
+/** The options of `openConfig`, and what `exec` adds to them. */
+import type { Reader, ReadMode } from '../approval/index.js'
+import type { CountersignError } from '../base/errors.js'
+import type { FreshnessEvents, Upstreams } from '../client/follow/index.js'
 import type { TrustOptions } from '../client/index.js'
-import type { TurnTaker } from '../unit/index.js'
-import type { HeldConfig, ConfigValues } from './config.js'
+import type { OpenedSecrets } from '../unit/index.js'
+import type { ConfigValues } from './config.js'
 import type { ReportOptions } from './unit-options.js'
 
 /** Where the configuration is served: nodes, edges, or both. */
@@ -48,7 +47,7 @@ export interface ConfigOptions {
   /** How long the cluster may take to answer at the start. Default 5 000 ms. */
   readonly startWithinMs?: number
   /**
-   * Checks new values before the service gets them. If it throws or rejects, the service keeps its last good values.
+   * Checks new values before the service gets them. If it throws or rejects, the change that causes that is held back.
    * It may be called several times for one change, and must not change anything.
    */
   readonly validate?: (candidate: ConfigValues) => unknown
@@ -69,32 +68,19 @@ export interface ConfigOptions {
 export interface UnitOptions extends Omit<ConfigOptions, 'validate' | 'cluster'> {
   /** Upstreams are started here, and stopped by the caller. */
   readonly cluster: ConfigOptions['cluster'] | Upstreams
-  readonly validate?: (candidate: HeldConfig) => unknown
 }
 
-/** A configuration that is held for another process, as by `exec`. The package does not export it. */
-export interface Unit {
-  readonly config: HeldConfig
-  /** The revision of the latest rollback that has reached it, or 0. The end of a temporary change is none. */
-  readonly rolledBackAt: number
-  /** Returns what makes it wait for its turn, or undefined if it does not report. */
-  takeTurns(note: (text: string) => void): TurnTaker | undefined
-  /** Sets the one listener for new revisions, also for those that change no value. */
-  onValues(listener: () => void): void
-  /** Reports what the process runs with. Until then, the unit is waiting. */
-  report(revision: number, failure: UnitProblem | undefined): void
-  /** Reports how the health check fails while the process starts. Null ends that. */
-  setUnready(failure: string | null): void
-  /** Returns a function that caches the present values. Call it when the process is well with them, also after `close`. */
-  cacheLater(): () => Promise<void>
-  /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */
-  adoptions(signal: AbortSignal, changeIds: readonly string[]): Promise<readonly Adoption[]>
-  /** The latest writes under its prefix, also those that no stage has brought to it. Empty unless a node says that one is staged. */
-  latestEntries(signal: AbortSignal): Promise<readonly EntryView[]>
-  close(last: { readonly hasLeft: boolean }): Promise<void>
+/** For whom a unit runs. The package does not export it. */
+export interface Role {
+  readonly listener: FreshnessEvents & { problem(error: CountersignError): void }
+  /** Set if another process gets the values, as under `exec`. */
+  readonly supervised?: Supervised
+  readonly secrets?: OpenedSecrets
+  readonly healthChanged?: () => void
 }
 
-export interface Supervised {
+interface Supervised {
+  readonly takesTurns: boolean
   /** A job uses its key only to read. */
   readonly isJob: boolean
   /** Labels that only its reports carry. */

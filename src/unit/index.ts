@@ -1,19 +1,23 @@
-/** What the library and the file agent share: taking or refusing new values, going back, and reporting both. */
-export { revertAfterMsMin, timerMsMax } from './limits.js'
+/**
+ * Decides which values a unit runs, for the library, `exec` and the file agent alike.
+ *
+ *     feed.ts ─► mirror.ts ─► snapshot ─┐
+ *            record, health, turn, now ─┴► decision/decide.ts ─► action ─► unit.ts ─► program.ts
+ *
+ * Read decision/types.ts first, and then decision/decide.ts. That folder is pure.
+ */
+export { contactOf } from './contact.js'
+export { digestOf, forCache, withoutCutOffs } from './decision/record.js'
+export type { Fault, Health, Selection, UnitRecord } from './decision/types.js'
+export { isUnset, Values, type VersionedValue } from './decision/values.js'
+export { Feed } from './feed.js'
+export { ledgerOf, type Ledger } from './ledger.js'
+export { retryMs, revertAfterMsMin, timerMsMax } from './limits.js'
+export type { Listing, Snapshot } from './mirror.js'
+export { waitingText } from './problems.js'
+export { blameOf, refusalBy, type Program, type Rejection, type Step } from './program.js'
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { Reporter, type DatedProblem } from './reporter.js'
+export { recordOf, storedOf, valuesIn, type StoredRecord } from './stored-record.js'
 export { withinTime } from './time.js'
-export { keptValuesIn, type KeptValues, type Service } from './service.js'
-export { Uptake } from './uptake.js'
-export { PastWrites, type PastSource } from './past-writes.js'
-export { faultOf, holdBack, type HoldBackOptions } from './hold-back.js'
-export {
-  isUnset,
-  Values,
-  type ConfigChange,
-  type Edits,
-  type ValuesView,
-  type VersionedValue,
-} from './values.js'
-export { reachOf } from './reverter.js'
-export type { TurnTaker } from './turn-taker.js'
+export { Unit } from './unit.js'

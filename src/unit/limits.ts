@@ -3,10 +3,18 @@
 /** Least time for a node to take a report, and for `health`. Exceeded: another node is tried; the unit is `failing`. */
 // Both may take as long as a heartbeat, if that is longer.
 export const heartbeatMsMin = 1_000
-/** Changes that are left out in turn to find the refused one. Exceeded: the oldest is blamed. */
-export const suspectsMax = 8
-/** Changes that a unit holds back at one time. Exceeded: it keeps its values, and takes no further change. */
+/** Changes that a unit leaves out while it looks for values that pass. Exceeded: it keeps its own; a new unit does not start. */
 export const heldChangesMax = 200
+/** Time for which a check refuses all that a unit tries. Exceeded: the same. */
+export const searchMsMax = 30_000
+/** Failed reloads in one attempt to find the change that causes them. Exceeded: the agent keeps its files, and tries again later. */
+export const refusalsMax = 8
+/** Missed writes of a path among which a unit looks for the rollback of its value. Exceeded: it sees only the last. */
+export const missedWritesMax = 16
+/** Time for which a program must be healthy with new values. Exceeded: the unit forgets the values from before. */
+export const probationMs = 60_000
+/** Time for which it keeps those if no program runs that long. Exceeded: the same. */
+export const formerKeptMs = 24 * 60 * 60 * 1000
 /** Time for which no node answers a unit's first question about its turn. Exceeded: it goes on without one. */
 export const turnUnansweredMsMax = 10_000
 /** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
@@ -20,6 +28,12 @@ export const usualReportEveryMs = 2_000
 export const announceMsMax = 250
 /** Time for one call that asks for an earlier value. */
 export const lookUpMsMax = 5_000
+/** The pauses after which refused values are tried again. `standIn` is the longest while a temporary value stands in. */
+export const retryMs = { min: 10_000, standIn: 30_000, max: 600_000 }
+/** The pauses between the listings of a unit that has started from stored values from which no watch can go on. */
+export const listAgainMs = { minMs: 500, maxMs: 4_000 }
+/** The deliveries that one report offers to take past a stop. A label has room for no more. */
+export const passingMax = 6
 export const leaveMsMax = 1_000
 /** When a change is tried once more, if going back from it has restored the connection and it is still active. */
 export const retryRevertedMs = 300_000

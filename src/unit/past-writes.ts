@@ -1,85 +1,63 @@
-/**
- * Finds the change that wrote a value, and the value before it. A node's history only says which receipt to ask for.
- * Each value comes from a verified receipt, and the signed base of a change names the write that it replaced.
- */
-import { deliveredAt, type Reader, limits } from '../approval/index.js'
-import { decodeReceiptFile, deliveryIn } from '../audit/receipt/index.js'
-import { errorTable } from '../base/error-table.js'
-import { CountersignError } from '../base/errors.js'
-import type { Json } from '../signing/index.js'
-import { valueOf, type CountersignClient, type TrustOptions } from '../client/index.js'
-import { Proofs, type ProvenWrites } from '../client/proofs.js'
-import { lookUpMsMax } from './limits.js'
-import { isSame, type VersionedValue } from './values.js'
+/** Answers the questions about earlier writes (decision/questions.ts). The signed base of a change names what it replaced. */
+import { limits } from '../approval/index.js'
+import type { Delivered, Found, PastWrite } from './decision/questions.js'
+import type { Selection } from './decision/types.js'
+import { isSame, type VersionedValue } from './decision/values.js'
+import type { ClaimedWrite, Ledger } from './ledger.js'
+import { missedWritesMax } from './limits.js'
 
-export interface PastSource {
-  readonly client: Pick<CountersignClient, 'history' | 'receipt'>
-  readonly trust: TrustOptions
-  readonly reader: Reader | undefined
-  readonly signal?: AbortSignal
+/** Reports whether a path had the unit's own value after this write. The same content may have been written again later. */
+export function isOwnWrite(
+  { values }: Selection,
+  path: string,
+  { value, revision }: Omit<ClaimedWrite, 'changeId'>,
+): boolean {
+  const own = values.get(path)
+  return revision <= (own ?? values).revision && isSame(value, own)
 }
 
-export interface PastWrite {
-  readonly path: string
-  readonly changeId: string
-  readonly revision: number
-  /** Null for a deletion. */
-  readonly value: VersionedValue | null
-  /** The revision that delivered it to this unit. Undefined if its stages have not reached the unit. */
-  readonly deliveredAt: number | undefined
-  /** The writes that are taken or held back together with this one, which is among them. */
-  readonly group: readonly PastWrite[]
-  /** The revision that it replaced, or 0. Undefined after a restore of the cluster, which proves no earlier values. */
-  readonly base: number | undefined
-  /** For a rollback, the revision of the write that it undid. */
-  readonly undoes?: number
-  /** Set if that was the end of a temporary change. */
-  readonly isEnd?: true
-}
-
-/** `unknown` means that no node can prove the write to this reader. */
-export type Found = PastWrite | 'unset' | 'unknown'
-
-/** The writes that a unit has not got yet, such as those in their first stage, are newer than the one that it has. */
-const newerWritesMax = 16
-
-/** It remembers every answer, so one object serves one decision. Its calls reject while no node answers. */
+/** It remembers every answer, so one object serves one snapshot. Its calls reject while no node answers. */
 export class PastWrites {
-  readonly #source: PastSource
-  readonly #proofs: Proofs
+  readonly #ledger: Ledger
   readonly #writes = new Map<string, PastWrite>()
   readonly #read = new Set<string>()
   /** The paths whose deletions matter. Finding one takes a call, since a signed base does not name it. */
   readonly #missed = new Set<string>()
-  readonly #histories = new Map<
-    string,
-    Awaited<ReturnType<PastSource['client']['history']>> | undefined
-  >()
+  readonly #histories = new Map<string, readonly ClaimedWrite[]>()
+  #recentPaths: readonly string[] | undefined
 
-  constructor(source: PastSource) {
-    this.#source = source
-    this.#proofs = new Proofs(source.trust)
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger
   }
 
-  /** Returns the write in which this value, or its deletion, was approved. A rollback only brings such a write back. */
+  /** Gives only the last write if the unit's own is not among the latest. */
+  async between(
+    path: string,
+    own: Selection,
+    newest: VersionedValue | undefined,
+  ): Promise<readonly Delivered[] | 'unknown'> {
+    const last = await this.#writeOf(path, newest)
+    const { revision = 0 } = own.values.get(path) ?? {}
+    if (typeof last === 'string' || last.revision < revision) return 'unknown'
+    const writes = [{ ...last, deliveredAt: last.deliveredAt ?? last.revision }]
+    if (last.base === revision && (revision > 0 || last.undoes === undefined)) return writes
+    const history = await this.#history(path, last.revision, missedWritesMax)
+    const at = history.findIndex((one) => isOwnWrite(own, path, one))
+    if (at < 0 && revision > 0) return writes
+    for (const claimed of at < 0 ? history : history.slice(0, at)) {
+      const write = await this.#writeIn(claimed.changeId, path, claimed.revision)
+      if (typeof write === 'object' && write.deliveredAt !== undefined)
+        writes.unshift({ ...write, deliveredAt: write.deliveredAt })
+    }
+    return writes
+  }
+
   async originOf(path: string, value: VersionedValue | undefined): Promise<Found> {
     if (value === undefined) this.#missed.add(path)
-    const known = value && this.#writes.get(keyOf(path, value.revision))
-    if (known !== undefined) return this.#throughRollbacks(known)
-    const history = await this.#history(
-      path,
-      value === undefined ? 0 : value.revision + 1,
-      newerWritesMax,
-    )
-    const item = history?.find(({ content }) => isSame(versionOf(content, 0), value))
-    if (item === undefined) return 'unknown'
-    const write = await this.#writeIn(item.changeId, path, item.modRevision)
-    return typeof write === 'object' && isSame(write.value, value)
-      ? this.#throughRollbacks(write)
-      : 'unknown'
+    const write = await this.#writeOf(path, value)
+    return typeof write === 'string' ? write : this.#throughRollbacks(write)
   }
 
-  /** Returns what this unit had at the path before a write. That is never a value which the write has rolled back. */
   async before(write: PastWrite): Promise<Found> {
     const {
       path,
@@ -98,46 +76,42 @@ export class PastWrites {
     return isSkipped ? this.before(earlier) : this.#throughRollbacks(earlier)
   }
 
-  /** Returns the rollback that last took this value from the path, or the last of several in a row. Undefined is no value. */
-  async rollbackOf(path: string, value: Json | undefined): Promise<PastWrite | undefined> {
-    const held = value === undefined ? null : { value, revision: 0 }
-    const history = (await this.#history(path, 0, newerWritesMax)) ?? []
-    const at = history.findIndex(({ content }) => isSame(versionOf(content, 0), held))
-    let rollback: PastWrite | undefined
-    for (const { changeId, modRevision } of history.slice(0, Math.max(0, at)).reverse()) {
-      const write = await this.#writeIn(changeId, path, modRevision)
-      if (typeof write === 'string' || write.undoes === undefined) break
-      rollback = write
-    }
-    return rollback
+  async wasSet(path: string, before: number): Promise<boolean> {
+    return (await this.#history(path, before, 1)).length > 0
   }
 
-  /** Reports whether, by a node's word, the path was written before this revision. */
-  async wasSet(path: string, before: number): Promise<boolean> {
-    return ((await this.#history(path, before, 1)) ?? []).length > 0
+  async recentPaths(prefix: string): Promise<readonly string[]> {
+    return (this.#recentPaths ??= await this.#ledger.recentPaths(prefix))
+  }
+
+  /** Returns the write that gave the path this value, which may be a rollback. */
+  async #writeOf(path: string, value: VersionedValue | undefined): Promise<Found> {
+    const known = value && this.#writes.get(keyOf(path, value.revision))
+    if (known !== undefined && isSame(known.value, value)) return known
+    const history = await this.#history(path, value ? value.revision + 1 : 0, missedWritesMax)
+    const claimed = history.find((one) => isSame(one.value, value))
+    if (claimed === undefined) return 'unknown'
+    const write = await this.#writeIn(claimed.changeId, path, claimed.revision)
+    return typeof write === 'object' && isSame(write.value, value) ? write : 'unknown'
   }
 
   async #throughRollbacks(write: PastWrite): Promise<Found> {
     if (write.undoes === undefined) return write
     let earlier: Found = write
-    // An end also passes over the changes beneath it that were extended, or whose time is over.
-    for (
-      let left = write.isEnd ? limits.temporaryDepthMax : 1;
-      left > 0 && typeof earlier === 'object';
-      left--
-    ) {
+    // It also passes over the changes beneath it that were extended, or whose time is over.
+    for (let left = limits.temporaryDepthMax; left > 0 && typeof earlier === 'object'; left--) {
       earlier = await this.before(earlier)
       if (earlier !== 'unknown' && isSame(earlier === 'unset' ? null : earlier.value, write.value))
         return earlier
+      if (write.kind !== 'end' && typeof earlier === 'object' && earlier.endsAt === undefined) break
     }
     return write
   }
 
   async #deletionBefore({ path, revision }: PastWrite): Promise<Found> {
-    const [item] =
-      (this.#missed.has(path) ? await this.#history(path, revision, 1) : undefined) ?? []
-    if (item === undefined || item.modRevision >= revision) return 'unset'
-    const write = await this.#writeIn(item.changeId, path, item.modRevision)
+    const [claimed] = this.#missed.has(path) ? await this.#history(path, revision, 1) : []
+    if (claimed === undefined || claimed.revision >= revision) return 'unset'
+    const write = await this.#writeIn(claimed.changeId, path, claimed.revision)
     return typeof write === 'object' && write.value === null ? write : 'unset'
   }
 
@@ -145,79 +119,25 @@ export class PastWrites {
     if (revision === undefined) return 'unknown'
     const known = this.#writes.get(keyOf(path, revision))
     if (known !== undefined) return known
-    const [item] = (await this.#history(path, revision + 1, 1)) ?? []
-    return item === undefined ? 'unknown' : this.#writeIn(item.changeId, path, revision)
+    const [claimed] = await this.#history(path, revision + 1, 1)
+    return claimed === undefined ? 'unknown' : this.#writeIn(claimed.changeId, path, revision)
   }
 
-  async #history(path: string, before: number, limit: number) {
+  async #history(path: string, before: number, limit: number): Promise<readonly ClaimedWrite[]> {
     const key = `${keyOf(path, before)} ${limit}`
-    if (!this.#histories.has(key)) {
-      const asked = this.#source.client.history(path, { ...this.#how(), before, limit })
-      this.#histories.set(key, await asked.catch(unlessPassing))
-    }
-    return this.#histories.get(key)?.value
+    const history = this.#histories.get(key) ?? (await this.#ledger.history(path, before, limit))
+    this.#histories.set(key, history)
+    return history
   }
 
   async #writeIn(changeId: string, path: string, revision: number): Promise<Found> {
-    if (!this.#read.has(changeId)) await this.#readReceipt(changeId).catch(unlessPassing)
+    for (const write of this.#read.has(changeId) ? [] : await this.#ledger.writesOf(changeId)) {
+      const key = keyOf(write.path, write.revision)
+      if (!this.#writes.has(key)) this.#writes.set(key, write)
+    }
     this.#read.add(changeId)
     return this.#writes.get(keyOf(path, revision)) ?? 'unknown'
-  }
-
-  async #readReceipt(changeId: string): Promise<void> {
-    const { client, reader } = this.#source
-    const file = await client.receipt(changeId, { ...this.#how(), level: this.#proofs.level })
-    const change = this.#proofs.open(file)
-    const decoded = decodeReceiptFile(file)
-    const receipt =
-      decoded.kind === 'ok' && decoded.value.kind === 'receipt' ? decoded.value.receipt : undefined
-    const stages = receipt && deliveryIn(receipt, change.changeId)
-    this.#note(change, stages === undefined ? change.index : deliveredAt(stages, reader))
-    if (change.takenBack) this.#note(change.takenBack, change.takenBack.index, change.index)
-  }
-
-  #note(change: ProvenWrites, delivered: number | undefined, undone?: number): void {
-    const { changeId, index, isRollback } = change
-    const isRestored = change.at === null
-    const all: PastWrite[] = []
-    for (const [path, { content, previousModRevision, modRevision = index }] of change.written) {
-      // No part of a rollback waits for another, and a restore proves only what was left of a change.
-      const group = isRollback || isRestored ? [] : all
-      const write: PastWrite = {
-        path,
-        changeId,
-        group,
-        revision: modRevision,
-        value: versionOf(content, modRevision),
-        deliveredAt: delivered,
-        base: isRestored ? undefined : previousModRevision,
-        ...(isRollback && { undoes: undone ?? previousModRevision }),
-        ...(change.isEnd && { isEnd: true }),
-      }
-      group.push(write)
-      this.#writes.set(keyOf(path, modRevision), write)
-    }
-  }
-
-  #how() {
-    const { signal } = this.#source
-    return { local: true, deadlineMs: lookUpMsMax, ...(signal && { signal }) }
   }
 }
 
 const keyOf = (path: string, revision: number): string => `${path}@${revision}`
-
-function versionOf(
-  content: Parameters<typeof valueOf>[0],
-  revision: number,
-): VersionedValue | null {
-  const value = valueOf(content)
-  return value === undefined ? null : { value, revision }
-}
-
-/** Throws again what may succeed later. */
-function unlessPassing(thrown: unknown): undefined {
-  const { code } = CountersignError.from(thrown)
-  if (errorTable[code].retryable || code === 'CANCELLED' || code === 'INTERNAL') throw thrown
-  return undefined
-}

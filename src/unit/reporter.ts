@@ -16,11 +16,13 @@ import {
   type Reader,
   type ReadMode,
   type ReportBody,
+  type ReportedTurn,
   type UnitProblem,
   type UnitReport,
 } from '../approval/index.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError, messageOf } from '../base/errors.js'
+import { maxOf } from '../base/lists.js'
 import type { AsyncSigner } from '../signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../client/index.js'
 import {
@@ -30,8 +32,8 @@ import {
   leaveMsMax,
   usualReportEveryMs,
 } from './limits.js'
-import { TurnTaker } from './turn-taker.js'
 import { realClock, withinTime, type Clock } from './time.js'
+import type { AskNode } from './turns.js'
 
 export interface ReporterOptions {
   readonly client: Pick<CountersignClient, 'report'>
@@ -62,11 +64,20 @@ export interface DatedProblem extends UnitProblem {
   readonly since?: number | undefined
 }
 
-interface Lack {
-  /** The revisions that delivered the changes which the unit holds back. */
+export interface UnitState {
+  /** The program has each delivery up to this revision, apart from those in the next two lists. */
+  readonly revision: number
+  /** What its check refuses, and what it has tried and given up. Only the second stops the turns of the others. */
   readonly heldBack?: readonly number[]
+  readonly skipped?: readonly number[]
+  /** The later deliveries that it has too. */
+  readonly ahead?: readonly number[]
+  readonly problem?: DatedProblem | undefined
+  readonly isWaiting?: boolean
   readonly isRestartDue?: boolean
 }
+
+const latestIn = ({ revision, ahead = [] }: UnitState): number => maxOf([revision, ...ahead])
 
 export class Reporter {
   readonly #options: ReporterOptions
@@ -76,10 +87,7 @@ export class Reporter {
   readonly #stop = new AbortController()
   /** Aborted when there is something new to report. */
   #wake = new AbortController()
-  #revision = 0
-  #isWaiting = false
-  #lack: Lack = {}
-  #problem: DatedProblem | undefined
+  #state: UnitState = { revision: 0 }
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
   #unwell: DatedProblem | undefined
@@ -91,7 +99,7 @@ export class Reporter {
   #isAsking = false
   #first: Promise<void> = Promise.resolve()
   #runs: Promise<void> = Promise.resolve()
-  #turns: TurnTaker | undefined
+  #turn: ReportedTurn | undefined
   /** Called when the next report has been sent. */
   #onSent: (() => void)[] = []
 
@@ -122,29 +130,23 @@ export class Reporter {
     await waiting.catch(() => undefined)
   }
 
-  /** Makes the unit take turns with the others of its service. `client` must be allowed to read what the unit reads. */
-  takeTurns(
-    client: Pick<CountersignClient, 'turn'>,
-    { isInPlace, note }: { readonly isInPlace: boolean; readonly note: (text: string) => void },
-  ): TurnTaker {
+  /** Returns how this unit asks for its turn. `client` must be allowed to read what the unit reads. */
+  turnsAt(client: Pick<CountersignClient, 'turn'>, isInPlace: boolean): AskNode {
     const { reader, reads, key } = this.#options
     const unit = { person: key?.person ?? '', relay: '', unit: reader.unit, reads }
-    return (this.#turns = new TurnTaker({
-      ask: ({ wasStopped, ...question }, signal) =>
-        client.turn(
-          { ...unit, ...question, isInPlace: isInPlace && !wasStopped },
-          { signal, deadlineMs: lookUpMsMax },
-        ),
-      announce: () => {
-        const sent = new Promise<void>((resolve) => this.#onSent.push(resolve))
-        this.#wake.abort()
-        return withinTime(() => sent, heartbeatMsMin, 'the report', this.#clock).catch(
-          () => undefined,
-        )
-      },
-      note,
-      clock: this.#clock,
-    }))
+    return ({ wasStopped, ...question }, signal) =>
+      client.turn(
+        { ...unit, ...question, isInPlace: isInPlace && !wasStopped },
+        { signal, deadlineMs: lookUpMsMax },
+      )
+  }
+
+  /** Reports the turn, and resolves when a node has that report or is slow to take it. */
+  async announce(turn: ReportedTurn | undefined): Promise<void> {
+    this.#turn = turn
+    const sent = new Promise<void>((resolve) => this.#onSent.push(resolve))
+    this.#wake.abort()
+    await withinTime(() => sent, heartbeatMsMin, 'the report', this.#clock).catch(() => undefined)
   }
 
   /** Gives new values a moment to take effect, and then asks whether the service is healthy with them. */
@@ -154,20 +156,13 @@ export class Reporter {
     if (!signal.aborted) await this.checkHealth()
   }
 
-  /** Sets the revision that the unit runs with, and why it lacks other changes. */
-  set(
-    revision: number,
-    problem: DatedProblem | undefined,
-    isWaiting = false,
-    lack: Lack = {},
-  ): void {
-    this.#lack = lack
-    this.#isWaiting = isWaiting
-    if (revision === this.#revision && isSameProblem(problem, this.#problem)) return
-    if (revision > this.#revision && problem?.kind !== 'reverted')
+  set(state: UnitState): void {
+    const before = this.#state
+    this.#state = state
+    const isSame = state.revision === before.revision && latestIn(state) === latestIn(before)
+    if (isSame && isSameProblem(state.problem, before.problem)) return
+    if (latestIn(state) > latestIn(before) && state.problem?.kind !== 'reverted')
       this.#appliedAt = this.#clock.now()
-    this.#revision = revision
-    this.#problem = problem
     this.#wake.abort()
   }
 
@@ -200,8 +195,8 @@ export class Reporter {
       await withinTime(ask, withinMs, 'the health check', this.#clock)
       this.#unwell = undefined
     } catch (thrown) {
-      const revision = before?.revision ?? this.#revision
-      const isOnTrial = before === undefined && this.#turns?.isOnTrial === true
+      const revision = before?.revision ?? latestIn(this.#state)
+      const isOnTrial = before === undefined && this.#turn?.state === 'taking'
       const since = isOnTrial ? this.#appliedAt : before?.since
       this.#unwell = { kind: 'failing', revision, why: messageOf(thrown), since }
     }
@@ -213,7 +208,6 @@ export class Reporter {
 
   /** Sends a last report. */
   async stop({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
-    this.#turns?.cancel()
     this.#stop.abort()
     this.#wake.abort()
     await this.#runs
@@ -271,15 +265,17 @@ export class Reporter {
 
   async #unit(hasLeft: boolean): Promise<UnitReport> {
     const { reader, reads, readMode, isOnce = false } = this.#options
-    const revision = this.#revision
-    const { heldBack = [], isRestartDue = false } = this.#lack
-    const skipped = (this.#options.skipped?.() ?? []).map((one) => one.revision)
-    const own = this.#dated(this.#problem)
-    // A change that is held back may stay so for long, and must not hide the harm of a later one.
-    const isHeldBack = own?.kind === 'refused' && heldBack.includes(own.revision)
+    const { revision, heldBack = [], ahead = [], isRestartDue = false } = this.#state
+    const unverified = (this.#options.skipped?.() ?? []).map((one) => one.revision)
+    const skipped = [...unverified, ...(this.#state.skipped ?? [])]
+    const own = this.#dated(this.#state.problem)
     const unwell = this.#dated(this.#unwell)
-    const problem = isHeldBack ? (unwell ?? own) : (own ?? unwell)
-    const turn = this.#turns?.reported
+    // A change that is left out may stay so for long, and must not hide the harm of a later one.
+    const isLeftOut =
+      own !== undefined &&
+      own.kind !== 'failing' &&
+      (heldBack.includes(own.revision) || own.revision < (unwell?.revision ?? 0))
+    const problem = isLeftOut ? (unwell ?? own) : (own ?? unwell)
     const state: UnitReport = {
       unit: reader.unit,
       reads,
@@ -290,12 +286,9 @@ export class Reporter {
       ...(hasLeft && { presence: 'left' }),
     }
     const report = readMode === undefined ? state : withReadMode(state, readMode)
-    if (this.#isWaiting) return withLabel(report, waitingLabel, 'yes')
-    const lacking = withGaps(
-      withGaps(withTurn(report, turn), 'held-back', heldBack),
-      'skipped',
-      skipped,
-    )
+    if (this.#state.isWaiting === true) return withLabel(report, waitingLabel, 'yes')
+    const inTurn = withGaps(withTurn(report, this.#turn), 'ahead', ahead)
+    const lacking = withGaps(withGaps(inTurn, 'held-back', heldBack), 'skipped', skipped)
     return this.#withNotes(isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking)
   }
 

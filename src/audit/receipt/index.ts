@@ -25,5 +25,6 @@ export {
   type RestoredEntry,
   type RestoredStateProof,
 } from './restored-state.js'
+export { PastState } from './past-state.js'
 export { deliveryIn } from './delivery.js'
 export { recordedRollback, type ProvenRollback } from './check-content.js'

@@ -7,8 +7,6 @@ type Batch = Extract<WatchEvent, { readonly kind: 'batch' }>
 /** The writes of all activations that share a revision, with the id of the last. */
 interface WholeBatch extends Pick<Batch, 'kind' | 'revision' | 'changeId' | 'written'> {
   readonly activations: readonly Batch[]
-  /** The paths that a rollback has written. */
-  readonly rolledBack: ReadonlySet<string>
 }
 
 export type SettledEvent = (Exclude<WatchEvent, Batch> | WholeBatch) & {
@@ -26,7 +24,7 @@ export async function* settle(
   let batches: (Batch | LateBatch)[] = []
   for await (const event of events) {
     if (event.kind === 'started') isSettled = false
-    if (event.kind === 'progress' || event.kind === 'snapshot') isSettled = true
+    if (event.kind === 'snapshot' || (event.kind === 'progress' && hasCaughtUp(event))) isSettled = true
     if (event.kind === 'snapshot') batches = []
     if (event.kind !== 'batch') {
       yield { ...event, isSettled }
@@ -36,8 +34,6 @@ export async function* settle(
     const last = batches.at(-1)
     if (event.more || last === undefined) continue
     const written = batches.flatMap(newsOf)
-    const undone = batches.flatMap((batch) => (batch.isRollback ? newsOf(batch) : []))
-    const rolledBack = new Set(undone.map(({ path }) => path))
     const { changeId } = last
     const { revision } = 'late' in last ? last.late : last
     yield {
@@ -46,11 +42,15 @@ export async function* settle(
       changeId,
       written,
       activations: batches,
-      rolledBack,
       isSettled,
     }
     batches = []
   }
+}
+
+/** Nodes and edges before 0.5 do not say it. They send an early message only while they wait for a receipt. */
+function hasCaughtUp({ caughtUp, stale }: { readonly caughtUp?: boolean; readonly stale?: string }): boolean {
+  return caughtUp ?? (stale !== 'NOT_CERTIFIED' && stale !== 'UNWITNESSED')
 }
 
 function newsOf(batch: Batch | LateBatch): Batch['written'] {

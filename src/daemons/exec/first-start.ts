@@ -3,14 +3,14 @@
  * get a part of its first values. What the nodes answer here can only delay the start, and not for long.
  */
 import { isLayoutPath } from '../../approval/index.js'
-import type { Unit } from '../../library/open-config.js'
+import type { UnitSource } from '../../library/open-config.js'
 
 /** Time for staged new values to reach a first start. Exceeded: it starts without them. See docs/limits.md#exec. */
 export const selectionWaitMsMax = 15_000
 
 /** True if the unit lacks a value for which a stage may be about to select it. */
 export async function expectsMoreValues(
-  unit: Pick<Unit, 'latestEntries' | 'adoptions'>,
+  unit: Pick<UnitSource, 'latestEntries' | 'adoptions'>,
   held: ReadonlyMap<string, unknown>,
   signal: AbortSignal,
 ): Promise<boolean> {

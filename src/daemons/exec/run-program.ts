@@ -1,5 +1,4 @@
-/** Runs a program with the values that the library has verified and accepted. */
-import type { CountersignError } from '../../base/errors.js'
+/** Runs a program with the values that its unit has verified and chosen. */
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../library/open-config.js'
@@ -18,8 +17,7 @@ export interface RunOptions
   extends
     EnvironmentOptions,
     Omit<SupervisorOptions, 'tree' | 'bystanders' | 'ignored' | 'reportsAs'> {
-  readonly reading: Omit<UnitOptions, 'prefix' | 'validate' | 'identity'>
-  readonly problem: (error: CountersignError) => void
+  readonly reading: Omit<UnitOptions, 'prefix' | 'identity'>
 }
 
 /** Resolves when the program has ended and the cluster has been told. */
@@ -40,35 +38,34 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   const isDelivered = onChange === 'restart' || onChange === 'SIGKILL' || asksToEnd(onChange)
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')
-  const unit = await openUnit(
-    { ...reading, prefix, validate: (candidate) => environments.of(candidate.stored()) },
+  const source = await openUnit(
+    { ...reading, prefix },
     {
-      isJob,
-      labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
-      readMode: {
-        kind: 'environment',
-        hasIdentity: options.identity !== undefined,
-        allowed: options.allowed,
+      listener: {
+        stale: ({ code, message }) => note(`${message} (${code})`),
+        fresh: (wasStale) => {
+          if (wasStale) note(freshText)
+        },
+        problem: options.problem,
+      },
+      supervised: {
+        isJob,
+        takesTurns: options.spreadMs !== 0,
+        labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
+        readMode: {
+          kind: 'environment',
+          hasIdentity: options.identity !== undefined,
+          allowed: options.allowed,
+        },
       },
     },
   ).finally(restoreV8Settings)
-  // Code is cached only under the usual settings.
-  workDone('start of a unit')
-  const { config } = unit
-  config.on('stale', ({ code, message }) => {
-    note(`${message} (${code})`)
-  })
-  config.on('fresh', () => {
-    note(freshText)
-  })
-  config.on('problem', options.problem)
-  if (isJob) await config.close()
   const reportsAs = reading.report === undefined ? undefined : reading.reader?.unit
   // They start before the tree sets its mark, so that they do not end with a program.
   const bystanders = new Bystanders()
   const tree = new ProcessTree()
   await bystanders.catchUp()
-  return new Supervisor({ ...options, tree, bystanders, ignored, reportsAs }, unit, environments)
+  return new Supervisor({ ...options, tree, bystanders, ignored, reportsAs }, source, environments)
     .run()
     .finally(() => bystanders.close())
     .finally(applyV8Settings('reader'))

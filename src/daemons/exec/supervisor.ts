@@ -1,11 +1,21 @@
-/** Keeps one program running with the newest environment, and reports what it runs with. */
+/** The process under `exec`, as the program of its unit: starts it, restarts it, and says how it does. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { HostPort } from '../../base/address.js'
 import { pause } from '../../base/backoff.js'
-import { messageOf } from '../../base/errors.js'
+import { CountersignError } from '../../base/errors.js'
 import { asksToStop, forwardedSignals, onSignals } from '../../base/process-signals.js'
-import type { Unit } from '../../library/open-config.js'
-import { isUnset, type DatedProblem, type TurnTaker } from '../../unit/index.js'
+import { workDone } from '../../base/work-done.js'
+import type { UnitSource } from '../../library/open-config.js'
+import {
+  isUnset,
+  refusalBy,
+  type DatedProblem,
+  type Fault,
+  type Health as UnitHealth,
+  type Program as UnitProgram,
+  type Step,
+  type Values,
+} from '../../unit/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
@@ -31,6 +41,7 @@ export interface SupervisorOptions extends Launch {
   readonly isJob: boolean
   /** The unit's name, if it reports. */
   readonly reportsAs: string | undefined
+  readonly problem: (error: CountersignError) => void
 }
 
 interface Run {
@@ -41,15 +52,12 @@ interface Run {
   readonly formerMs: number
   /** Aborted when the program is to end. */
   readonly over: AbortController
-  /** The latest revision that gives its environment. */
+  /** The latest revision that gives its environment. Until its first verdict, it answers for the one of its start. */
+  latest: number
   revision: number
-  /** Puts the values of that revision into the cache. */
-  cache: () => Promise<void>
-  state: 'starting' | 'well' | 'unwell'
+  state: 'starting' | 'healthy' | 'failing'
   /** The latest environment of which a signal has told it. */
   told: Environment
-  /** Set while `--spread` delays a restart. It is aborted when the delay is over. */
-  delay?: AbortController | undefined
   ending?: Ending
 }
 
@@ -58,15 +66,21 @@ function isOrdinaryEnd(run: Run, ending: Ending): boolean {
   return 'code' in ending && ending.code === 0 && performance.now() - run.beganMs >= run.formerMs
 }
 
-export class Supervisor {
+export class Supervisor implements UnitProgram {
   readonly #options: SupervisorOptions
-  readonly #unit: Unit
+  readonly #source: UnitSource
   readonly #environments: Environments
   #run: Run | undefined
   /** How the program before this one ended, and how long it had run. */
   #former: { readonly ending: Ending; readonly ranMs: number } | undefined
   readonly #health: Health
-  readonly #turns: TurnTaker | undefined
+  /** Set while it stops the program, or waits before the first start. */
+  #busy: Promise<void> | undefined
+  #selection: { untilMs?: number; isOver?: boolean } = {}
+  /** Why a program could not be started or stopped. It ends `exec`. */
+  #fatal: CountersignError | undefined
+  /** The problems of the start. If it fails, its error says enough. */
+  #early: CountersignError[] | undefined = []
   /** It outlasts a restart, until the next program is healthy. */
   #problem: DatedProblem | undefined
   /** The first signal that has asked the program to end. No program is started after it. */
@@ -75,52 +89,122 @@ export class Supervisor {
   readonly #sent = new Set<NodeJS.Signals>()
   #wake: () => void = () => undefined
 
-  constructor(options: SupervisorOptions, unit: Unit, environments: Environments) {
+  constructor(options: SupervisorOptions, source: UnitSource, environments: Environments) {
     this.#options = options
-    this.#unit = unit
+    this.#source = source
     this.#environments = environments
-    this.#turns = options.spreadMs === 0 ? undefined : unit.takeTurns(options.note)
     this.#health = new Health(options.startMs)
   }
 
   async run(): Promise<Ending> {
+    const { readyAt, isJob, problem } = this.#options
     const stopListening = onSignals(forwardedSignals, (signal) => {
       this.#hear(signal)
-    })
-    this.#unit.onValues(() => {
-      this.#wake()
     })
     let hasLeft = true
     let stopServing: (() => void) | undefined
     try {
-      const { readyAt } = this.#options
       if (readyAt !== undefined) stopServing = await serveReadiness(readyAt, () => this.#isReady())
+      await this.#source.start(this)
+      workDone('start of a unit')
+      for (const error of this.#early ?? []) problem(error)
+      this.#early = undefined
+      if (isJob) await this.#source.close()
       for (;;) {
         const woken = new Promise<void>((resolve) => (this.#wake = resolve))
+        while (this.#busy !== undefined) await this.#busy
         const run = this.#run
+        if (this.#fatal !== undefined) throw this.#fatal
         if (run?.ending !== undefined) {
-          // A short command would spend much of its time in this wait, and it leaves in either case.
-          const isShort = run.state === 'starting' && isOrdinaryEnd(run, run.ending)
-          if (!isShort) await delay(lingerMs)
-          hasLeft = this.#reportEnding(run, run.ending)
-          // A command that has done its work was well, however soon it has ended.
-          if (this.#endedBy === undefined && isOrdinaryEnd(run, run.ending)) await run.cache()
+          hasLeft = await this.#reportEnding(run, run.ending)
           return run.ending
         }
-        if (this.#endedBy === undefined) await this.#takeValues()
-        else if (run === undefined) return this.#former?.ending ?? { signal: this.#endedBy }
+        if (this.#endedBy !== undefined && run === undefined)
+          return this.#former?.ending ?? { signal: this.#endedBy }
         await woken
       }
     } catch (thrown) {
       hasLeft = this.#former === undefined
-      if (!hasLeft) this.#report(this.#unit.config.status.revision, messageOf(thrown))
       throw thrown
     } finally {
       stopServing?.()
+      await this.#source.unit.stop()
       await this.#stop()
-      await this.#unit.close({ hasLeft })
+      await this.#source.close({ hasLeft })
       stopListening()
     }
+  }
+
+  check(values: Values): Promise<Fault | null> {
+    return this.#environments.of(values.plain()).then(
+      () => null,
+      (thrown: unknown) => refusalBy(thrown, values, this.#options.prefix),
+    )
+  }
+
+  async interrupts(values: Values): Promise<boolean> {
+    const run = this.#run
+    if (run === undefined) return true
+    if (this.#options.onChange !== 'restart') return false
+    return !isSameEnvironment(await this.#environments.of(values.plain()), run.environment)
+  }
+
+  async apply({ values, reason }: Step): Promise<'taken' | 'later'> {
+    const { onChange, reportsAs, isJob, note } = this.#options
+    const { revision } = values
+    const environment = isUnset(values) ? undefined : await this.#environments.of(values.plain())
+    const run = this.#run
+    if ((this.#busy ?? this.#endedBy ?? this.#fatal ?? run?.ending) !== undefined) return 'later'
+    if (environment === undefined) return this.#stopForGood(reason)
+    if (run === undefined) {
+      const mayBeStaged = reportsAs !== undefined && !isJob && this.#selection.isOver !== true
+      if (mayBeStaged) return this.#after(this.#awaitSelection(values))
+      return this.#start(revision, environment)
+    }
+    const changed = `The change at index ${revision} changes the environment.`
+    if (onChange !== 'restart' && !isSameEnvironment(environment, run.told)) {
+      note(`${changed} Sending ${onChange}. The program keeps its values until it starts again.`)
+      run.told = environment
+      this.#sent.add(onChange)
+      run.program.signal(onChange)
+    }
+    if (isSameEnvironment(environment, run.environment)) run.latest = revision
+    else if (onChange === 'restart') {
+      note(`${changed} Restarting the program.`)
+      return this.#after(this.#drainAndStop(run))
+    }
+    return 'taken'
+  }
+
+  probe(): void {
+    if (this.#options.isJob) void this.#source.unit.stop()
+    if (this.#run !== undefined && this.#run.state !== 'starting') this.#reportHealth(this.#run)
+  }
+
+  health(): UnitHealth {
+    if (this.#run === undefined || this.#busy !== undefined) return 'idle'
+    const { state } = this.#run
+    return state === 'starting' && this.#health.startedInMs === undefined ? 'unready' : state
+  }
+
+  delays(): { readonly delayMs: number; readonly spreadMs: number } {
+    const { startedInMs = 0 } = this.#health
+    return { delayMs: this.#options.spreadMs ?? 0, spreadMs: startsSpread * startedInMs }
+  }
+
+  problem(error: CountersignError): void {
+    if (this.#early === undefined) this.#options.problem(error)
+    else this.#early.push(error)
+  }
+
+  warn(text: string): void {
+    this.#options.note(text)
+  }
+
+  waiting(): void {
+    this.warn(
+      `Waiting for the first values under ${this.#options.prefix}. None is set, no stage has reached this unit, or it may not read them.`,
+    )
   }
 
   #hear(signal: NodeJS.Signals): void {
@@ -132,137 +216,77 @@ export class Supervisor {
     if (!(isWaiting ? asksToStop(signal) : asksToEnd(signal))) return
     this.#endedBy ??= signal
     this.#ending.abort()
+    void this.#source.unit.stop()
     this.#run?.over.abort()
     this.#wake()
   }
 
-  /** Takes one step towards the newest values. */
-  async #takeValues(): Promise<void> {
-    const { onChange, note } = this.#options
-    const isFirstStart = this.#run === undefined && this.#former === undefined
-    if (isFirstStart && !isUnset(this.#unit.config.stored())) await this.#awaitSelections()
-    const { revision } = this.#unit.config.status
-    const values = this.#unit.config.stored()
-    const cache = this.#unit.cacheLater()
-    if (isUnset(values)) return this.#awaitValues(cache)
-    const environment = await this.#environments.of(values)
-    const run = this.#run
-    if (this.#endedBy !== undefined || run?.ending !== undefined) return
-    if (run === undefined) return this.#start({ revision, environment, cache })
-    const changed = `The change at index ${revision} changes the environment.`
-    if (onChange !== 'restart' && !isSameEnvironment(environment, run.told)) {
-      note(`${changed} Sending ${onChange}. The program keeps its values until it starts again.`)
-      run.told = environment
-      this.#sent.add(onChange)
-      run.program.signal(onChange)
-    }
-    if (isSameEnvironment(environment, run.environment)) {
-      run.delay?.abort()
-      run.delay = undefined
-      this.#turns?.cancel()
-      if (run.state === 'starting') return
-      if (run.state === 'well' && run.revision !== revision) void cache()
-      run.revision = revision
-      run.cache = cache
-      this.#unit.report(revision, this.#problem)
-    } else if (onChange === 'restart' && this.#mayRestart(run, revision)) {
-      note(`${changed} Restarting the program.`)
-      await this.#drain(run)
-      if (this.#ending.signal.aborted) return
-      // The next step reads the values again, because a rollback may come while the program ends.
-      await this.#stop()
-      this.#wake()
-    }
+  #after(work: Promise<void>): 'later' {
+    this.#busy = work
+      .catch((thrown: unknown) => void (this.#fatal = CountersignError.from(thrown)))
+      .then(() => {
+        this.#busy = undefined
+        this.#wake()
+        void this.#source.unit.wake()
+      })
+    return 'later'
   }
 
   #isReady(): boolean {
-    return this.#run?.state === 'well' && !this.#run.over.signal.aborted
+    return this.#run?.state === 'healthy' && !this.#run.over.signal.aborted
   }
 
   /** Fails the probe while the program still serves, so that no request meets a closed port. */
-  async #drain(run: Run): Promise<void> {
-    if (this.#options.readyAt === undefined || !this.#isReady()) return
-    run.over.abort()
-    await pause(drainMs, this.#ending.signal)
+  async #drainAndStop(run: Run): Promise<void> {
+    if (this.#options.readyAt !== undefined && this.#isReady()) {
+      run.over.abort()
+      await pause(drainMs, this.#ending.signal)
+    }
+    if (!this.#ending.signal.aborted) await this.#stop()
   }
 
-  async #awaitSelections(): Promise<void> {
-    const { reportsAs, isJob, note } = this.#options
-    if (reportsAs === undefined || isJob) return
+  async #awaitSelection(values: Values): Promise<void> {
     const { signal } = this.#ending
-    const untilMs = performance.now() + selectionWaitMsMax
-    for (let isFirst = true; !signal.aborted; isFirst = false) {
-      const held = new Map(this.#unit.config.stored())
-      if (isUnset(held) || !(await expectsMoreValues(this.#unit, held, signal))) return
-      if (performance.now() >= untilMs) {
-        note('Starting without the new values whose stage has not reached this unit.')
-        return
-      }
-      if (isFirst) note('Waiting for new values that are still in their stages.')
-      await pause(askAgainMs, signal)
+    const selection = this.#selection
+    const expectsMore = await expectsMoreValues(this.#source, new Map(values), signal)
+    if (expectsMore && performance.now() < (selection.untilMs ?? Infinity)) {
+      if (selection.untilMs === undefined)
+        this.warn('Waiting for new values that are still in their stages.')
+      selection.untilMs ??= performance.now() + selectionWaitMsMax
+      return pause(askAgainMs, signal)
     }
+    if (expectsMore)
+      this.warn('Starting without the new values whose stage has not reached this unit.')
+    selection.isOver = true
   }
 
-  async #awaitValues(cache: Run['cache']): Promise<void> {
-    const { prefix, note } = this.#options
+  /** The next values are first ones again. */
+  #stopForGood(reason: Step['reason']): 'taken' | 'later' {
     if (this.#run !== undefined) {
-      const how = this.#unit.rolledBackAt > this.#run.revision ? 'were rolled back' : 'have ended'
-      note(`Its first values ${how}. Stopping the program.`)
+      const how = reason === 'rollback' ? 'were rolled back' : 'have ended'
+      this.warn(`Its first values ${how}. Stopping the program.`)
+      return this.#after(this.#stop())
     }
-    await this.#stop()
     this.#former = undefined
+    this.#selection = {}
     this.#health.clear()
-    this.#turns?.settle()
     this.#report(0, null)
-    await cache()
-    note(
-      `Waiting for the first values under ${prefix}. None is set, no stage has reached this unit, or it may not read them.`,
-    )
+    return 'taken'
   }
 
-  #mayRestart(run: Run, revision: number): boolean {
-    const { startedInMs } = this.#health
-    const isRollback = this.#unit.rolledBackAt > run.revision
-    // If a restart were cut short, its failure would count against the next change.
-    if (run.state === 'starting' && !isRollback) return startedInMs === undefined
-    if (run.state === 'well' && !isRollback && !this.#isDelayOver(run)) return false
-    const update = {
-      running: run.revision,
-      revision,
-      isRollback,
-      isFailing: () => run.state !== 'well',
-      spreadMs: Math.random() * startsSpread * (startedInMs ?? 0),
-      wake: () => {
-        this.#wake()
-      },
-    }
-    return this.#turns?.mayTake(update) ?? true
-  }
-
-  #isDelayOver(run: Run): boolean {
-    const { spreadMs = 0 } = this.#options
-    if (spreadMs === 0) return true
-    if (run.delay !== undefined) return run.delay.signal.aborted
-    const over = (run.delay = new AbortController())
-    void pause(Math.random() * spreadMs, over.signal).then(() => {
-      over.abort()
+  async #start(revision: number, environment: Environment): Promise<'taken' | 'later'> {
+    this.#sent.clear()
+    const program = await Program.start(this.#options, environment).catch((thrown: unknown) => {
+      this.#fatal = CountersignError.from(thrown)
+      if (this.#former !== undefined) this.#report(revision, this.#fatal.message)
       this.#wake()
     })
-    return false
-  }
-
-  async #start({
-    revision,
-    environment,
-    cache,
-  }: Pick<Run, 'revision' | 'environment' | 'cache'>): Promise<void> {
-    this.#sent.clear()
-    const program = await Program.start(this.#options, environment)
+    if (program === undefined) return 'later'
     const run: Run = {
       program,
       environment,
       revision,
-      cache,
+      latest: revision,
       told: environment,
       over: new AbortController(),
       beganMs: performance.now(),
@@ -276,6 +300,7 @@ export class Supervisor {
       run.over.abort()
       this.#wake()
     })
+    return 'taken'
   }
 
   async #watchHealth(run: Run): Promise<void> {
@@ -284,18 +309,26 @@ export class Supervisor {
       ask: check && (() => askHealth(check, Object.fromEntries(run.environment), 'ignore')),
       revision: () => run.revision,
       signal: run.over.signal,
-      setUnready: (failure) => this.#unit.setUnready(failure),
+      setUnready: (failure) => this.#source.reporter?.setUnready(failure),
     })
     for await (const problem of verdicts) {
       if (problem !== undefined) note(`The program is unhealthy: ${problem.why ?? ''}.`)
       else if (this.#problem !== undefined) note('The program is healthy again.')
-      run.state = problem === undefined ? 'well' : 'unwell'
-      if (problem === undefined) void run.cache()
+      run.state = problem === undefined ? 'healthy' : 'failing'
       this.#problem = problem
-      this.#unit.report(run.revision, problem)
-      this.#turns?.settle()
-      this.#wake()
+      this.#reportHealth(run)
     }
+  }
+
+  #reportHealth(run: Run): void {
+    run.revision = run.latest
+    this.#source.unit.runsWith(run.revision, this.#problem)
+    this.#noteHealth(run, run.state === 'healthy')
+  }
+
+  #noteHealth({ latest }: Run, isHealthy: boolean): void {
+    // A job may fail for reasons of its own.
+    if (isHealthy || !this.#options.isJob) this.#source.unit.noteHealth(latest, isHealthy)
   }
 
   async #stop(): Promise<void> {
@@ -303,27 +336,31 @@ export class Supervisor {
     if (run === undefined) return
     const ranMs = performance.now() - run.beganMs
     run.over.abort()
-    run.delay?.abort()
-    this.#turns?.cancel()
     this.#health.interrupt()
     this.#former = { ending: await run.program.stop(), ranMs }
     this.#run = undefined
   }
 
   /** Returns true if the unit has left, and false if it has crashed. */
-  #reportEnding(run: Run, ending: Ending): boolean {
+  async #reportEnding(run: Run, ending: Ending): Promise<boolean> {
+    void this.#source.unit.stop()
+    // A short command would spend much of its time in this wait, and it leaves in either case.
+    const isShort = run.state === 'starting' && isOrdinaryEnd(run, ending)
+    if (!isShort) await delay(lingerMs)
     const isClean = 'code' in ending && ending.code === 0
     const hasObeyed =
       'signal' in ending ? this.#sent.has(ending.signal) : isClean && run.told !== run.environment
     if (hasObeyed || this.#endedBy !== undefined) return true
     const how = 'code' in ending ? `exit code ${ending.code}` : ending.signal
     this.#report(run.revision, `the program ended with ${how}`)
+    // A command that has done its work was healthy, however soon it has ended.
+    this.#noteHealth(run, isOrdinaryEnd(run, ending))
     return isOrdinaryEnd(run, ending)
   }
 
   #report(revision: number, why: string | null): void {
     const since = this.#health.downSince
     this.#problem = why === null ? undefined : { kind: 'failing', revision, why, since }
-    this.#unit.report(revision, this.#problem)
+    this.#source.unit.runsWith(revision, this.#problem)
   }
 }

@@ -2,19 +2,14 @@
 import { writeReadMode } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  Follower,
-  staleError,
-  type SettledEvent,
-  type Upstreams,
-} from '../../client/follow/index.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
-import type { EntryView } from '../../queries/index.js'
+import { staleError, type Upstreams } from '../../client/follow/index.js'
+import type { CountersignClient } from '../../client/index.js'
+import { Feed, ledgerOf, Values, type Listing, type Selection } from '../../unit/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
 import { prefixWithLayout, readingOf, rememberedPrefix } from './layouts-above.js'
 import { markPlan } from './mark-plan.js'
-import { Memory, type Configuration } from './memory.js'
+import { Memory } from './memory.js'
 import { recover } from './put-in-place.js'
 import { readModeOf, type Plan } from './read-plan.js'
 
@@ -43,23 +38,48 @@ export async function openMemory(
 
 /** Resolves after one update with `isOnce`, and otherwise after an interrupt. */
 export async function runAgent(options: AgentOptions): Promise<void> {
-  const { plan, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
-  const { prefix, configuration, outage } = await readConfiguration(options)
-  const isReached = outage === undefined
-  if (isReached) options.memory.learnSkipped([])
+  const { plan, memory, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
+  const { prefix, listing, outage } = await readFirst(options)
   const stop = new AbortController()
   const { signal } = stop
   const end = (): void => {
     stop.abort()
   }
-  const { service: consumer } = plan
   const { trust } = upstreams
+  const ledger = trust && ledgerOf({ client, trust, reader, signal })
   const installer =
-    options.createInstaller?.(options, end) ??
-    new FileInstaller(options, trust && { client, trust, reader, signal, prefix })
+    options.createInstaller?.(options, end) ?? new FileInstaller(options, { prefix, client, ledger })
+  const feed: Feed = new Feed({
+    client,
+    upstreams,
+    signal,
+    watch: {
+      prefix,
+      consumer: plan.service,
+      reader,
+      ...(options.key === undefined && { readMode: writeReadMode(readModeOf(plan)) }),
+    },
+    stored: outage && storedValues(options),
+    seen: outage && memory.configuration?.revision,
+    skipped: memory.skipped,
+    list: async () => listing ?? (await list(options, prefix)).listing,
+    take(snapshot) {
+      memory.learnSkipped(feed.follower.skipped)
+      return installer.use(snapshot)
+    },
+    listener: {
+      stale: (error) => {
+        report({ event: 'resuming', error })
+      },
+      fresh: (wasStale) => {
+        if (wasStale) report({ event: 'fresh', revision: feed.revision })
+      },
+    },
+  })
+  if (outage === undefined) await feed.list()
   if (isOnce) {
-    if (outage) warn(`${staleError(outage, configuration.revision).message} (${outage.code})`)
-    await installer.start(configuration, isReached).finally(() => installer.stop())
+    if (outage) warn(`${staleError(outage, feed.revision).message} (${outage.code})`)
+    await installer.start(outage === undefined).finally(() => installer.stop())
     return
   }
 
@@ -67,44 +87,11 @@ export async function runAgent(options: AgentOptions): Promise<void> {
     done()
     end()
   })
-  let current = configuration
-  /** An error of the installer ends the agent. Those of the watch do not. */
-  let fatal: CountersignError | undefined
-  const follower: Follower = new Follower({
-    client,
-    upstreams,
-    watch: {
-      prefix,
-      consumer,
-      reader,
-      ...(options.key === undefined && { readMode: writeReadMode(readModeOf(plan)) }),
-    },
-    revision: () => current.revision,
-    skipped: options.memory.skipped,
-    async take(event) {
-      if (event.kind === 'resuming' && event.error === fatal) throw fatal
-      current = applyEvent(current, event)
-      if (event.kind === 'batch' || event.kind === 'snapshot')
-        options.memory.learnSkipped(follower.skipped)
-      try {
-        await installer.use(current, event)
-      } catch (thrown) {
-        throw (fatal = CountersignError.from(thrown))
-      }
-    },
-    listener: {
-      stale: (error) => {
-        report({ event: 'resuming', error })
-      },
-      fresh: (wasStale) => {
-        if (wasStale) report({ event: 'fresh', revision: current.revision })
-      },
-    },
-  })
+  signal.addEventListener('abort', () => installer.interrupt?.())
   try {
-    if (outage) follower.markStale(outage)
-    await installer.start(configuration, isReached)
-    await follower.run(signal)
+    if (outage) feed.follower.markStale(outage)
+    await installer.start(outage === undefined)
+    await feed.run()
   } catch (thrown) {
     if (!signal.aborted) throw thrown
   } finally {
@@ -114,13 +101,37 @@ export async function runAgent(options: AgentOptions): Promise<void> {
 
 interface Start {
   readonly prefix: string
-  readonly configuration: Configuration
-  /** Why the configuration is the remembered one. */
+  readonly listing?: Listing
+  /** Why the agent starts from its memory. */
   readonly outage?: CountersignError
 }
 
-/** During an outage, returns the remembered configuration. */
-async function readConfiguration(options: AgentOptions, local = false): Promise<Start> {
+async function readFirst(options: AgentOptions): Promise<Start> {
+  const { plan, memory, isOnce } = options
+  try {
+    return await list(options)
+  } catch (thrown) {
+    const outage = CountersignError.from(thrown)
+    const { code } = outage
+    const { configuration } = memory
+    const isPassing =
+      errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'
+    // An agent that keeps files says what is wrong and tries again, whatever the cluster answers.
+    const keepsTrying = !isOnce && plan.release === undefined
+    if (configuration === null || !(isPassing || keepsTrying)) {
+      await recover(memory, options.warn)
+      throw thrown
+    }
+    await memory.checkWritable()
+    return { prefix: rememberedPrefix(readingOf(plan), configuration.values), outage }
+  }
+}
+
+async function list(
+  options: AgentOptions,
+  known?: string,
+  local = false,
+): Promise<Required<Omit<Start, 'outage'>>> {
   const { plan, memory, client, reader, startWithinMs } = options
   const how = {
     reader,
@@ -128,56 +139,27 @@ async function readConfiguration(options: AgentOptions, local = false): Promise<
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }
   try {
-    const prefix = await prefixWithLayout(readingOf(plan), (path) => client.get(path, how))
-    const { value, revision } = await client.list(prefix, how)
-    if (local && revision < (memory.configuration?.revision ?? 0))
+    const prefix = known ?? (await prefixWithLayout(readingOf(plan), (path) => client.get(path, how)))
+    const { value: entries, revision } = await client.list(prefix, how)
+    if (local && known === undefined && revision < (memory.configuration?.revision ?? 0))
       throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
     if (local && options.isOnce)
       options.warn(
         `An edge has answered, so the values of index ${revision} may not be the latest.`,
       )
-    return { prefix, configuration: listed(revision, value) }
+    return { prefix, listing: { revision, entries } }
   } catch (thrown) {
-    const outage = CountersignError.from(thrown)
-    const { code } = outage
     // An edge serves only local reads. They will do for files, if a watch follows or no service is reloaded.
-    const mayLag = !options.isOnce || plan.reload === undefined
-    if (code === 'ASK_A_NODE' && !local && mayLag && options.createInstaller === undefined)
-      return readConfiguration(options, true)
-    const { configuration } = memory
-    const isPassing =
-      errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'
-    if (configuration === null || !isPassing) {
-      await recover(memory, options.warn)
-      throw thrown
-    }
-    await memory.checkWritable()
-    return {
-      prefix: rememberedPrefix(readingOf(plan), configuration.values),
-      configuration,
-      outage,
-    }
+    const mayLag = plan.release === undefined && (!options.isOnce || plan.reload === undefined)
+    if (CountersignError.from(thrown).code !== 'ASK_A_NODE' || local || !mayLag) throw thrown
+    return list(options, known, true)
   }
 }
 
-function applyEvent(before: Configuration, event: SettledEvent): Configuration {
-  if (event.kind === 'snapshot') return listed(event.revision, event.entries)
-  if (event.kind !== 'batch') return before
-  const values = new Map(before.values)
-  const revisions = new Map(before.revisions)
-  for (const { path, content, modRevision } of event.written) {
-    revisions.set(path, modRevision)
-    const value = valueOf(content)
-    if (value === undefined) values.delete(path)
-    else values.set(path, value)
-  }
-  return { revision: event.revision, values, revisions }
-}
-
-function listed(revision: number, entries: readonly EntryView[]): Configuration {
-  return {
-    revision,
-    values: new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null])),
-    revisions: new Map(entries.map(({ path, modRevision }) => [path, modRevision])),
-  }
+function storedValues({ plan, memory, wallMs }: AgentOptions): Selection | undefined {
+  const { running } = memory.record(wallMs())
+  if (running === undefined || plan.release === undefined) return running
+  // A release is never held back. Its memory does not say which revision wrote it, so any write replaces it.
+  const undated = running.values.plain().map(([path, value]) => [path, { value, revision: 0 }] as const)
+  return { ...running, values: new Values(running.values.revision, undated), isWhole: true }
 }

@@ -1,12 +1,11 @@
 /** What the installers of files and of releases share. */
 import { limits, type Reader, type ReadMode } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import type { SettledEvent } from '../../client/follow/index.js'
 import type { CountersignClient, ReadAs } from '../../client/index.js'
-import { Reporter, withoutSecrets } from '../../unit/index.js'
+import { Reporter, withoutSecrets, type Snapshot } from '../../unit/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { askHealth, checkMsMax } from '../health.js'
-import type { Configuration, Memory } from './memory.js'
+import type { Memory } from './memory.js'
 import type { Plan } from './read-plan.js'
 
 /** With `--json`, the command prints these as they are. */
@@ -40,10 +39,12 @@ export interface InstallerOptions {
 }
 
 export interface Installer {
-  /** Installs the first configuration. With `isOnce`, a failure is thrown. */
-  start(configuration: Configuration, isReached: boolean): Promise<void>
-  /** Called with each event of the watch, so that it can retry. The configuration is the same object until it changes. */
-  use(configuration: Configuration, event: SettledEvent): Promise<void> | void
+  /** Called each time a node confirms the snapshot, the first time before `start` if the cluster is reached. */
+  use(snapshot: Snapshot): Promise<void> | void
+  /** Installs the first values. With `isOnce`, a failure is thrown. */
+  start(isReached: boolean): Promise<void>
+  /** It finishes the installation that runs, and begins no other. */
+  interrupt?(): void
   /** A single run that has failed does not report that it has left, so that its problem stays known. */
   stop(): Promise<void>
 }

@@ -1,11 +1,8 @@
 /**
  * The agent's memory file. It holds:
- * - the last verified configuration, for a start without the cluster;
+ * - the record of its unit, for a start without the cluster;
  * - the files that the service last accepted, in case they are gone when a reload fails;
  * - the previous files while new ones are tried, for a start after a crash;
- * - the values of the files in place, and what rollbacks have made of them since;
- * - which values it has held back for its check, because a rollback can bring them again, and the check can break;
- * - the values that the service last accepted, if the agent reports or may go back;
  * - what it has applied to Kubernetes, if its plan names a release.
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
@@ -15,18 +12,22 @@ import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Skip } from '../../client/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/held-sealed.js'
-import { keptValuesIn, type KeptValues } from '../../unit/index.js'
-import { canonicalText, sha256OfText, type Json, type JsonObject } from '../../signing/index.js'
+import { recordOf, storedOf, valuesIn as valuesInRecord, type UnitRecord, type Values } from '../../unit/index.js'
+import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
+import { recordIn, type OlderFields } from './older-memory.js'
 import { placeOwnFile, statFile, writeFailure } from './place-file.js'
 import type { EngineName } from './read-plan.js'
 
 export interface Configuration {
   readonly revision: number
   readonly values: ReadonlyMap<string, Json>
-  /** The revision that wrote each value. The memory file does not keep it. */
-  readonly revisions?: ReadonlyMap<string, number>
 }
+
+export const configurationOf = (values: Values): Configuration => ({
+  revision: values.revision,
+  values: new Map(values.plain()),
+})
 
 export interface FormerFile {
   readonly to: string
@@ -75,17 +76,9 @@ export interface AppliedReleases {
   readonly objects: readonly JsonObject[]
 }
 
-interface Stored {
+interface Stored extends OlderFields {
   /** The cluster and prefix of the saved configuration. It is ignored for any other. */
   readonly of: string
-  readonly revision: number
-  readonly values: Readonly<Record<string, Json>>
-  /** The values of the files in place. Absent if they are `values`. */
-  readonly placed?: Stored['values'] | undefined
-  /** What rollbacks have written over those: one value, or none for a deletion. */
-  readonly undone?: Readonly<Record<string, readonly Json[]>> | undefined
-  /** By path, the digest of the last value that was held back, unless it has reached the files since. */
-  readonly heldBack?: Readonly<Record<string, string>>
   /** True if the service may not have loaded the files in place. */
   readonly isReloadDue?: boolean
   /** The text of each file as the service last accepted it. */
@@ -100,9 +93,6 @@ interface Stored {
     readonly bytes: string | null
     readonly mode?: number | undefined
   }[]
-  /** The digest of the files on which the last reload failed, while it worked with the previous ones. */
-  readonly refused?: string | undefined
-  readonly accepted?: KeptValues | null
   readonly release?: AppliedReleases | null
   /** The changes that the values lack. */
   readonly skipped?: readonly Skip[]
@@ -118,27 +108,24 @@ interface TakenFile {
 
 const valuesIn = ({ values, placed = {}, undone = {}, accepted }: Stored): readonly Json[] => [
   ...Object.values(values),
-  ...(accepted ? keptValuesIn(accepted) : []),
+  ...(accepted ? valuesInRecord(accepted) : []),
   ...Object.values(placed),
   ...Object.values(undone).flat(),
 ]
-
-const digestOf = (value: Json | undefined): string =>
-  value === undefined ? '' : sha256OfText(canonicalText(value))
 
 export class Memory {
   /** The reason why the memory file could not be used, or null. */
   readonly loss: string | null
   readonly #file: string
   #stored: Stored
-  #isWritten = true
-  #unwritableAt = -1
-  /** The write that `keepAccepted` has begun. Nobody may be waiting for it, so later writes do. */
+  #written: Stored
+  #mayBeBehind = false
   #writing: Promise<unknown> = Promise.resolve()
 
   private constructor(file: string, stored: Stored, loss: string | null) {
     this.#file = file
     this.#stored = stored
+    this.#written = stored
     this.loss = loss
   }
 
@@ -170,31 +157,12 @@ export class Memory {
     return revision === 0 ? null : { revision, values: new Map(Object.entries(values)) }
   }
 
-  get accepted(): KeptValues | null {
-    return this.#stored.accepted ?? null
-  }
-
-  get placed(): Configuration['values'] {
-    return new Map(Object.entries(this.#stored.placed ?? this.#stored.values))
-  }
-
-  get undone(): ReadonlyMap<string, Json | undefined> {
-    return new Map(Object.entries(this.#stored.undone ?? {}).map(([at, [value]]) => [at, value]))
+  record(nowMs: number): UnitRecord {
+    return recordOf(recordIn(this.#stored, nowMs), nowMs)
   }
 
   get isReloadDue(): boolean {
     return this.#stored.isReloadDue === true
-  }
-
-  get refused(): string | undefined {
-    return this.#stored.refused
-  }
-
-  /** Returns the paths at which these values are ones that were held back. */
-  heldBackIn(values: Configuration['values']): readonly string[] {
-    return Object.entries(this.#stored.heldBack ?? {}).flatMap(([at, digest]) =>
-      digestOf(values.get(at)) === digest ? at : [],
-    )
   }
 
   get skipped(): readonly Skip[] {
@@ -228,48 +196,35 @@ export class Memory {
 
   /** True if everything in memory has been written to the file. */
   get isKept(): boolean {
-    return this.#isWritten
+    return this.#written === this.#stored
   }
 
   /** Call this before a start without the cluster. If the file cannot be written, earlier runs may have gone on without it. */
   async checkWritable(): Promise<void> {
-    await this.#place(this.#stored).catch(() => (this.#unwritableAt = this.#stored.revision))
+    await this.#place(this.#stored).catch(() => (this.#mayBeBehind = true))
   }
 
   /** True while the service's files may hold newer values than the configuration. */
   get mayBeBehind(): boolean {
-    return this.#stored.revision <= this.#unwritableAt
+    return this.#mayBeBehind
   }
 
-  /** Remembers a configuration without writing it yet, so that the service gets its files one write sooner. */
+  /** A node has confirmed the values of this revision. */
+  noteCluster(revision: number): void {
+    if (revision > this.#stored.revision) this.#mayBeBehind = false
+  }
+
+  /** Like all that it learns, this is written by the next {@link keep}. */
   learn({ revision, values }: Configuration): void {
     this.#remember({ revision, values: Object.fromEntries(values) })
   }
 
-  /** The same for a configuration that may not reach the files. */
-  learnCandidate(configuration: Configuration): void {
-    this.#remember({ placed: this.#stored.placed ?? this.#stored.values })
-    this.learn(configuration)
-  }
-
-  /** The files in place now have the values of the candidate. */
-  learnPlaced(): void {
-    this.#remember({ placed: undefined, undone: undefined })
-  }
-
-  learnUndone(writes: readonly (readonly [string, Json | undefined])[]): void {
-    if (writes.length === 0) return
-    const news = writes.map(([at, value]) => [at, value === undefined ? [] : [value]] as const)
-    this.#remember({ undone: { ...this.#stored.undone, ...Object.fromEntries(news) } })
-  }
-
-  /** Call this after {@link learnPlaced}, with the paths at which the files lack the `newest` values. */
-  learnHeldBack(paths: readonly string[], newest: Configuration['values']): void {
-    const { placed } = this
-    const digests = new Map(Object.entries(this.#stored.heldBack ?? {}))
-    for (const at of paths) digests.set(at, digestOf(newest.get(at)))
-    const held = [...digests].filter(([at, digest]) => digestOf(placed.get(at)) !== digest)
-    this.#remember({ heldBack: Object.fromEntries(held) })
+  learnRecord(record: UnitRecord): void {
+    const accepted = storedOf(record)
+    if (accepted === undefined || record.running === undefined) return
+    this.learn(configurationOf(record.running.values))
+    const older = { placed: undefined, undone: undefined, heldBack: undefined, refused: undefined }
+    this.#remember({ ...older, accepted })
   }
 
   learnReloadDue(isReloadDue: boolean): void {
@@ -278,7 +233,6 @@ export class Memory {
 
   /** Replaces every copy from which a file could be restored. */
   learnFallback(files: readonly TakenFile[]): void {
-    const { refused } = this.#stored
     const former = this.#stored.former.flatMap((one) => {
       const file = files.find(({ to }) => to === one.to)
       return file
@@ -286,7 +240,7 @@ export class Memory {
         : []
     })
     this.learnTaken(files)
-    this.#remember({ former, refused })
+    this.#remember({ former })
   }
 
   /**
@@ -305,12 +259,7 @@ export class Memory {
       ),
       takenSecret: files.filter(({ hasSecret }) => hasSecret).map(({ to }) => to),
       former: [],
-      refused: undefined,
     })
-  }
-
-  learnRefused(digest: string): void {
-    this.#remember({ refused: digest })
   }
 
   /** It is written with the next values. */
@@ -322,16 +271,14 @@ export class Memory {
     this.#remember({ release })
   }
 
-  async keep(): Promise<void> {
-    await this.#writing
-    if (!this.#isWritten) await this.#write(this.#stored)
-  }
-
-  async keepAccepted(accepted: KeptValues): Promise<void> {
-    this.#stored = { ...this.#stored, accepted }
-    const written = this.#writing.then(() => this.#place(this.#stored))
+  keep(): Promise<void> {
+    const written = this.#writing.then(async () => {
+      const stored = this.#stored
+      if (stored !== this.#written) await this.#place(stored)
+      this.#written = stored
+    })
     this.#writing = written.catch(() => undefined)
-    await written
+    return written
   }
 
   /** The service needs its files also if this cannot be written. The next {@link keep} then reports the failure. */
@@ -347,13 +294,6 @@ export class Memory {
 
   #remember(news: Partial<Stored>): void {
     this.#stored = { ...this.#stored, ...news }
-    this.#isWritten = false
-  }
-
-  async #write(stored: Stored): Promise<void> {
-    await this.#place(stored)
-    this.#stored = stored
-    this.#isWritten = true
   }
 
   async #place(stored: Stored): Promise<void> {
@@ -401,6 +341,7 @@ function storedIn(text: string): Stored | null {
   if (!isWhole) return null
   try {
     restoreSignedNotes(valuesIn(stored as Stored), stored.signed)
+    recordOf(recordIn(stored as Stored, 0), 0)
   } catch {
     // The accepted values have another form.
     return null

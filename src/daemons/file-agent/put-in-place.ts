@@ -4,7 +4,6 @@ import path from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
 import { followLinks, removeDrafts } from '../../base/replace-file.js'
-import { sha256Hex, sha256OfText } from '../../signing/index.js'
 import { isTimeout } from '../run-command.js'
 import type { FormerFile, Memory } from './memory.js'
 import { placeFile, statFile, writeFailure } from './place-file.js'
@@ -29,6 +28,8 @@ export interface InstallOptions {
   readonly isHealthy?: () => Promise<boolean>
   /** True in a retry with values that are installed. It leaves edits by hand, and only writes missing files. */
   readonly isInPlace?: boolean
+  /** True if the service has rejected these values before. */
+  readonly wasRejected?: boolean
   /** Set if the files in place were rolled back: what may be restored instead. */
   readonly fallback?: readonly RenderedFile[] | undefined
 }
@@ -53,18 +54,12 @@ export async function putInPlace(
   values: OpenedValues,
   warn: (text: string) => void = () => undefined,
 ): Promise<Placement> {
-  const { plan, memory, run, fallback } = options
+  const { plan, memory, run, fallback, wasRejected = false } = options
   const { reload } = plan
   const rendered = renderFiles(plan, values, warn)
   // Restore first, or the leftovers of a failed attempt would count as the previous files.
   await putBack(memory)
-  const isRollback =
-    fallback?.length === 0 || (fallback && digestOf(fallback) === digestOf(rendered))
-  const wasRefused =
-    isRollback !== true && memory.refused !== undefined && memory.refused === digestOf(rendered)
-  // Before the service starts, no reload can tell that it refuses these files.
-  if (reload === undefined && wasRefused && (await restoreMissing(memory, rendered)))
-    throw refusedBefore()
+  const isRollback = fallback && areSame(fallback, rendered)
   const changed = await findChanged(options, rendered, warn)
   const files = changed.map(({ to }) => to)
   if (files.length === 0 && (reload === undefined || !memory.isReloadDue)) return { files }
@@ -79,10 +74,9 @@ export async function putInPlace(
     await putBack(memory)
     const second = await run(reload)
     if (second === null) memory.learnReloadDue(false)
-    const isRejected = second === null || wasHealthy || wasRefused
-    if (isRejected) memory.learnRefused(digestOf(rendered))
-    if (isRejected || isTimeout(failure))
-      throw reloadFailed(plan, failure, restoredText(plan, second))
+    const error = reloadFailed(plan, failure, restoredText(plan, second))
+    if (second === null || wasHealthy || wasRejected) throw new Rejected(error)
+    if (isTimeout(failure)) throw error
     // The service is down, maybe because of the previous files. It must find the new ones when it starts.
     await write(memory, changed)
   }
@@ -148,38 +142,36 @@ async function write(memory: Memory, changed: readonly ChangedFile[]): Promise<v
   }
 }
 
-/** The service has its last good files, so this failure must not keep it from starting. */
-export class RefusedBefore extends CountersignError {}
+/** The reload has failed because of the new files, and not because the service is down. */
+export class Rejected extends CountersignError {
+  constructor({ code, message, details }: CountersignError) {
+    super(code, message, { details })
+  }
+}
 
-const digestOf = (files: readonly RenderedFile[]): string =>
-  sha256OfText(files.map((file) => `${file.to} ${sha256Hex(contentOf(file))}`).join('\n'))
+const areSame = (a: readonly RenderedFile[], b: typeof a): boolean =>
+  a.every((file, at) => b[at] !== undefined && contentOf(file).equals(contentOf(b[at])))
 
 /** Writes the last accepted files where there are none, as under /run after a reboot. Returns false if it lacks one. */
 export async function restoreMissing(
   memory: Memory,
-  files: readonly RenderedFile[],
+  { files }: Plan,
 ): Promise<boolean> {
   const missing: FormerFile[] = []
   for (const file of files) {
-    const { to, hasSecret } = file
+    const { to } = file
     if ((await readFormer(to)) !== null) continue
     const bytes = memory.taken(to)
     if (bytes === null) return false
-    missing.push({ to, bytes, mode: newMode(file, memory.hasTakenSecret(to) ?? hasSecret) })
+    missing.push({ to, bytes, mode: newMode(file, memory.hasTakenSecret(to) ?? true) })
   }
   await memory.keepFormer([...memory.former, ...missing])
   await putBack(memory)
   return true
 }
 
-function refusedBefore(): RefusedBefore {
-  const message = 'The last reload failed with these values, so the previous files stay.'
-  const next = 'Correct the values. An agent that reloads the service tries them again.'
-  return new RefusedBefore('RELOAD_FAILED', message, { details: { next } })
-}
-
 /** The mode of a file that does not exist. Undefined is the default. */
-function newMode({ mode }: RenderedFile, hasSecret: boolean): number | undefined {
+function newMode({ mode }: Pick<RenderedFile, 'mode'>, hasSecret: boolean): number | undefined {
   return mode ?? (hasSecret ? 0o600 : undefined)
 }
 

@@ -1,5 +1,5 @@
 /** Says which revision the agent's service runs with. New files count only once it is healthy with them. */
-import type { DatedProblem } from '../../unit/index.js'
+import type { DatedProblem, Health as UnitHealth } from '../../unit/index.js'
 import { Health } from '../health.js'
 
 interface Options {
@@ -38,8 +38,12 @@ export class ServiceWatch {
     return this.#options.ask !== undefined && this.#health.downSince !== undefined
   }
 
-  get isFailingToStart(): boolean {
-    return this.#isStarting && this.#health.hasFailed
+  get health(): UnitHealth {
+    if (this.#isUnloaded) return 'failing'
+    if (!this.#isStarting) return this.#problem === undefined ? 'healthy' : 'failing'
+    // A service usually stays up during a reload, so one failed check is reason enough not to keep a fix waiting.
+    const isUp = this.#reported > 0 && !this.#health.hasFailed && this.#problem === undefined
+    return isUp ? 'starting' : 'unready'
   }
 
   /** True if the service was healthy, and yet its reload fails. */

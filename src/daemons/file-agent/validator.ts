@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { sha256Hex } from '../../signing/index.js'
+import type { Fault } from '../../unit/index.js'
 import { inFolder, variablesFor } from './check/folder.js'
 import { quotesKey } from './check/local-files.js'
 import { cleanLines, shortened } from './check/output-text.js'
@@ -15,50 +16,30 @@ import type { Configuration } from './memory.js'
 import type { Check } from './read-plan.js'
 import { contentOf, type RenderedFile } from './render-files.js'
 
-/** A command that refuses everything must not keep a first start searching through the whole history. */
-const searchRunsMax = 32
 const outputBytesMax = 600
 
 type Options = Pick<InstallerOptions, 'plan' | 'memory' | 'variables'>
 
-export interface Objection {
-  /** `unusable` says nothing about the files. `unconfirmed` is a refusal with no files in place to compare. */
-  readonly kind: 'refused' | 'unconfirmed' | 'unusable'
+export interface Objection extends Pick<Fault, 'doubt'> {
   /** It goes into reports, so it has nothing of the command's output. */
   readonly error: CountersignError
   /** For the agent's own log. */
   readonly text: string
-  /** The values to blame, if they are known. */
-  readonly paths?: readonly string[]
 }
 
 export class Validator {
   readonly #check: Check
   readonly #options: Options
   readonly #runs = new Map<string, CommandRun>()
-  #spentMs = 0
-  #hasRefused = false
 
   constructor(check: Check, options: Options) {
     this.#check = check
     this.#options = options
   }
 
-  get hasRefused(): boolean {
-    return this.#hasRefused
-  }
-
-  /** True if it has passed nothing in many runs, or in as much time as one run may take. */
-  get isHopeless(): boolean {
-    if ([...this.#runs.values()].some(({ ending }) => ending === 'passed')) return false
-    return this.#runs.size >= searchRunsMax || this.#spentMs >= this.#check.timeoutMs
-  }
-
   /** Results hold for one attempt, because the command may also read other files, such as a certificate. */
   forget(): void {
     this.#runs.clear()
-    this.#spentMs = 0
-    this.#hasRefused = false
   }
 
   async objectTo(
@@ -81,27 +62,14 @@ export class Validator {
         ? 'its output is withheld, because it may quote secrets'
         : shortened(cleanLines(output, values).join(' | '), outputBytesMax)
     const text = quote === '' ? `${said}.` : `${said} (${quote}).`
-    if (ending === 'trouble') return this.#withoutVerdict({ error, text }, values)
+    if (ending === 'trouble') return { error, text, doubt: 'broken' }
 
     const former = files.flatMap(({ to }, at) => found[at] ?? memory.taken(to) ?? [])
     // An edit by hand may have spoilt the files in place.
     const unedited = files.flatMap(({ to }, at) => memory.taken(to) ?? found[at] ?? [])
-    const isFirst = former.length < files.length
-    if (!isFirst && !(await this.#passes(former)) && !(await this.#passes(unedited))) {
-      const both = `${text} It does not pass the previous files either.`
-      return this.#withoutVerdict({ error, text: both }, values)
-    }
-    this.#hasRefused = true
-    return { kind: isFirst ? 'unconfirmed' : 'refused', error, text }
-  }
-
-  /** A check that does not work now leaves its earlier refusals in force. */
-  #withoutVerdict(said: Omit<Objection, 'kind'>, values: Configuration['values']): Objection {
-    const paths = this.#options.memory.heldBackIn(values)
-    if (paths.length === 0) return { ...said, kind: 'unusable' }
-    this.#hasRefused = true
-    const text = `${said.text} What it has refused before stays held back.`
-    return { ...said, kind: 'refused', text, paths }
+    if (former.length < files.length) return { error, text, doubt: 'untested' }
+    if ((await this.#passes(former)) || (await this.#passes(unedited))) return { error, text }
+    return { error, text: `${text} It does not pass the previous files either.`, doubt: 'broken' }
   }
 
   async #passes(contents: readonly Buffer[]): Promise<boolean> {
@@ -112,7 +80,6 @@ export class Validator {
     const key = contents.map((content) => sha256Hex(content)).join()
     const known = this.#runs.get(key)
     if (known !== undefined) return known
-    const beganMs = performance.now()
     const run = await inFolder(this.#check, contents, async (folder) => {
       const variables = variablesFor(this.#options.variables, folder)
       const { signal } = new AbortController()
@@ -121,7 +88,6 @@ export class Validator {
     }).catch((thrown: unknown): CommandRun => {
       return { ending: 'trouble', how: `could not run: ${messageOf(thrown)}`, output: '' }
     })
-    this.#spentMs += performance.now() - beganMs
     this.#runs.set(key, run)
     return run
   }

@@ -34,7 +34,7 @@ export function loopOf(unit: KnownUnit): Trouble | undefined {
   return last === undefined || hasOutlived(unit, last) ? undefined : first?.trouble
 }
 
-const troubleOf = (unit: KnownUnit): Trouble | undefined =>
+export const troubleOf = (unit: KnownUnit): Trouble | undefined =>
   loopOf(unit) ?? unit.trouble ?? (unit.isSettling && unit.follows)
 
 export const failedWithOf = (unit: KnownUnit): Revision => troubleOf(unit)?.first.revision ?? 0

@@ -12,6 +12,13 @@ export function isHeldBack(
   )
 }
 
+/** A unit that has passed a stop with a change, or with its rollback, runs that although its revision is older. */
+export function withAhead(unit: KnownUnit, at = 0, rolledBackAt = 0): KnownUnit {
+  const ahead = gapsIn(unit, 'ahead')
+  const revision = ahead && [rolledBackAt, at].find((one) => ahead.includes(one))
+  return revision !== undefined && revision > unit.revision ? { ...unit, revision } : unit
+}
+
 /** Returns the unit as it stands with the change that was delivered to it at this revision. */
 export function asSeenFrom(at: Revision | undefined, known: KnownUnit): KnownUnit {
   // A rollback would not help a unit that cannot verify the change, so that one is only behind.

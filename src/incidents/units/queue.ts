@@ -6,7 +6,7 @@ import { turnOf, type Revision } from '../../approval/index.js'
 import { eachInSteps, filterInSteps, sortInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { isDown } from './accidents.js'
+import { isDown, troubleOf } from './accidents.js'
 import { isTakingTurn } from './own-labels.js'
 import { progressOf, type Progress } from './progress.js'
 import type { Reach } from './reach.js'
@@ -26,8 +26,7 @@ export interface QueuedChange {
   readonly applied: number
 }
 
-interface Lacked extends Progress {
-  readonly reach: Reach
+interface Lacked extends Progress, QueuedChange {
   /** The later changes with which the harmed units have recovered. Without those, it would harm the next one too. */
   readonly fixes: readonly Reach[]
 }
@@ -50,6 +49,8 @@ export interface Queue {
   readonly places: ReadonlyMap<string, Readonly<Place>>
   /** The units that have had their turn, and no verdict yet. */
   readonly busy: ReadonlySet<string>
+  /** The queues of the changes that stopped units offer to take alone. */
+  readonly passing?: ReadonlyMap<Lacked, Queue>
 }
 
 export const queueKeyOf = ({ person, unit }: Pick<KnownUnit, 'person' | 'unit'>): string =>
@@ -59,6 +60,52 @@ export const queueKeyOf = ({ person, unit }: Pick<KnownUnit, 'person' | 'unit'>)
 export function* queueOf(
   units: readonly KnownUnit[],
   changes: readonly QueuedChange[],
+): Steps<Queue> {
+  const queue = yield* lineUp(units, changes, (unit) => turnOf(unit) !== undefined)
+  const [offered, stops] = [new Set<Lacked>(), new Set<Lacked>()]
+  yield* eachInSteps([...queue.places.values()], ({ unit, lacks, isStopped }) => {
+    for (const one of isStopped ? lacks : []) {
+      if (one.isStopped) stops.add(one)
+      if (offers(unit, one)) offered.add(one)
+    }
+  })
+  const passing = new Map<Lacked, Queue>()
+  for (const one of offered) {
+    const explained = harmedByOthers(one, [...stops])
+    const others = yield* filterInSteps(units, (unit) => !explained.has(queueKeyOf(unit)))
+    passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
+  }
+  return { ...queue, passing }
+}
+
+const dueOf = (unit: KnownUnit, { reach }: QueuedChange): Revision =>
+  reach.change.rolledBackAt ?? reach.deliveredAt(unit) ?? 0
+
+const offers = (unit: KnownUnit, change: QueuedChange): boolean =>
+  turnOf(unit)?.alone?.includes(dueOf(unit, change)) === true
+
+/**
+ * Returns the units whose failure says nothing against an emergency or a choice, because they also have another stopped
+ * change. A rollback gets no such benefit of the doubt, since it would cost one more unit that nobody has chosen to risk.
+ */
+function harmedByOthers({ reach }: Lacked, stops: readonly Lacked[]): ReadonlySet<string> {
+  if (reach.change.rolledBackAt !== undefined) return new Set()
+  const keys = stops
+    .filter((stop) => writtenAt(stop.reach) !== writtenAt(reach))
+    .flatMap((stop) =>
+      stop.harmed.flatMap(({ unit }) => {
+        const { state, alone } = troubleOf(unit)?.turn ?? {}
+        const lacksIt = unit.revision > 0 && unit.revision < dueOf(unit, stop)
+        return lacksIt || (state === 'taking' && alone !== undefined) ? [] : queueKeyOf(unit)
+      }),
+    )
+  return new Set(keys)
+}
+
+function* lineUp(
+  units: readonly KnownUnit[],
+  changes: readonly QueuedChange[],
+  isQueued: (unit: KnownUnit) => boolean,
 ): Steps<Queue> {
   const running = yield* filterInSteps(
     units,
@@ -75,7 +122,7 @@ export function* queueOf(
     if (!reach.mayDeliverAfter(oldest)) continue
     const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
     if (progress.lacking.length === 0) continue
-    const lacked = { ...progress, reach, fixes: fixesOf(reach, progress, changes) }
+    const lacked = { ...progress, reach, applied, fixes: fixesOf(reach, progress, changes) }
     yield* eachInSteps(progress.lacking, ({ unit }) => {
       const key = queueKeyOf(unit)
       const place = places.get(key) ?? {
@@ -104,7 +151,7 @@ export function* queueOf(
     Object.assign(place, { isStopped, isHeld, ahead, aheadWaiting, position: position++ })
     if (isStopped || isHeld || busy.has(queueKeyOf(place.unit))) return
     ahead += 1
-    if (turnOf(place.unit) !== undefined) aheadWaiting += 1
+    if (isQueued(place.unit)) aheadWaiting += 1
   })
   return { places, busy }
 }
@@ -155,11 +202,22 @@ function isSuperseded({ reach, harmed, undecided }: Lacked, lacks: readonly Lack
   })
 }
 
-export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): Turn {
+export function turnAt({ places, busy, passing }: Queue, key: string, waitedMs: number): Turn {
   const place = places.get(key)
   if (place === undefined) return { state: 'free', askAgainMs: 0 }
   const paceMs = askAgainMsPerUnit * (place.isStopped ? places.size : place.ahead)
-  if (place.isStopped) return { state: 'stopped', askAgainMs: Math.max(1000, paceMs) }
+  if (place.isStopped) {
+    const mayPass = (one: Lacked): boolean => {
+      const queue = passing?.get(one)
+      return queue !== undefined && turnAt(queue, key, waitedMs).state === 'go'
+    }
+    const passes = turnOf(place.unit)?.alone?.find((revision) => {
+      const its = place.lacks.filter((one) => dueOf(place.unit, one) === revision)
+      return its.length > 0 && its.every(mayPass)
+    })
+    const askAgainMs = Math.max(1000, paceMs)
+    return { state: 'stopped', askAgainMs, ...(passes !== undefined && { passes }) }
+  }
   const others = busy.size - (busy.has(key) ? 1 : 0)
   const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)
   const mayGo =

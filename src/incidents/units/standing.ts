@@ -2,7 +2,7 @@
 import type { Revision } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
-import { asSeenFrom } from './held-back.js'
+import { asSeenFrom, withAhead } from './held-back.js'
 import { whyUnready } from './own-labels.js'
 import type { Reach } from './reach.js'
 import type { KnownUnit, Straggler, Problem } from './types.js'
@@ -35,7 +35,7 @@ export function standingsOf(reach: Reach, units: readonly KnownUnit[]): Steps<St
 
 function standingOf(reach: Reach, known: KnownUnit): Standing {
   const at = reach.deliveredAt(known)
-  const unit = asSeenFrom(at, known)
+  const unit = asSeenFrom(at, withAhead(known, at, reach.change.rolledBackAt))
   const { presence } = unit
   if (presence === 'unreporting' || presence === 'left') return { unit, at, state: presence }
   if (at === undefined) return { unit, at, state: 'unreached' }

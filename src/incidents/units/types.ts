@@ -132,4 +132,6 @@ export interface Turn {
   /** `free`: it needs no turn. `stopped`: the values have harmed another unit. `unknown`: its reports do not arrive. */
   readonly state: 'go' | 'free' | 'wait' | 'stopped' | 'unknown'
   readonly askAgainMs: number
+  /** With `stopped`: it is the unit's turn to take this delivery alone. */
+  readonly passes?: Revision
 }

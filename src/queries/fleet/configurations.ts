@@ -4,6 +4,7 @@
  */
 import { deliveredAt, gapsIn, type Path, type Revision } from '../../approval/index.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
+import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
 import type { KnownUnit } from '../../incidents/index.js'
 import { sha256OfText } from '../../signing/index.js'
@@ -40,7 +41,7 @@ export class Configurations {
 
   running(unit: KnownUnit): Steps<UnitValues> {
     const gaps = [...(gapsIn(unit, 'held-back') ?? []), ...(gapsIn(unit, 'skipped') ?? [])]
-    return this.#at(unit, gaps)
+    return this.#at(unit, gaps, gapsIn(unit, 'ahead'))
   }
 
   /** Returns what the unit would run if it took all that has reached it. */
@@ -48,8 +49,8 @@ export class Configurations {
     return this.#at({ unit, labels, reads, revision: Infinity }, [])
   }
 
-  *#at(unit: Position, gaps: readonly Revision[]): Steps<UnitValues> {
-    const key = `${unit.revision} ${gaps.join()} ${unit.reads.join(' ')}`
+  *#at(unit: Position, gaps: readonly Revision[], ahead: readonly Revision[] = []): Steps<UnitValues> {
+    const key = `${unit.revision} ${gaps.join()} ${ahead.join()} ${unit.reads.join(' ')}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
     let latest: Folder = []
@@ -67,14 +68,14 @@ export class Configurations {
       const isStaged =
         delivery !== undefined && (gaps.length > 0 || !isOver(written, unit.revision))
       const at = isStaged ? deliveredAt(delivery, unit) : revision
-      const hasIt = at !== undefined && at <= unit.revision && !gaps.includes(at)
+      const hasIt = at !== undefined && (at <= unit.revision || ahead.includes(at)) && !gaps.includes(at)
       isPersonal ||= isStaged
       // The fingerprint holds the last writes that the unit lacks, and the earlier ones that it has instead.
       if (hasIt !== index < latest.length) fingerprint ^= yield* this.#fingerprintOf(written)
       if (hasIt && revision > (newest?.revision ?? 0)) newest = written
       if (hasIt) continue
       lacked.push(written)
-      const before = yield* this.#before(written, unit.revision)
+      const before = yield* this.#before(written, maxOf([unit.revision, ...ahead]))
       for (const earlier of yield* this.#traceRollbacks(before, unit, gaps)) writes.push(earlier)
     }
     const configuration = nameOf(newest, lacked, fingerprint === 0n)

@@ -111,11 +111,11 @@ export class WatchOutbox {
   }
 
   /** Repeats the last progress message, to keep the watch alive while it waits. */
-  sendKeepAlive(): void {
+  sendKeepAlive(caughtUp: boolean): void {
     if (this.#isWriting) return
     const isLate = performance.now() - this.#askedAtMs > this.#limits.watchProgressMs
-    const stale = this.#awaitsReceipt && isLate && { stale: this.#whyHeld }
-    const response = { kind: 'progress', revision: this.#reportedRevision, ...stale } as const
+    const stale = (!caughtUp || (this.#awaitsReceipt && isLate)) && { stale: this.#whyHeld }
+    const response = { kind: 'progress', revision: this.#reportedRevision, caughtUp, ...stale } as const
     this.#write({ response, bytes: encoded(response) })
   }
 

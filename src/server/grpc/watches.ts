@@ -290,9 +290,12 @@ class WatchStream {
       if (this.#outbox.unreadMs >= this.#limits.watchStallMs) this.#disconnect()
       return
     }
-    // To a client, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
+    // To a client before 0.5, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
     if (!this.#isCaughtUp && this.#countSilentTicks() <= silentTicksMax) return
-    if (!this.#outbox.isIdle || this.#held !== null) this.#outbox.sendKeepAlive()
+    const isBusy = !this.#outbox.isIdle || this.#held !== null
+    const sent = isBusy ? this.#outbox.reportedRevision : (this.#subscription?.delivered() ?? 0)
+    const isCaughtUp = this.#isCaughtUp || sent >= (this.#backlogEnd ?? Infinity)
+    if (isBusy || !isCaughtUp) this.#outbox.sendKeepAlive(isCaughtUp)
     else this.#reportProgress()
   }
 
@@ -311,7 +314,7 @@ class WatchStream {
       stale: this.#whyStale?.(this.#request, this.#node.person),
       membersDigest: this.#membersDigest(),
     })
-    this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision, ...news })
+    this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision, caughtUp: true, ...news })
   }
 
   /** Reports without waiting for the next tick, because a starting service waits for this message. */

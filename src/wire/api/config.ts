@@ -93,6 +93,7 @@ const progress = message(() => v1.WatchProgress, {
   revision: uint64,
   stale: optional(text),
   membersDigest: optional(text),
+  caughtUp: optional(flag),
 })
 const batch = message(() => v1.WatchBatch, {
   revision: uint64,

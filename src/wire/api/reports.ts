@@ -127,6 +127,7 @@ export const reportMethods = {
     answer(() => v1.TurnResponse, {
       state: word('go', 'free', 'wait', 'stopped', 'unknown'),
       askAgainMs: uint64,
+      passes: optional(uint64),
     }),
   ),
   adoption: unary(

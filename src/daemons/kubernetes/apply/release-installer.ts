@@ -1,9 +1,9 @@
 /** Gives each release of a target to Kubernetes, ends the work on the one before, and reports the outcome. */
 import { CountersignError } from '../../../base/errors.js'
-import type { SettledEvent } from '../../../client/follow/index.js'
-import type { Reporter } from '../../../unit/index.js'
+import type { Reporter, Snapshot } from '../../../unit/index.js'
 import { canonicalText } from '../../../signing/index.js'
 import {
+  configurationOf,
   createReporter,
   type Configuration,
   type Installer,
@@ -23,6 +23,7 @@ interface Options extends InstallerOptions {
 export class ReleaseInstaller implements Installer {
   readonly #options: Options
   readonly #reporter: Reporter | undefined
+  #snapshot: Snapshot | undefined
   /** The newest configuration that was verified, by this run or the last. */
   #newest: Configuration | null
   /** The value that is being applied, or was applied last. */
@@ -41,12 +42,11 @@ export class ReleaseInstaller implements Installer {
       // A failure during a rollout would be reported with the revision before it, and so would not count against it.
       isRunning: () => this.#isRolledOut,
     })
-    this.#reporter?.set(options.memory.release.revision, undefined)
+    this.#reporter?.set({ revision: options.memory.release.revision })
   }
 
   /** Without the cluster nothing is applied, because the remembered release may have been rolled back. */
-  async start(configuration: Configuration, isReached: boolean): Promise<void> {
-    if (isReached) this.#take(configuration)
+  async start(): Promise<void> {
     if (!this.#options.isOnce) {
       this.#reporter?.start()
       this.#reporter?.watchHealth()
@@ -55,8 +55,9 @@ export class ReleaseInstaller implements Installer {
     } else await this.#work
   }
 
-  use(configuration: Configuration, { kind, isSettled }: SettledEvent): void {
-    if (isSettled && kind !== 'resuming') this.#take(configuration)
+  use(snapshot: Snapshot): void {
+    if (snapshot !== this.#snapshot) this.#take(configurationOf(snapshot.values))
+    this.#snapshot = snapshot
   }
 
   async stop(): Promise<void> {
@@ -68,7 +69,6 @@ export class ReleaseInstaller implements Installer {
 
   #take(configuration: Configuration): void {
     const newest = this.#newest
-    if (configuration === newest && this.#begun !== undefined) return
     const value = this.#textOf(configuration)
     // A node that lags behind can prove an earlier release.
     const isOutdated =
@@ -76,7 +76,7 @@ export class ReleaseInstaller implements Installer {
     if (isOutdated) return
     this.#newest = configuration
     if (value !== this.#begun) this.#begin(configuration, value)
-    else if (this.#isRolledOut) this.#reporter?.set(configuration.revision, undefined)
+    else if (this.#isRolledOut) this.#reporter?.set({ revision: configuration.revision })
   }
 
   #textOf({ values }: Configuration): string {
@@ -122,7 +122,7 @@ export class ReleaseInstaller implements Installer {
         if (signal.aborted) return
         this.#isRolledOut = true
         this.#obstacle = null
-        this.#reporter?.set(this.#newest?.revision ?? revision, undefined)
+        this.#reporter?.set({ revision: this.#newest?.revision ?? revision })
         report({ event: hasRelease ? 'applied' : 'idle', revision })
       },
       deleted: (object) => {
@@ -137,10 +137,10 @@ export class ReleaseInstaller implements Installer {
     const isNews = obstacle?.why !== this.#obstacle?.why
     this.#obstacle = obstacle
     this.#isRolledOut = false
-    this.#reporter?.set(
-      obstacle?.kind === 'failing' ? revision : memory.release.revision,
-      obstacle === null ? undefined : { kind: obstacle.kind, revision, why: obstacle.why },
-    )
+    this.#reporter?.set({
+      revision: obstacle?.kind === 'failing' ? revision : memory.release.revision,
+      problem: obstacle === null ? undefined : { kind: obstacle.kind, revision, why: obstacle.why },
+    })
     if (obstacle === null || !isNews) return
     const error = this.#failure(obstacle.why)
     if (isOnce) throw error

@@ -1,0 +1,72 @@
+/** Says why values cannot become the files of a plan, before anything is written. */
+import { readFile } from 'node:fs/promises'
+import { CountersignError } from '../../base/errors.js'
+import { blameOf, type Fault, type Values } from '../../unit/index.js'
+import type { InstallerOptions } from './installer.js'
+import { readingOf } from './layouts-above.js'
+import { configurationOf } from './memory.js'
+import {
+  emptyRefusal,
+  isEmptyByMistake,
+  openValues,
+  renderFiles,
+  type OpenedValues,
+  type RenderedFile,
+} from './render-files.js'
+import { Validator } from './validator.js'
+
+export class FileCheck {
+  readonly #options: InstallerOptions
+  readonly #validator: Validator | undefined
+  #warnings = { before: new Set<string>(), now: new Set<string>() }
+  #hasObjected = false
+
+  constructor(options: InstallerOptions) {
+    const { check } = options.plan
+    this.#options = options
+    this.#validator = check && new Validator(check, options)
+  }
+
+  /** A warning is printed once for as long as it applies, and not with every change. */
+  readonly warnOnce = (text: string): void => {
+    const { before, now } = this.#warnings
+    if (!before.has(text) && !now.has(text)) this.#options.warn(text)
+    now.add(text)
+  }
+
+  forget(): void {
+    this.#validator?.forget()
+    this.#warnings = { before: this.#warnings.now, now: new Set() }
+    this.#hasObjected = false
+  }
+
+  async faultIn(values: Values): Promise<Fault | null> {
+    const { plan, memory } = this.#options
+    const faultOf = (error: CountersignError): Fault => ({
+      ...blameOf(error, plan.prefix, readingOf(plan).reads),
+      error,
+    })
+    try {
+      const opened = await openValues(plan, configurationOf(values))
+      const files = renderFiles(plan, opened)
+      for (const { to, template } of files.filter(isEmptyByMistake)) {
+        const former = await readFile(to).catch(() => memory.taken(to))
+        if (former?.toString().trim()) return { error: emptyRefusal(to), paths: template.reads }
+      }
+      const objection = await this.#validator?.objectTo(files, opened.values)
+      if (!objection) return null
+      const { error, text, doubt } = objection
+      // The later objections are to values that the unit only tries in its search.
+      if (!this.#hasObjected && doubt !== 'broken') this.warnOnce(text)
+      this.#hasObjected = true
+      return { ...faultOf(error), doubt }
+    } catch (thrown) {
+      return faultOf(CountersignError.from(thrown))
+    }
+  }
+
+  async warnIfUnchecked(files: readonly RenderedFile[], { values }: OpenedValues): Promise<void> {
+    const objection = this.#hasObjected && (await this.#validator?.objectTo(files, values))
+    if (objection) this.warnOnce(`${objection.text} Installing the files without it. See check in the plan.`)
+  }
+}

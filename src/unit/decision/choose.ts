@@ -1,0 +1,77 @@
+/** Chooses the values that a unit should run, whatever the turn. */
+import { isAtOrBelow } from '../../approval/index.js'
+import { maxOf, minOf } from '../../base/lists.js'
+import { heldChangesMax } from '../limits.js'
+import { checkOf } from './faults.js'
+import { holdBack } from './hold-back.js'
+import { withWrites, type Delivery, type Missed } from './missed.js'
+import type { Asking } from './questions.js'
+import { selectionOf } from './record.js'
+import type { Choice, Fault, Obstacle, Selection, Situation } from './types.js'
+import { isUnset, type Values } from './values.js'
+
+/**
+ * Returns the first of these that the program can take:
+ * 1. the snapshot;
+ * 2. the snapshot without the changes that are at fault;
+ * 3. the running values, with each missed delivery that passes the check.
+ */
+export function* choose(situation: Situation, snapshot: Values, missed: Missed): Asking<Choice> {
+  const newest = selectionOf(snapshot, true)
+  const isAdded = missed.undoing.length === 0
+  if (situation.traits.mayStop && isUnset(snapshot) && !isAdded) return { target: newest }
+  const found = yield* acceptable(situation, newest, isAdded)
+  return 'target' in found ? found : yield* advance(situation, snapshot, missed, found)
+}
+
+/** Returns these values without the changes that are at fault, or the fault if that does not help. */
+export function* acceptable(
+  situation: Situation,
+  newest: Selection,
+  isAdded = false,
+  isLenient = false,
+): Asking<Choice | Fault> {
+  const check = checkOf(situation, isLenient)
+  const fault = yield* check(newest.values)
+  if (fault === null) return { target: newest }
+  const search = { ...situation, newest, check, isAdded }
+  const choice = situation.hasHistory ? yield* holdBack(search, fault) : undefined
+  // A check that passes nothing must not keep a service from ever getting values.
+  return choice ?? (isLenient ? fault : yield* acceptable(situation, newest, isAdded, true))
+}
+
+function* advance(
+  situation: Situation,
+  snapshot: Values,
+  missed: Missed,
+  fault: Fault,
+): Asking<Choice> {
+  const { record, health } = situation
+  const { running } = record
+  const check = checkOf(situation, true)
+  if (running === undefined) return { target: undefined, obstacle: obstacleIn(snapshot, fault) }
+  let taken: Delivery['writes'] = []
+  let refused: readonly (Delivery & Obstacle)[] = []
+  const isDivisible = missed.isDivisible && !isUnset(running.values)
+  for (const delivery of isDivisible ? missed.deliveries.slice(-heldChangesMax) : []) {
+    const writes = [...taken, ...delivery.writes]
+    const its = yield* check(withWrites(running, missed, writes).values)
+    if (its === null) taken = writes
+    const paths = new Set(delivery.writes.map(({ path }) => path))
+    refused = refused.filter((one) => !one.writes.every(({ path }) => paths.has(path)))
+    if (its !== null) refused = [...refused, { ...delivery, fault: its }]
+  }
+  const target = withWrites(running, missed, taken)
+  const isUsable = health !== 'idle' || (yield* check(target.values)) === null
+  // The oldest is blamed, so that the nodes do not roll back a harmless change that waits behind it.
+  const revision = missed.deliveries[0]?.revision ?? snapshot.revision
+  return { target: isUsable ? target : undefined, obstacle: refused[0] ?? { revision, fault } }
+}
+
+function obstacleIn(snapshot: Values, fault: Fault): Obstacle {
+  const revisions = [...snapshot]
+    .filter(([path]) => fault.paths.some((blamed) => isAtOrBelow(path, blamed)))
+    .map(([, { revision }]) => revision)
+  if (revisions.length === 0) return { revision: snapshot.revision, fault }
+  return { revision: fault.isVague === true ? minOf(revisions) : maxOf(revisions), fault }
+}

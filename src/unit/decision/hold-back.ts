@@ -1,0 +1,176 @@
+/**
+ * Chooses the changes that a unit leaves out because its program cannot take them (docs/delivery.md). It leaves out the
+ * newest suspects until the check passes, and then takes the harmless ones again, oldest first. That follows from the
+ * cluster's history, so a new replica chooses as a unit does that has run all along.
+ */
+import { isAtOrBelow, isLayoutPath } from '../../approval/index.js'
+import { heldChangesMax } from '../limits.js'
+import type { Check } from './faults.js'
+import { ask, hasEnded, type Asking, type PastWrite } from './questions.js'
+import type { Choice, Fault, Selection, Situation } from './types.js'
+import { isSame, isUnset, type Values } from './values.js'
+
+interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs'> {
+  readonly newest: Selection
+  readonly check: Check
+  /** True if the cluster has only added to the running values. A vague fault then lies in what it has added. */
+  readonly isAdded: boolean
+}
+
+interface Suspect {
+  readonly write: PastWrite
+  readonly fault: Fault
+}
+
+interface Attempt {
+  /** The oldest comes first. */
+  readonly held: readonly Suspect[]
+  readonly values: Values
+  /** The paths that stay unset, because no node can prove their earlier values to this unit. */
+  readonly unproven: readonly string[]
+  readonly standInEndsAt?: number | undefined
+}
+
+/** Returns undefined if leaving changes out does not help. */
+export function* holdBack(search: Search, first: Fault): Asking<Choice | undefined> {
+  let attempt: Attempt = { held: [], values: search.newest.values, unproven: [] }
+  // A service whose values were all deleted was retired, and must not start again with its last ones.
+  if (first.isVague === true && isUnset(attempt.values)) return undefined
+  for (let fault: Fault | null = first; fault !== null; fault = yield* search.check(attempt.values)) {
+    // A unit that was started with the wrong identity must fail, and not run without its secrets.
+    if (fault.mayLackIdentity === true && !(yield* canRunOn(search))) return undefined
+    const write = yield* newestSuspect(search, fault, attempt)
+    if (write === undefined || attempt.held.length === heldChangesMax) return undefined
+    attempt = yield* without(search, [...attempt.held, { write, fault }])
+  }
+  attempt = yield* withoutHarmless(search, attempt)
+  for (const one of attempt.held) if (yield* isFirst(search, one, attempt)) return undefined
+  return { target: selectionAfter(search, attempt), standInEndsAt: attempt.standInEndsAt }
+}
+
+function selectionAfter({ newest, record }: Search, attempt: Attempt): Selection {
+  const held = attempt.held.map(({ write, fault }) => ({
+    changeId: write.changeId,
+    revision: write.revision,
+    deliveredAt: write.deliveredAt ?? write.revision,
+    fault,
+    unproven: attempt.unproven.find((path) => path === write.path),
+  }))
+  const latest = held.find(({ deliveredAt }) => deliveredAt === newest.upTo)
+  if (latest === undefined) return { ...newest, values: attempt.values, held, isWhole: false }
+  const { running } = record
+  if (latest.fault.tried !== undefined && running?.values.equals(attempt.values) === true)
+    return { ...running, held }
+  // Nodes of release 0.3 take a change as applied once a unit reports its revision, so the unit stays just below it.
+  let { upTo } = newest
+  while (held.some(({ deliveredAt }) => deliveredAt === upTo)) upTo -= 1
+  return { ...newest, values: attempt.values.with(new Map(), upTo), upTo, held, isWhole: false }
+}
+
+function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
+  let attempt = all
+  for (const one of all.held.length > 1 ? all.held : []) {
+    const others = attempt.held.filter((other) => other !== one)
+    const fewer = yield* without(search, others)
+    if ((yield* search.check(fewer.values)) === null) attempt = fewer
+  }
+  // A change that is taken again may correct an older one.
+  return attempt === all ? attempt : yield* withoutHarmless(search, attempt)
+}
+
+function* canRunOn({ record: { running }, check }: Search): Asking<boolean> {
+  return running !== undefined && !isUnset(running.values) && (yield* check(running.values)) === null
+}
+
+/** The newest write to a blamed path. Where several values clash, the older ones were fine until it came. */
+function* newestSuspect(
+  search: Search,
+  fault: Fault,
+  { held, values }: Attempt,
+): Asking<PastWrite | undefined> {
+  const suspects = yield* blamedPaths(search, fault, values)
+  const latestOf = (path: string): number => values.get(path)?.revision ?? Number.MAX_VALUE
+  let newest: PastWrite | undefined
+  for (const path of suspects.toSorted((a, b) => latestOf(b) - latestOf(a))) {
+    if (latestOf(path) <= (newest?.revision ?? 0)) break
+    const write = yield* ask('originOf', path, values.get(path))
+    if (typeof write === 'string' || held.some((one) => one.write.group === write.group)) continue
+    if (write.revision > (newest?.revision ?? 0)) newest = write
+  }
+  return newest
+}
+
+function* blamedPaths(search: Search, fault: Fault, values: Values): Asking<readonly string[]> {
+  if (fault.tried !== undefined) return fault.paths
+  const { values: running = values } = search.record.running ?? {}
+  const isBlamed = (path: string): boolean => fault.paths.some((one) => isAtOrBelow(path, one))
+  if (fault.isVague === true && search.isAdded && (yield* canRunOn(search)))
+    return [...running.editsTo(values).keys()].filter(isBlamed)
+  const named = fault.paths.filter((path) => !path.endsWith('/'))
+  const recent =
+    named.length < fault.paths.length ? yield* ask('recentPaths', search.traits.prefix) : []
+  const known = [...values, ...running].map(([path]) => path)
+  return [...new Set([...named, ...known, ...recent])].filter(isBlamed)
+}
+
+function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
+  const { values } = search.newest
+  const writes = new Set(held.flatMap(({ write }) => write.group))
+  const edits = new Map<string, PastWrite['value']>()
+  const unproven: string[] = []
+  let standInEndsAt: number | undefined
+  for (const { path, value } of writes) {
+    const isRead = isAtOrBelow(path, search.traits.prefix)
+    if (!isRead || edits.has(path) || !isSame(value, values.get(path))) continue
+    const origin = yield* ask('originOf', path, values.get(path))
+    if (typeof origin === 'string' || !writes.has(origin)) continue
+    const standIn = yield* standInFor(search, origin, writes)
+    if (standIn !== 'unknown') {
+      edits.set(path, standIn.value)
+      if ((standIn.endsAt ?? Infinity) < (standInEndsAt ?? Infinity)) standInEndsAt = standIn.endsAt
+    } else if (held.some(({ write }) => write.path === path)) {
+      edits.set(path, null)
+      unproven.push(path)
+    }
+  }
+  return {
+    held: held.toSorted((a, b) => a.write.revision - b.write.revision),
+    values: values.with(edits),
+    unproven,
+    standInEndsAt,
+  }
+}
+
+/** Returns the newest earlier value that is neither held back nor over. */
+function* standInFor(
+  search: Search,
+  write: PastWrite,
+  held: ReadonlySet<PastWrite>,
+): Asking<Pick<PastWrite, 'value' | 'endsAt'> | 'unknown'> {
+  const earlier = yield* ask('before', write)
+  if (earlier === 'unset') return { value: null }
+  if (earlier !== 'unknown') {
+    const isSkipped = held.has(earlier) || hasEnded(earlier, search.nowMs)
+    return isSkipped ? yield* standInFor(search, earlier, held) : earlier
+  }
+  // A restore or a restriction has ended the proof. The unit's own value will do, unless this write has undone it.
+  const value = write.undoes === undefined && search.record.running?.values.get(write.path)
+  return value && value.revision <= (write.base ?? write.revision - 1) ? { value } : 'unknown'
+}
+
+/** Without its first values, a service would start with only those few that were changed since. */
+function* isFirst(search: Search, { write, fault }: Suspect, attempt: Attempt): Asking<boolean> {
+  const { whole } = fault
+  if (whole === undefined) return false
+  const isOwn = ([path]: readonly [string, unknown]): boolean =>
+    path.startsWith(whole) && !isLayoutPath(path)
+  const left = [...attempt.values].filter(isOwn)
+  if (left.some(([, { revision }]) => revision < write.revision)) return false
+  // The change has replaced an earlier value, even if no node can prove that one.
+  if (left.length > 0 && attempt.unproven.includes(write.path)) return false
+  const running = [...(search.record.running?.values ?? [])]
+  const isNamed = fault.isVague !== true && fault.tried === undefined
+  if (isNamed && running.some(isOwn) && (yield* canRunOn(search))) return false
+  for (const [path] of left) if (yield* ask('wasSet', path, write.revision)) return false
+  return true
+}

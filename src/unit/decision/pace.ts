@@ -1,0 +1,72 @@
+/** Says when a unit may take its target (docs/rollout-rules.md#turns). A node's answer can only delay verified values. */
+import { passingMax } from '../limits.js'
+import { checkOf } from './faults.js'
+import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
+import { ask, type Asking } from './questions.js'
+import type { Action, Apply, Selection, Situation } from './types.js'
+import { isUnset } from './values.js'
+
+export function* pace(situation: Situation, apply: Apply, missed: Missed): Asking<Action> {
+  const { record, health, turn, traits, nowMs } = situation
+  const { running } = record
+  const { answer, sinceMs = nowMs } = turn
+  const { values, upTo } = apply.target
+  if (running === undefined) return apply
+  if (values.equals(running.values)) {
+    const isNews = values.revision !== running.values.revision || upTo !== running.upTo
+    return isNews || health === 'idle' ? apply : { kind: 'stay' }
+  }
+  const isFirstOrLast = isUnset(running.values) || (traits.mayStop && isUnset(values))
+  if (isFirstOrLast || !(yield* ask('interrupts', values))) return apply
+  if (answer?.state === 'stopped') return yield* passStop(situation, running, apply, missed)
+  // A unit that has given values up has had its turn, and the others wait for it to get better ones.
+  if (health === 'idle' || situation.hasGivenUp) return apply
+
+  const inTurn = { ...apply, isTurn: true }
+  const isRollback = apply.reason === 'rollback'
+  if (health === 'failing' || health === 'unready') return inTurn
+  // If a start were cut short, its failure would count against the next change.
+  if (health === 'starting') return isRollback ? inTurn : { kind: 'wait' }
+  const delayed = (untilMs: number): Action | undefined =>
+    isRollback || nowMs >= untilMs ? undefined : { kind: 'wait', untilMs }
+  const delay = traits.delayMs > 0 ? delayed(sinceMs + traits.delayMs) : undefined
+  if (delay !== undefined || !traits.takesTurns) return delay ?? apply
+  if (answer?.state === 'go') return inTurn
+  const isFree = answer?.state === 'free' && answer.revision === values.revision
+  if (!isFree && answer?.state !== 'unknown')
+    return { kind: 'ask for turn', revision: values.revision, alone: [] }
+  // The nodes know nothing of a stand-in that ends, which it does on all replicas at the same moment.
+  const isKnown = isFree && values.revision > running.values.revision
+  return (isKnown ? undefined : delayed(answer.atMs + traits.spreadMs)) ?? apply
+}
+
+/** Behind stopped turns, a unit offers to take emergencies, choices, rollbacks and ends alone. Each has turns of its own. */
+function* passStop(
+  situation: Situation,
+  running: Selection,
+  { target: { values }, ends = [] }: Apply,
+  missed: Missed,
+): Asking<Action> {
+  const { health, turn } = situation
+  if (health === 'starting' || health === 'unready') return { kind: 'wait' }
+  const alone: number[] = []
+  const written = new Set<string>()
+  for (const { revision, writes } of missed.deliveries.filter(mayPass).reverse()) {
+    if (!missed.isDivisible || alone.length === passingMax) break
+    if (writes.every(({ path }) => written.has(path))) continue
+    const target = withWrites(running, missed, writes)
+    if ((yield* checkOf(situation, true)(target.values)) !== null) continue
+    for (const { path } of writes) written.add(path)
+    if (target.values.equals(running.values)) continue
+    if (revision === turn.answer?.passes) {
+      const fallback = writes.every(isUndoing) ? target : undefined
+      return { kind: 'apply', target, fallback, ends, reason: 'change', isTurn: true, alone: revision }
+    }
+    alone.unshift(revision)
+  }
+  // The program was stopped for a delivery that is gone again.
+  if (health === 'idle') return { kind: 'apply', target: running, reason: 'start' }
+  return { kind: 'ask for turn', revision: values.revision, alone }
+}
+
+const mayPass = ({ writes }: Delivery): boolean => writes.some(({ kind }) => kind !== 'change')

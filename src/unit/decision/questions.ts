@@ -1,0 +1,69 @@
+/**
+ * The decision does no I/O. Where it needs a fact that is too costly to fetch beforehand, it yields a question, and goes on
+ * with the answer. No question changes anything.
+ */
+import type { Fault, Selection } from './types.js'
+import type { Values, VersionedValue } from './values.js'
+
+/** A write as this unit got it. */
+export interface Delivered {
+  /** Null for a deletion. */
+  readonly value: VersionedValue | null
+  readonly deliveredAt: number
+  /** `urgent` is an emergency, or a choice of a standing approval. */
+  readonly kind: 'change' | 'urgent' | 'rollback' | 'end'
+  /** When a temporary change ends. It is 0 if the nodes say that it has. */
+  readonly endsAt?: number | undefined
+}
+
+/** A write as its receipt proves it. One decision gets the same object for it each time. */
+export interface PastWrite extends Omit<Delivered, 'deliveredAt'> {
+  readonly path: string
+  readonly changeId: string
+  readonly revision: number
+  /** Undefined if its stages have not reached the unit. */
+  readonly deliveredAt: number | undefined
+  /** The writes that are taken or held back together with this one, which is among them. */
+  readonly group: readonly PastWrite[]
+  /** The revision that it replaced, or 0. Undefined after a restore of the cluster, which proves no earlier values. */
+  readonly base: number | undefined
+  /** For a rollback or an end, the revision of the write that it undid. */
+  readonly undoes?: number
+}
+
+/** `unknown` means that no node can prove the write to this reader. */
+export type Found = PastWrite | 'unset' | 'unknown'
+
+export interface Questions {
+  /** Why can the program not take these values? */
+  check(values: Values): Fault | null
+  /** Would these values restart or reload the program? */
+  interrupts(values: Values): boolean
+  /** Which writes lead from these values to the snapshot's at this path? The oldest comes first. */
+  writesSince(path: string, own: Selection): readonly Delivered[] | 'unknown'
+  /** In which write was this value, or its deletion, approved? A rollback only brings such a write back. */
+  originOf(path: string, value: VersionedValue | undefined): Found
+  /** What did the path have before this write? That is never a value which was rolled back. */
+  before(write: PastWrite): Found
+  /** Was the path written before this revision? */
+  wasSet(path: string, before: number): boolean
+  /** Which paths have the latest changes under the prefix written? A snapshot does not show the deleted ones. */
+  recentPaths(prefix: string): readonly string[]
+}
+
+export interface Question {
+  readonly name: keyof Questions
+  readonly about: readonly unknown[]
+}
+
+export type Asking<Result> = Generator<Question, Result, unknown>
+
+export function* ask<Name extends keyof Questions>(
+  name: Name,
+  ...about: Parameters<Questions[Name]>
+): Asking<ReturnType<Questions[Name]>> {
+  return (yield { name, about }) as ReturnType<Questions[Name]>
+}
+
+export const hasEnded = ({ endsAt = Infinity }: Pick<Delivered, 'endsAt'>, nowMs: number): boolean =>
+  endsAt <= nowMs

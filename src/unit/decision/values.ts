@@ -1,0 +1,73 @@
+/** The values under a prefix at one revision. */
+import { isLayoutPath } from '../../approval/index.js'
+import { sealedIn } from '../../client/held-sealed.js'
+import { canonicalText, type Json } from '../../signing/index.js'
+
+export interface VersionedValue {
+  readonly value: Json
+  /** The revision that wrote the value. */
+  readonly revision: number
+}
+
+/** New values by path. Null deletes the path. */
+export type Edits = ReadonlyMap<string, VersionedValue | null>
+
+/** Compares the content, whichever revisions wrote it. */
+export function isSame(a: VersionedValue | null | undefined, b: typeof a): boolean {
+  if (!a || !b) return !a && !b
+  if (a.value === b.value) return true
+  if ((sealedIn(a.value) === null) !== (sealedIn(b.value) === null)) return false
+  return canonicalText(a.value) === canonicalText(b.value)
+}
+
+/** True if there is no value. A layout is none. */
+export function isUnset(values: Iterable<readonly [path: string, value: unknown]>): boolean {
+  for (const [path] of values) if (!isLayoutPath(path)) return false
+  return true
+}
+
+/** They never change. An edit gives new ones. */
+export class Values {
+  /** The latest delivery that they include. */
+  readonly revision: number
+  readonly #held: Map<string, VersionedValue>
+
+  constructor(revision = 0, held: Iterable<readonly [string, VersionedValue]> = []) {
+    this.revision = revision
+    this.#held = new Map(held)
+  }
+
+  get(path: string): VersionedValue | undefined {
+    return this.#held.get(path)
+  }
+
+  [Symbol.iterator](): MapIterator<[string, VersionedValue]> {
+    return this.#held.entries()
+  }
+
+  plain(): readonly (readonly [path: string, value: Json])[] {
+    return Array.from(this.#held, ([path, { value }]) => [path, value])
+  }
+
+  with(edits: Edits, revision = this.revision): Values {
+    const edited = new Values(revision, this.#held)
+    for (const [path, held] of edits) {
+      if (held === null) edited.#held.delete(path)
+      else edited.#held.set(path, held)
+    }
+    return edited
+  }
+
+  /** Returns the edits that give these values the content of the others. */
+  editsTo(other: Values): Edits {
+    const edits = new Map<string, VersionedValue | null>()
+    if (other === this) return edits
+    for (const [path, held] of other) if (!isSame(held, this.get(path))) edits.set(path, held)
+    for (const [path] of this) if (other.get(path) === undefined) edits.set(path, null)
+    return edits
+  }
+
+  equals(other: Values | undefined): boolean {
+    return other !== undefined && this.editsTo(other).size === 0
+  }
+}

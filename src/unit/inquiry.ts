@@ -1,0 +1,107 @@
+/** Runs the decision, and fetches the answers to its questions. One inquiry serves one snapshot, and remembers them. */
+import { decide } from './decision/decide.js'
+import type { Delivered, Questions } from './decision/questions.js'
+import type { Decision, Fault, Selection, Situation } from './decision/types.js'
+import { Values } from './decision/values.js'
+import type { Ledger } from './ledger.js'
+import { lookUpMsMax, searchMsMax } from './limits.js'
+import type { Snapshot } from './mirror.js'
+import { isOwnWrite, PastWrites } from './past-writes.js'
+import type { Program } from './program.js'
+import type { Clock } from './time.js'
+
+type Answers = {
+  readonly [Name in keyof Questions]: (
+    ...about: Parameters<Questions[Name]>
+  ) => Promise<ReturnType<Questions[Name]>>
+}
+
+class NoAnswer extends Error {}
+
+export class Inquiry {
+  readonly snapshot: Snapshot | undefined
+  /** True if a node has failed to answer during the last decision, so that another may come out better. */
+  isIncomplete = false
+  readonly #program: Program
+  readonly #past: PastWrites | undefined
+  readonly #clock: Clock
+  readonly #faults = new Map<string, Fault | null>()
+  #refusingMs = 0
+  #lookUpsEndAtMs = 0
+
+  readonly #answers: Answers = {
+    check: (values) => this.#check(values),
+    interrupts: async (values) => (await this.#program.interrupts?.(values)) ?? true,
+    writesSince: (path, own) => this.#writesSince(path, own),
+    originOf: (path, value) => this.#lookUp((past) => past.originOf(path, value)),
+    before: (write) => this.#lookUp((past) => past.before(write)),
+    wasSet: (path, before) => this.#lookUp((past) => past.wasSet(path, before)),
+    recentPaths: (prefix) => this.#lookUp((past) => past.recentPaths(prefix)),
+  }
+
+  constructor(snapshot: Snapshot | undefined, program: Program, ledger: Ledger | undefined, clock: Clock) {
+    this.snapshot = snapshot
+    this.#program = program
+    this.#past = ledger && new PastWrites(ledger)
+    this.#clock = clock
+    program.forgetChecks?.()
+  }
+
+  async decide(situation: Situation): Promise<Decision> {
+    this.isIncomplete = false
+    this.#lookUpsEndAtMs = this.#clock.now() + lookUpMsMax
+    return this.#run(situation).catch((thrown: unknown) => {
+      if (!(thrown instanceof NoAnswer)) throw thrown
+      return this.#run({ ...situation, hasHistory: false })
+    })
+  }
+
+  async #run(situation: Situation): Promise<Decision> {
+    const asking = decide(situation)
+    let step = asking.next()
+    while (step.done !== true) {
+      const { name, about } = step.value
+      step = asking.next(await Reflect.apply(this.#answers[name], undefined, about))
+    }
+    return step.value
+  }
+
+  async #check(values: Values): Promise<Fault | null> {
+    const edits = (this.snapshot?.values ?? new Values()).editsTo(values)
+    const key = JSON.stringify([...edits])
+    const known = this.#faults.get(key)
+    if (known !== undefined) return known
+    const beganMs = this.#clock.now()
+    const found = await this.#program.check(values)
+    this.#refusingMs = found === null ? 0 : this.#refusingMs + this.#clock.now() - beganMs
+    // A slow check that refuses everything must not be led through the whole history.
+    const isHopeless = found?.isVague === true && this.#refusingMs > searchMsMax
+    const fault = isHopeless ? { ...found, paths: [] } : found
+    this.#faults.set(key, fault)
+    return fault
+  }
+
+  /** The program does not wait long for this, because its values may be a rollback. */
+  async #writesSince(path: string, own: Selection): Promise<readonly Delivered[] | 'unknown'> {
+    const seen = (this.snapshot?.recent ?? []).flatMap((writes) => writes.get(path) ?? [])
+    const first = seen.findLastIndex(({ before: value }, at) => {
+      const revision = value?.revision ?? seen[at - 1]?.deliveredAt ?? 0
+      return isOwnWrite(own, path, { value, revision })
+    })
+    if (first >= 0) return seen.slice(first)
+    const known = seen.length > 0 ? seen : 'unknown'
+    if (this.#past === undefined) return known
+    if (this.#clock.now() > this.#lookUpsEndAtMs) return known
+    const newest = this.snapshot?.values.get(path)
+    const found = await this.#lookUp((past) => past.between(path, own, newest)).catch(() => known)
+    return found === 'unknown' ? known : found
+  }
+
+  async #lookUp<T>(read: (past: PastWrites) => Promise<T>): Promise<T> {
+    if (this.#past === undefined || this.isIncomplete) throw new NoAnswer()
+    return read(this.#past).catch(() => {
+      this.isIncomplete = true
+      throw new NoAnswer()
+    })
+  }
+}

@@ -1,0 +1,127 @@
+/** Words for the log and for the cluster why a unit does not run the cluster's values. */
+import { CountersignError } from '../base/errors.js'
+import { shortId } from '../base/short-id.js'
+import type { Choice, Fault, HeldChange, Obstacle, Selection } from './decision/types.js'
+import { isUnset, type Values } from './decision/values.js'
+import type { Program } from './program.js'
+import type { DatedProblem, UnitState } from './reporter.js'
+
+export interface Problem {
+  readonly kind: 'refused' | 'reverted'
+  readonly revision: number
+  readonly why: string
+}
+
+/** What a unit knows of itself. */
+export interface Position {
+  readonly choice: Choice
+  readonly snapshot: Values | undefined
+  readonly running: Selection | undefined
+  /** What the program is known to use, and how it fails with that. */
+  readonly used: Pick<Selection, 'upTo' | 'ahead'> | undefined
+  readonly failure: DatedProblem | undefined
+}
+
+export function whyOf({ message, details: { why } }: CountersignError): string {
+  return typeof why === 'string' ? why : message
+}
+
+const causeOf = ({ error }: Fault): unknown => error.details['cause'] ?? error.code
+
+/** True if the unit only misses its first values. A stage may keep them until it selects this unit, so nothing is blamed. */
+export function isWaiting({ choice: { target, obstacle }, snapshot, running }: Position): boolean {
+  if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? [])) return false
+  return isUnset(snapshot ?? []) || causeOf(obstacle.fault) === 'UNKNOWN_PATH'
+}
+
+const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
+  held && { revision: held.deliveredAt, fault: held.fault }
+
+/** Returns what other units should not try, or cannot take either. A change that a check holds back harms nobody. */
+export const harmIn = ({ obstacle, target }: Choice): Obstacle | undefined =>
+  obstacle ?? obstacleOf(target?.held.findLast(({ fault }) => fault.tried !== undefined))
+
+export function problemOf(position: Position): Problem | undefined {
+  const { choice, snapshot, running } = position
+  const found = harmIn(choice) ?? obstacleOf(choice.target?.held.at(-1))
+  if (found === undefined || isWaiting(position)) return undefined
+  const { revision, fault } = found
+  const isLeftOver = snapshot !== undefined && isUnset(snapshot) && !isUnset(running?.values ?? [])
+  const lead = isLeftOver ? 'it still runs with values that were rolled back or deleted: ' : ''
+  return { kind: fault.tried ?? 'refused', revision, why: lead + whyOf(fault.error) }
+}
+
+export function stateOf(position: Position, restarts: boolean): UnitState {
+  const { choice, running, used, failure } = position
+  const { upTo: revision = 0, ahead = [] } = used ?? {}
+  const { target = running } = choice
+  // With revision 0, the nodes would take a held change for a unit that cannot start.
+  const held = revision === 0 ? [] : (target?.held ?? [])
+  const deliveriesOf = (isTried: boolean): readonly number[] =>
+    held.filter(({ fault }) => isTried === (fault.tried !== undefined)).map(({ deliveredAt }) => deliveredAt)
+  const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
+  // A refusal may last for long, and must not hide the harm of a later change.
+  const isWorse = harmIn(choice) !== undefined && (problem?.revision ?? 0) >= (failure?.revision ?? 0)
+  return {
+    revision,
+    problem: isWorse ? (problem ?? failure) : (failure ?? problem),
+    isWaiting: revision === 0 && isUnset(target?.values ?? []),
+    heldBack: deliveriesOf(false),
+    skipped: deliveriesOf(true),
+    ahead,
+    isRestartDue: restarts && revision > 0 && revision < (target?.upTo ?? 0),
+  }
+}
+
+interface Notice {
+  /** A notice is logged once, for as long as it applies. */
+  readonly key: string
+  readonly isTried: boolean
+  readonly tell: (program: Program) => void
+}
+
+export function noticesOf({ target, obstacle, warning }: Choice, waits: boolean): readonly Notice[] {
+  const notices = (target?.held ?? []).map(
+    (held): Notice => ({
+      key: held.changeId,
+      isTried: held.fault.tried !== undefined,
+      tell: (program) => program.problem(heldError(held)),
+    }),
+  )
+  if (warning !== undefined)
+    notices.push({ key: warning, isTried: false, tell: (program) => program.warn(warning) })
+  if (obstacle !== undefined) {
+    const { error, tried } = obstacle.fault
+    notices.push({
+      key: `${obstacle.revision} ${whyOf(error)}`,
+      isTried: tried !== undefined,
+      tell: (program) => (waits ? program.waiting(whyOf(error)) : program.problem(error)),
+    })
+  }
+  return notices
+}
+
+function heldError({ changeId, revision, fault, unproven }: HeldChange): CountersignError {
+  const [id, cause] = [shortId(changeId), causeOf(fault)]
+  const why = whyOf(fault.error)
+  const unset =
+    unproven === undefined
+      ? ''
+      : ` No earlier value of ${unproven} can be verified, so it is not set.`
+  const message = `The service has refused the values of index ${revision}: ${why.replace(/\.?$/, '.')} It runs without change ${id}, and still gets other changes.${unset}`
+  const restart =
+    cause === 'CANNOT_OPEN'
+      ? 'If the service has got a new identity, restart it. Otherwise correct'
+      : 'Correct'
+  const next = `${restart} the value, or roll that change back. See: countersign show ${id}`
+  const details = { why, cause, changeId, next }
+  return new CountersignError('VALUES_REFUSED', message, { details, cause: fault.error })
+}
+
+export function revertedError(revision: number, before: number): CountersignError {
+  const message = `The cluster was lost after index ${revision} was applied. Went back to index ${before}.`
+  return new CountersignError('VALUES_REVERTED', message, { details: { revision } })
+}
+
+export const waitingText = (why: string): string =>
+  `Waiting for the first values to be set, and to reach this unit: ${why}`
