@@ -130,7 +130,8 @@ export async function askHealth(
   const { get } = await (check.protocol === 'https:' ? import('node:https') : import('node:http'))
   const signal = AbortSignal.timeout(checkMsMax)
   return new Promise((resolve) => {
-    get(check, { agent: false, signal }, (response) => {
+    // As a kubelet does: the program is asked by an address that its certificate rarely names.
+    get(check, { agent: false, signal, rejectUnauthorized: false }, (response) => {
       const { statusCode = 0 } = response.resume()
       resolve(statusCode < 400 ? null : `got the status ${statusCode}`)
     }).on('error', (error) => {
