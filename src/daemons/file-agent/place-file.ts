@@ -7,7 +7,7 @@ import { followLinks, newFileMode, replaceFile, replaceWithDraft } from '../../b
 import { copyAttributes, hasAccessList } from './file-attributes.js'
 
 /**
- * Replaces the file, or overwrites it in place if a new file cannot take its place: it is mounted on its own into a
+ * Replaces the file, or overwrites it in place if a new file cannot take its place: it is a mount point in the agent's
  * container, it has further hard links or attributes that cannot be copied, its folder belongs to another user, or the
  * disk is full.
  */
