@@ -29,6 +29,7 @@ export {
   withGaps,
   withLabel,
   withTurn,
+  writtenLabel,
   type ReportedTurn,
 } from './report-labels.js'
 export {

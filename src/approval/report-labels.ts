@@ -14,6 +14,9 @@ export const driftedLabel = 'countersign/drifted'
 /** Marks a unit whose program is still within its time to start, with how its health check has failed. No rollout depends on it. */
 export const unreadyLabel = 'countersign/unready'
 
+/** Marks a unit that has written its files, and does not know whether its program has loaded them. No rollout depends on it. */
+export const writtenLabel = 'countersign/written'
+
 /** Adds the label only if it fits, because the nodes would refuse the whole report. */
 export function withLabel(report: UnitReport, name: string, value: string): UnitReport {
   const labels = [...(report.labels ?? []), { name, value }]

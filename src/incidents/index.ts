@@ -109,6 +109,7 @@ export {
   declaredServiceOf,
   driftedSince,
   isOnlySignalled,
+  isOnlyWritten,
   isRestartDue,
   isWaiting,
   serviceOf,

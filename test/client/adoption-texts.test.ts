@@ -31,6 +31,10 @@ await t.test('the sentence counts the units, and names failures first', (t) => {
       adoption(2, [], { isComplete: false }),
       'applied by 2 of 2; more stages or reports may follow',
     ],
+    [adoption(3, [], { written: 3 }), 'files written on 3 of 3'],
+    [adoption(3, [], { written: 1 }), 'applied by 2 of 3; files written on 1'],
+    [adoption(3, [], { written: 3, of: 'rollback' }), 'old values written on 3 of 3'],
+    [adoption(3, [], { written: 1, of: 'rollback' }), 'old values on 2 of 3; files written on 1'],
     [adoption(0), 'no unit reports'],
     [adoption(0, [straggler('old-1', 'unreporting')]), 'no unit reports; old-1 cannot report'],
     [

@@ -11,6 +11,7 @@ import type { CountersignClient } from '../../client/index.js'
 import {
   steeringAdvice,
   isExplainedByUnits,
+  livenessOf,
   nextStepTexts,
   plainWords,
   recoveredText,
@@ -204,7 +205,7 @@ class Wait {
     const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
     const head =
       adoption.of === 'change'
-        ? `Change ${this.#id} is live`
+        ? `Change ${this.#id} is ${livenessOf(adoption) === 'written' ? 'written' : 'live'}`
         : end?.state === 'ended'
           ? `Change ${this.#id} has ended`
           : `The rollback of change ${this.#id} is finished${await this.#recovered()}`

@@ -14,6 +14,12 @@ export function adoptionLine(
   adoption: Adoption,
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string {
-  const colours = { live: style.green, 'under-way': String, failing: style.red, unknown: style.dim }
+  const colours = {
+    live: style.green,
+    written: String,
+    'under-way': String,
+    failing: style.red,
+    unknown: style.dim,
+  }
   return colours[livenessOf(adoption)](adoptionSentence(adoption, nowMs))
 }

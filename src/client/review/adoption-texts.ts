@@ -50,15 +50,22 @@ function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): b
   return !isComplete && units > 0 && applied === (of === 'change' ? units : reached)
 }
 
-function countText({ of, units, reached, applied, isOverwritten }: Adoption): string {
+function countText({ of, units, reached, applied, written = 0, isOverwritten }: Adoption): string {
   if (units === 0) return 'no unit reports'
+  const known = applied - written
+  const isAllWritten = written > 0 && known === 0
+  const others = written > 0 ? `; files written on ${written}` : ''
   if (of === 'rollback') {
-    return reached === 0
-      ? 'no running unit had the change'
-      : `${isOverwritten === true ? 'restored or later' : 'old'} values on ${applied} of ${reached}`
+    if (reached === 0) return 'no running unit had the change'
+    const values = `${isOverwritten === true ? 'restored or later' : 'old'} values`
+    return isAllWritten
+      ? `${values} written on ${written} of ${reached}`
+      : `${values} on ${known} of ${reached}${others}`
   }
   const later = units > reached ? `; ${units - reached} not reached yet` : ''
-  return `applied by ${applied} of ${units}${later}`
+  return isAllWritten
+    ? `files written on ${written} of ${units}${later}`
+    : `applied by ${known} of ${units}${others}${later}`
 }
 
 function groupText(
@@ -113,12 +120,15 @@ export function isWorthShowing(
   return nextSteps.length > 0 || rules.some(({ rule }) => rule.bake?.reports !== undefined)
 }
 
-/** `failing`: a unit has a problem. `under-way`: units are still to apply it. `unknown`: no unit reports. */
-export type Liveness = 'live' | 'under-way' | 'failing' | 'unknown'
+/**
+ * `written`: every unit has it, but some programs may not have loaded their files. `failing`: a unit has a problem.
+ * `under-way`: units are still to apply it. `unknown`: no unit reports.
+ */
+export type Liveness = 'live' | 'written' | 'under-way' | 'failing' | 'unknown'
 
-export function livenessOf({ units, isComplete, states }: Adoption): Liveness {
+export function livenessOf({ units, isComplete, states, written = 0 }: Adoption): Liveness {
   if (units === 0) return 'unknown'
-  if (isComplete) return 'live'
+  if (isComplete) return written > 0 ? 'written' : 'live'
   const problems = [states.refused, states.failing, states.died, states.reverted, states.silent]
   return problems.some((count = 0) => count > 0) ? 'failing' : 'under-way'
 }

@@ -269,6 +269,7 @@ export {
   comparisonText,
   configurationText,
   environmentText,
+  filesText,
   healthReasonText,
   needsAttention,
   serviceHealthText,

@@ -80,11 +80,18 @@ export function healthReasonText({ health, units, states }: ServiceCell): string
 }
 
 /** Returns a name without the title, such as `b634dc4b` or `rollback of b634dc4b`. */
-export function configurationText({ changeId, of, without, isDrifted }: Configuration): string {
+export function configurationText(configuration: Configuration): string {
+  const { changeId, of, without } = configuration
   const kind = of === 'change' ? '' : `${of} of `
   const values = changeId === '' ? 'initial values' : kind + idText(changeId)
-  const name = isDrifted === true ? `edited files of ${values}` : values
+  const name = filesText(configuration) + values
   return without.length === 0 ? name : `${name} without ${without.map(idText).join(', ')}`
+}
+
+/** Returns what goes before the name of values that a program is not known to run. It may be empty. */
+export function filesText({ isDrifted, isOnlyWritten }: Configuration): string {
+  if (isDrifted === true) return 'edited files of '
+  return isOnlyWritten === true ? 'written files of ' : ''
 }
 
 export function serviceRolloutText({ stage, stages, state }: ServiceRollout): string {

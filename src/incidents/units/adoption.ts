@@ -3,6 +3,7 @@ import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-st
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { History } from './blame.js'
+import { isOnlyWritten } from './own-labels.js'
 import { explainQueues } from './queue-wait.js'
 import { Reach, type DeliveredChange } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
@@ -35,6 +36,10 @@ export function* adoptionOf(
   const survivors = yield* survivorsOf(allOf(reporters), rolledBackAt)
   const present = yield* withoutRepeats(survivors)
   const counts = countsOf(present)
+  const written = yield* filterInSteps(
+    present,
+    ({ state, unit }) => state === 'applied' && isOnlyWritten(unit),
+  )
   // A unit that is gone is not waited for. It is still named, unless another has replaced it.
   const counted = new Set<KnownUnit>()
   yield* eachInSteps(survivors, ({ unit }) => counted.add(unit))
@@ -65,6 +70,7 @@ export function* adoptionOf(
     of: rolledBackAt === undefined ? 'change' : 'rollback',
     units: present.length,
     ...counts,
+    ...(written.length > 0 && { written: written.length }),
     states: Object.fromEntries([...byState].map(([state, { length }]) => [state, length])),
     stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,

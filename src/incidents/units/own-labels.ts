@@ -9,6 +9,7 @@ import {
   type Revision,
   waitingLabel,
   withLabel,
+  writtenLabel,
   type Label,
   type UnitReport,
 } from '../../approval/index.js'
@@ -26,6 +27,9 @@ export function isOnlySignalled(unit: KnownUnit): boolean {
 
 export const isRestartDue = (unit: KnownUnit): boolean =>
   isOnlySignalled(unit) || labelOf(unit, restartDueLabel) !== undefined
+
+export const isOnlyWritten = (unit: Pick<UnitReport, 'labels'>): boolean =>
+  labelOf(unit, writtenLabel) !== undefined
 
 export const hasDrifted = (report: UnitReport): boolean =>
   labelOf(report, driftedLabel) !== undefined

@@ -22,7 +22,7 @@ import {
 } from './entries.js'
 import * as limits from './limits.js'
 import { Listing } from './listing.js'
-import { hasDrifted, whyUnready, withProcesses } from './own-labels.js'
+import { hasDrifted, isOnlyWritten, whyUnready, withProcesses } from './own-labels.js'
 import { Room } from './room.js'
 import { hasNeverRun, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
@@ -234,6 +234,7 @@ export class UnitRegistry {
     const isNews =
       known !== undefined &&
       (hasDrifted(known.report) !== hasDrifted(report) ||
+        isOnlyWritten(known.report) !== isOnlyWritten(report) ||
         whyUnready(known.report) !== whyUnready(report))
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)

@@ -85,6 +85,8 @@ export interface Adoption extends UnitCounts {
   readonly of: 'change' | 'rollback'
   /** All reporting units that read one of its paths, reached or not. */
   readonly units: number
+  /** How many of `applied` have only written files, which their programs may not have loaded. Absent if none. */
+  readonly written?: number
   /** How many units are in each state of a straggler. */
   readonly states: Readonly<Partial<Record<Straggler['state'], number>>>
   /** Some of each state, failures first. */

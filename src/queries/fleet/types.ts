@@ -46,6 +46,8 @@ export interface Configuration extends NamedChange {
   readonly isLatest: boolean
   /** True if the files with these values were edited or deleted on the unit. */
   readonly isDrifted?: boolean
+  /** True if the unit, or one of the units, has written files with these values, which its program may not have loaded. */
+  readonly isOnlyWritten?: boolean
 }
 
 export interface RunningConfiguration extends Configuration {

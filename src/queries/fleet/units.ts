@@ -1,7 +1,13 @@
 /** Says what each unit of a service runs, and groups the units by that. */
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { driftedSince, isOnlySignalled, whyUnready, type KnownUnit } from '../../incidents/index.js'
+import {
+  driftedSince,
+  isOnlySignalled,
+  isOnlyWritten,
+  whyUnready,
+  type KnownUnit,
+} from '../../incidents/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Configurations, UnitValues } from './configurations.js'
 import { unitStateOf } from './health.js'
@@ -11,6 +17,7 @@ import type { RunningConfiguration, ServiceCell, ServiceUnit, UnitState } from '
 interface Group {
   values: UnitValues
   units: number
+  isOnlyWritten?: boolean
 }
 
 export interface CountedUnit {
@@ -39,11 +46,12 @@ export function* countUnits(
     const state = unitStateOf(unit, isBehind)
     states[state] = (states[state] ?? 0) + 1
     const group = values && join(groups, withDrift(values, unit))
+    if (group && isOnlyWritten(unit)) group.isOnlyWritten = true
     if (units.push({ unit, state, group }) % 64 === 0) yield 0
   }
   const running = [...groups.values()]
     .sort((a, b) => newestFirst(a.values, b.values))
-    .map((group) => ({ ...group.values.configuration, units: group.units }))
+    .map(({ values, ...group }) => ({ ...values.configuration, ...group }))
   return { units, states, running }
 }
 
@@ -107,6 +115,11 @@ export function showUnit(
       state === 'unknown' ? heardAt : (problem?.since ?? driftedSince(known) ?? startedAt),
     ),
     ...(why !== '' && { why }),
-    ...(group && { runs: access.titled(group.values.configuration) }),
+    ...(group && {
+      runs: {
+        ...access.titled(group.values.configuration),
+        ...(isOnlyWritten(known) && { isOnlyWritten: true }),
+      },
+    }),
   }
 }

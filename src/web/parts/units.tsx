@@ -71,6 +71,7 @@ export function Units({
 const badges: Readonly<Record<Liveness, readonly [Tone, Record<Adoption['of'] | 'end', string>]>> =
   {
     live: ['good', { change: 'live', rollback: 'recovered', end: 'ended' }],
+    written: ['plain', { change: 'written', rollback: 'written', end: 'written' }],
     'under-way': ['open', { change: 'not live yet', rollback: 'not recovered yet', end: 'ending' }],
     failing: [
       'bad',

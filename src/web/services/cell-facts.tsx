@@ -4,6 +4,7 @@ import { counted } from '../../base/wording.js'
 import {
   comparisonText,
   configurationText,
+  filesText,
   serviceRolloutText,
   serviceSwitchText,
   serviceWaitText,
@@ -125,11 +126,11 @@ const returnTexts = { change: '', rollback: 'rollback of', end: 'end of' } as co
 export function Runs({ of: values }: { readonly of: Configuration }) {
   return (
     <>
-      {values.isDrifted === true && <span>edited files of </span>}
+      {filesText(values) !== '' && <span>{filesText(values)}</span>}
       {values.of !== 'change' && <span>{returnTexts[values.of]} </span>}
       {values.title !== '' && values.changeId !== '' && <TitleLink of={values} />}{' '}
       <code class={`quiet small ${values.without.length === 0 ? 'only-id' : ''}`}>
-        {configurationText({ ...values, of: 'change', isDrifted: false })}
+        {configurationText({ ...values, of: 'change', isDrifted: false, isOnlyWritten: false })}
       </code>{' '}
       {!values.isLatest && <span class="tag">older</span>}
     </>

@@ -104,6 +104,7 @@ const adoption = message(() => v1.Adoption, {
   waitsFor: optional(text),
   nextSteps: optional(list(text)),
   isOverwritten: optional(flag),
+  written: optional(number),
 }) satisfies Converts<Adoption>
 
 export const reportMethods = {

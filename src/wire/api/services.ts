@@ -54,6 +54,7 @@ const configuration = message(() => v1.Configuration, {
   without: texts,
   isLatest: flag,
   isDrifted: optional(flag),
+  isOnlyWritten: optional(flag),
 })
 
 const cell = message(() => v1.ServiceCell, {

@@ -132,6 +132,20 @@ await t.test('a unit with edited files is shown apart, and hides no failure', (t
   t.end()
 })
 
+await t.test('a unit that has only written its files is marked, and stays in its group', (t) => {
+  const scene = new FleetScene()
+  scene.set({ 'shop/a': 1 })
+  scene.start('known')
+  scene.start('written', { labels: [{ name: 'countersign/written', value: 'yes' }] })
+  t.hasStrict(scene.cell(), { health: 'healthy', running: [{ units: 2, isOnlyWritten: true }] })
+  const marked = scene.service().units.filter(({ runs }) => runs?.isOnlyWritten === true)
+  t.same(
+    marked.map(({ unit }) => unit),
+    ['written'],
+  )
+  t.end()
+})
+
 await t.test('a unit that is not healthy yet says why, and is no failure', (t) => {
   const scene = new FleetScene()
   scene.set({ 'shop/a': 1 })
