@@ -2,7 +2,7 @@
 import { pause } from '../base/backoff.js'
 import { systemCodeOf } from '../base/errors.js'
 import type { DatedProblem } from '../unit/index.js'
-import { runCommand, type TimedCommand } from './run-command.js'
+import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js'
 
 /** Time for one health check. Exceeded: the check has failed. See docs/limits.md#exec. */
 export const checkMsMax = 5_000
@@ -124,18 +124,24 @@ export function parseHealthUrl(text: string): URL | undefined {
 export async function askHealth(
   check: HealthCheck,
   variables: Readonly<NodeJS.ProcessEnv>,
-  output?: 'ignore',
+  output?: 'ignore' | TakeOutput,
 ): Promise<string | null> {
   if (!(check instanceof URL)) return runCommand(check, variables, output)
   const { get } = await (check.protocol === 'https:' ? import('node:https') : import('node:http'))
   const signal = AbortSignal.timeout(checkMsMax)
   return new Promise((resolve) => {
+    const fail = (error: Error): void => {
+      resolve(signal.aborted ? 'timed out' : `got no answer (${systemCodeOf(error) ?? error.name})`)
+    }
     // As a kubelet does: the program is asked by an address that its certificate rarely names.
     get(check, { agent: false, signal, rejectUnauthorized: false }, (response) => {
       const { statusCode = 0 } = response.resume()
-      resolve(statusCode < 400 ? null : `got the status ${statusCode}`)
-    }).on('error', (error) => {
-      resolve(signal.aborted ? 'timed out' : `got no answer (${systemCodeOf(error) ?? error.name})`)
-    })
+      if (statusCode >= 400) resolve(`got the status ${statusCode}`)
+      else if (typeof output !== 'function') resolve(null)
+      else {
+        response.setEncoding('utf8').on('data', output).on('error', fail)
+        response.on('end', () => resolve(null))
+      }
+    }).on('error', fail)
   })
 }

@@ -10,13 +10,16 @@ export interface TimedCommand {
   readonly timeoutMs: number
 }
 
+/** Gets the standard output of a command, or the body of an answer, piece by piece. */
+export type TakeOutput = (text: string) => void
+
 export const isTimeout = (failure: string): boolean => failure.startsWith('timed out')
 
 /** Runs without a shell, by default with output to stderr. Returns null on success, or a description of the failure. */
 export function runCommand(
   { program, parameters, folder, timeoutMs }: TimedCommand,
   env: Readonly<NodeJS.ProcessEnv>,
-  output: 2 | 'ignore' = 2,
+  output: 2 | 'ignore' | TakeOutput = 2,
 ): Promise<string | null> {
   const { words, variables } = exactCommand({ words: [program, ...parameters], variables: env })
   return new Promise<string | null>((resolve, reject) => {
@@ -25,8 +28,10 @@ export function runCommand(
       cwd: folder,
       env: variables,
       detached: true,
-      stdio: ['ignore', output, output],
+      stdio:
+        typeof output === 'function' ? ['ignore', 'pipe', 'ignore'] : ['ignore', output, output],
     })
+    if (typeof output === 'function') child.stdout?.setEncoding('utf8').on('data', output)
     const timer = setTimeout(() => {
       resolve(`timed out after ${timeoutMs / 1000} s`)
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
@@ -38,7 +43,13 @@ export function runCommand(
     // Wait for `exit`, not `close`: a service that the command leaves running keeps the streams open.
     child.once('exit', (code, signal) => {
       clearTimeout(timer)
-      resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
+      const finish = (): void => {
+        child.stdout?.destroy()
+        resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
+      }
+      // One more turn of the event loop reads what is left in the pipe.
+      if (child.stdout === null) finish()
+      else setImmediate(() => setImmediate(finish))
     })
   }).catch((thrown: unknown) => `could not be started: ${messageOf(thrown)}`)
 }

@@ -23,3 +23,10 @@ await t.test('the status counts, and the certificate does not', async (t) => {
   t.equal(await askHealth(at('/'), {}), null)
   t.equal(await askHealth(at('/down'), {}), 'got the status 503')
 })
+
+await t.test('a query for the stamp gets the whole body, or fails', async (t) => {
+  const pieces: string[] = []
+  const take = (text: string): void => void pieces.push(text)
+  t.same([await askHealth(at('/'), {}, take), pieces.join('')], [null, 'an answer'])
+  t.equal(await askHealth(at('/cut'), {}, take), 'got no answer (ECONNRESET)')
+})

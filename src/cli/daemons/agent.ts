@@ -3,7 +3,9 @@ import type { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import { freshText } from '../../client/follow/index.js'
 import {
+  hasStamp,
   openMemory,
+  openStampKey,
   readPlan,
   runAgent,
   type AgentEvent,
@@ -107,6 +109,7 @@ async function install(
   }
   const { clusterId } = await session.cluster()
   const memory = await openMemory(plan, clusterId, warn)
+  const stampKey = hasStamp(plan) ? await openStampKey(plan.memory, warn) : undefined
   const upstreams = await session.upstreams(nodeFileOf(plan))
   const client = await session.client({ proven: true, requireIdentity: true })
   // Without --unit, the whole service counts as one rollout unit.
@@ -118,7 +121,7 @@ async function install(
   const aside = await environment.connect(upstreams.place)
   try {
     await runAgent({
-      plan,
+      plan: { ...plan, ...(stampKey && { stampKey }) },
       memory,
       client,
       upstreams,

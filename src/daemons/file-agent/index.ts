@@ -25,6 +25,7 @@ export type { Attempt, Configuration, HelmRun, Memory, Run } from './memory.js'
 export { placeFile, writeFailure } from './place-file.js'
 export {
   engineNames,
+  hasStamp,
   readPlan,
   type ArgoApplication,
   type Check,
@@ -36,5 +37,6 @@ export {
   type Reload,
 } from './read-plan.js'
 export { contentOf, emptyRefusal, isEmptyByMistake, renderFiles } from './render-files.js'
+export { openStampKey, stampKeyFileOf } from './stamp.js'
 export type { TrialPlan } from './read-trial.js'
 export { readsChange } from './check/reads-change.js'

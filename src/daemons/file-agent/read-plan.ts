@@ -35,6 +35,9 @@ export interface Plan {
   readonly reload?: Reload
   /** The command or URL that says whether the service is healthy. Its result goes into the agent's reports. */
   readonly health?: HealthCheck
+  readonly loaded?: StampQuery
+  /** Only an agent that installs files has it. Without it, `{{ stamp }}` renders a blank stamp. */
+  readonly stampKey?: Uint8Array
   /** How long the service may take to become healthy. Default: as for `exec`. */
   readonly startMs?: number
   /** How long after a change the loss of the cluster makes the agent restore the values before it. */
@@ -50,6 +53,16 @@ export interface Plan {
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
 }
+
+/** How to ask the service which files it has loaded. */
+export interface StampQuery {
+  /** Its answer must contain the stamp of the files in place. */
+  readonly query: HealthCheck
+  readonly withinMs: number
+}
+
+export const hasStamp = ({ files }: Pick<Plan, 'files'>): boolean =>
+  files.some(({ template }) => template.hasStamp === true)
 
 export function readModeOf({ service, identities, files }: Plan): ReadMode {
   const inputs = files.flatMap(({ template }) => template.inputs)
@@ -166,6 +179,12 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
       ...(mode !== undefined && { mode }),
     })),
   )
+  if (running.loaded !== undefined && !hasStamp({ files })) {
+    throw badInput(
+      'loaded needs a template with {{ stamp }}.',
+      'Put the tag where the service shows it: see docs/file-agent.md#prove-that-the-files-are-loaded.',
+    )
+  }
   return {
     service,
     files,
@@ -236,7 +255,15 @@ function fromOf(fields: Fields, to: string): FileEntry['source'] {
 }
 
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */
-const fieldsForFiles = ['files', 'identity', 'check', 'trial', 'revertAfter', 'startTimeout']
+const fieldsForFiles = [
+  'files',
+  'identity',
+  'check',
+  'trial',
+  'loaded',
+  'revertAfter',
+  'startTimeout',
+]
 
 function releaseOf(
   plan: Fields,
@@ -329,22 +356,30 @@ function applicationOf(
 function runningOf(
   fields: Fields,
   how: Pick<Reload, 'folder' | 'timeoutMs'>,
-): Pick<Plan, 'reload' | 'health' | 'startMs' | 'revertAfterMs'> {
+): Pick<Plan, 'reload' | 'health' | 'loaded' | 'startMs' | 'revertAfterMs'> {
   const commandOf = (name: string, example: string): Reload | undefined => {
     if (typeof fields.any(name) === 'string') throw notAList(fields, name, example)
     const [program, ...parameters] = wordsOf(fields, name)
     return program === undefined ? undefined : { program, parameters, ...how }
   }
   const reload = commandOf('reload', '[nginx, -s, reload]')
-  const given = fields.any('health')
-  const health =
-    (typeof given === 'string' ? parseHealthUrl(given) : undefined) ??
-    commandOf('health', '[pg_isready, -q], or a URL such as http://127.0.0.1:8080/healthz')
+  const queryOf = (name: string, example: string): HealthCheck | undefined => {
+    const given = fields.any(name)
+    return (
+      (typeof given === 'string' ? parseHealthUrl(given) : undefined) ?? commandOf(name, example)
+    )
+  }
+  const health = queryOf(
+    'health',
+    '[pg_isready, -q], or a URL such as http://127.0.0.1:8080/healthz',
+  )
   const startTimeout = fields.textOrNone('startTimeout')
   if (startTimeout !== undefined && health === undefined) {
     throw badInput('startTimeout needs health.', 'Add a health check, or leave startTimeout out.')
   }
   const startMs = startTimeout === undefined ? undefined : parseTime(startTimeout)
+  const query = queryOf('loaded', '[./print-stamp], or a URL such as http://127.0.0.1:8080/stamp')
+  const loaded = query && { query, withinMs: startMs ?? how.timeoutMs }
   const revertAfter = fields.textOrNone('revertAfter')
   const revertAfterMs = revertAfter === undefined ? undefined : parseTime(revertAfter)
   if (
@@ -353,7 +388,7 @@ function runningOf(
   ) {
     throw badInput(`revertAfter must be between ${revertAfterMsMin} ms and 24 days.`)
   }
-  return definedFields({ reload, health, startMs, revertAfterMs })
+  return definedFields({ reload, health, loaded, startMs, revertAfterMs })
 }
 
 const parallelMax = 64

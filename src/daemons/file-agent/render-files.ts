@@ -6,6 +6,7 @@ import type { SealedContent } from '../../client/index.js'
 import { SecretOpener, type OpenedValues } from '../../client/secret-opener.js'
 import type { Configuration } from './memory.js'
 import type { Plan, PlannedFile } from './read-plan.js'
+import { blankStamp, stampOf } from './stamp.js'
 
 export type { OpenedValues }
 
@@ -44,19 +45,31 @@ function isFor({ keyReference }: SealedContent, name: string): boolean {
 }
 
 export function renderFiles(
-  { files }: Pick<Plan, 'files'>,
-  { values, secrets }: OpenedValues,
+  { files, stampKey }: Pick<Plan, 'files' | 'stampKey'>,
+  opened: OpenedValues,
   warn?: (text: string) => void,
 ): readonly RenderedFile[] {
-  return files.map((file) => {
-    const { render, reads } = file.template
-    const own = [...secrets].filter(([path]) => reads.some((from) => isAtOrBelow(path, from)))
-    const hasSecret = own.some(([, { kind }]) => kind !== 'closed')
-    const content = render(values, warn, new Map(own))
-    return typeof content === 'string'
-      ? { ...file, text: content, hasSecret }
-      : { ...file, text: '', bytes: content, hasSecret }
-  })
+  const blank = files.map((file) => renderFile(file, opened, blankStamp, warn))
+  if (stampKey === undefined) return blank
+  const stamp = stampOf(stampKey, blank.map(contentOf))
+  return blank.map((file) =>
+    file.template.hasStamp === true ? renderFile(file, opened, stamp) : file,
+  )
+}
+
+function renderFile(
+  file: PlannedFile,
+  { values, secrets }: OpenedValues,
+  stamp: string,
+  warn?: (text: string) => void,
+): RenderedFile {
+  const { render, reads } = file.template
+  const own = [...secrets].filter(([path]) => reads.some((from) => isAtOrBelow(path, from)))
+  const hasSecret = own.some(([, { kind }]) => kind !== 'closed')
+  const content = render(values, warn, new Map(own), stamp)
+  return typeof content === 'string'
+    ? { ...file, text: content, hasSecret }
+    : { ...file, text: '', bytes: content, hasSecret }
 }
 
 export function contentOf({ text, bytes }: RenderedFile): Buffer {

@@ -45,6 +45,7 @@ export interface Item extends Found {
 export interface Scope {
   readonly values: Values
   readonly secrets: Secrets
+  readonly stamp: string
   readonly warn: (text: string) => void
   /** Cached results by path or prefix, because a loop looks up the same one many times. */
   readonly cache: Map<string, Found | undefined>

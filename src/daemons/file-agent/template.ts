@@ -41,11 +41,18 @@ export interface Template<Content = string | Uint8Array> {
   readonly mayMean: readonly string[]
   /** Those of `reads` whose output depends on a layout, which may lie in a prefix above them. */
   readonly laidOut: readonly string[]
+  /** True if it has the tag `{{ stamp }}`. */
+  readonly hasStamp?: boolean
   /**
    * Throws UNKNOWN_PATH for a path that is not set, and INPUT_INVALID for a value of the wrong type. A warning never
    * quotes a value, which may be secret.
    */
-  readonly render: (values: Values, warn?: (text: string) => void, secrets?: Secrets) => Content
+  readonly render: (
+    values: Values,
+    warn?: (text: string) => void,
+    secrets?: Secrets,
+    stamp?: string,
+  ) => Content
   /** Returns what each rendered line shows. Only a file without a template knows that. */
   readonly locateLines?: (values: Values) => readonly FindingPlace[]
 }
@@ -76,12 +83,20 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
     inputs,
     mayMean: [...mayMean],
     laidOut: [...laidOut],
-    render(values, warn = () => undefined, secrets = new Map()) {
+    hasStamp: parts.some((part) => isTag(part, 'stamp')),
+    render(values, warn = () => undefined, secrets = new Map(), stamp = '') {
       // `json` may pass on a value that is sealed for others, but not one that failed to open.
       for (const [path, secret] of secrets) {
         if (secret.kind !== 'closed' || secret.why.code === 'CANNOT_OPEN') requireText(path, secret)
       }
-      const text = whole({ values, secrets, warn, cache: new Map(), iterations: { count: 0 } })
+      const text = whole({
+        values,
+        secrets,
+        stamp,
+        warn,
+        cache: new Map(),
+        iterations: { count: 0 },
+      })
       if (hasIni)
         for (const path of secrets.keys()) refuseHiddenLines({ file: to, text }, path, values)
       return text
@@ -110,6 +125,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
   function nodeOf(tag: Tag): Node {
     const [, word, rest = ''] = /^(each|if)\b(.*)$/.exec(tag.words) ?? []
     if (word === 'each' || word === 'if') return block(tag, word, rest.trim())
+    if (tag.words === 'stamp') return ({ stamp }) => stamp
     if (tag.words.startsWith('"')) {
       const literal = jsonOf(tag, tag.words) as string
       return () => literal
@@ -350,7 +366,7 @@ const depthMax = 32
 const iterationsMax = 5_000_000
 
 const knownTags =
-  'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, each, if, else or end. Put a name with spaces or signs in quotes: /shop/"my name". For two literal braces, write {{ "{{" }}.'
+  'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, stamp, each, if, else or end. Put a name with spaces or signs in quotes: /shop/"my name". For two literal braces, write {{ "{{" }}.'
 
 /** Blames the value of the innermost tag for its failure, so that the agent can hold back just that value's change. */
 function blaming(from: Reference, node: Node): Node {

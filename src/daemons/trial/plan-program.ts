@@ -6,6 +6,7 @@ import {
   isEmptyByMistake,
   readingOf,
   renderFiles,
+  stampKeyFileOf,
   type Plan,
   type TrialPlan,
 } from '../file-agent/index.js'
@@ -43,7 +44,12 @@ export function programOfPlan(
     requests,
     view: {
       folders: [...new Set([...targets.map((to) => path.dirname(to)), planFolder])],
-      hidden: [...targets, memory, ...(plan.identityFile === undefined ? [] : [plan.identityFile])],
+      hidden: [
+        ...targets,
+        memory,
+        stampKeyFileOf(memory),
+        ...(plan.identityFile === undefined ? [] : [plan.identityFile]),
+      ],
       copies: [
         ...(check?.copies ?? []).map((from) => ({
           from,
