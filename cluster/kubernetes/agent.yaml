@@ -12,6 +12,7 @@ data:
     check: {name: nginx, run: [nginx, -e, stderr, -t, -p, ., -c, nginx.conf]}
     reload: [nginx, -e, stderr, -c, /config/nginx.conf, -s, reload]
     health: http://127.0.0.1:8080/health
+    loaded: http://127.0.0.1:8080/stamp
     memory: /var/cache/countersign/memory
   nginx.conf.template: |
     pid /tmp/nginx.pid;
@@ -28,6 +29,7 @@ data:
         listen 0.0.0.0:8080;
         client_max_body_size {{ /prod/web/upload_limit }};
         location /health { return 200; }
+        location = /stamp { return 200 {{ stamp }}; }
       }
     }
 ---
