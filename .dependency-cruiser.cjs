@@ -324,8 +324,7 @@ const rulesForAll = [
   },
   {
     name: 'cli-installs-nothing',
-    comment:
-      'What a unit runs with is decided in unit/. A command prints the events of daemons/.',
+    comment: 'What a unit runs with is decided in unit/. A command prints the events of daemons/.',
     from: { path: '^src/cli/' },
     to: { path: '^src/unit/' },
   },

@@ -73,6 +73,10 @@ export function turnOf({ labels }: Pick<UnitReport, 'labels'>): ReportedTurn | u
   if (label === undefined) return undefined
   const [state, revision, ...alone] = label.value.split(' ')
   return state === 'waiting' || state === 'taking'
-    ? { state, revision: Number(revision) || 0, ...(alone.length > 0 && { alone: alone.map(Number) }) }
+    ? {
+        state,
+        revision: Number(revision) || 0,
+        ...(alone.length > 0 && { alone: alone.map(Number) }),
+      }
     : undefined
 }

@@ -1,5 +1,12 @@
 /** The entry point for services: verified configuration that stays available while the cluster is down. */
-export type { Config, ConfigChange, ConfigEvents, ConfigStatus, ConfigValues, Plain } from './config.js'
+export type {
+  Config,
+  ConfigChange,
+  ConfigEvents,
+  ConfigStatus,
+  ConfigValues,
+  Plain,
+} from './config.js'
 export { openConfig, type ClusterPlace, type ConfigOptions } from './open-config.js'
 export type { ReportOptions } from './unit-options.js'
 export type { ErrorCode } from '../base/error-table.js'

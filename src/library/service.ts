@@ -48,7 +48,8 @@ export class Service implements Program, Source {
     await source.start(this)
     // Also a service that still waits for its first values must hear that it has lost the cluster.
     setImmediate(() => config.opened())
-    if (this.#use === undefined) await new Promise<void>((resolve) => (this.#onFirstValues = resolve))
+    if (this.#use === undefined)
+      await new Promise<void>((resolve) => (this.#onFirstValues = resolve))
   }
 
   async check(values: Values): Promise<Fault | null> {
@@ -77,7 +78,10 @@ export class Service implements Program, Source {
     config.use(values)
     this.#onFirstValues?.()
     source.reporter?.watchHealth()
-    void this.#follow(use, paths.length === 0 ? [] : config.change({ revision: values.revision, paths }))
+    void this.#follow(
+      use,
+      paths.length === 0 ? [] : config.change({ revision: values.revision, paths }),
+    )
   }
 
   health(): Health {

@@ -167,7 +167,9 @@ export class UnitSource {
   async #isCutOff(): Promise<boolean> {
     const { options, aside } = this.#parts
     if (this.freshness.isFresh || this.unit.record.unconfirmed === undefined) return false
-    return (await contactOf(aside.client, options.revertAfterMs)?.reach(this.#stop.signal)) === false
+    return (
+      (await contactOf(aside.client, options.revertAfterMs)?.reach(this.#stop.signal)) === false
+    )
   }
 
   #newFeed(): Feed {

@@ -39,7 +39,12 @@ export class Inquiry {
     recentPaths: (prefix) => this.#lookUp((past) => past.recentPaths(prefix)),
   }
 
-  constructor(snapshot: Snapshot | undefined, program: Program, ledger: Ledger | undefined, clock: Clock) {
+  constructor(
+    snapshot: Snapshot | undefined,
+    program: Program,
+    ledger: Ledger | undefined,
+    clock: Clock,
+  ) {
     this.snapshot = snapshot
     this.#program = program
     this.#past = ledger && new PastWrites(ledger)

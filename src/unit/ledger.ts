@@ -69,7 +69,9 @@ export const termsOfBatch = (batch: Marks & { readonly receipt?: Uint8Array }): 
 
 function receiptIn(file: Uint8Array): Receipt | undefined {
   const decoded = decodeReceiptFile(file)
-  return decoded.kind === 'ok' && decoded.value.kind === 'receipt' ? decoded.value.receipt : undefined
+  return decoded.kind === 'ok' && decoded.value.kind === 'receipt'
+    ? decoded.value.receipt
+    : undefined
 }
 
 function termsOf({ at, isRollback, isEnd }: Marks, receipt?: Receipt): Terms {
@@ -92,23 +94,26 @@ function writesIn(
   const { changeId, index, isRollback } = change
   const isRestored = change.at === null
   const all: PastWrite[] = []
-  return Array.from(change.written, ([path, { content, previousModRevision, modRevision = index }]) => {
-    // No part of a rollback waits for another, and a restore proves only what was left of a change.
-    const group = isRollback || isRestored ? [] : all
-    const write: PastWrite = {
-      ...terms,
-      path,
-      changeId,
-      group,
-      revision: modRevision,
-      value: versionOf(content, modRevision),
-      deliveredAt: delivered,
-      base: isRestored ? undefined : previousModRevision,
-      ...(isRollback && { undoes: undone ?? previousModRevision }),
-    }
-    group.push(write)
-    return write
-  })
+  return Array.from(
+    change.written,
+    ([path, { content, previousModRevision, modRevision = index }]) => {
+      // No part of a rollback waits for another, and a restore proves only what was left of a change.
+      const group = isRollback || isRestored ? [] : all
+      const write: PastWrite = {
+        ...terms,
+        path,
+        changeId,
+        group,
+        revision: modRevision,
+        value: versionOf(content, modRevision),
+        deliveredAt: delivered,
+        base: isRestored ? undefined : previousModRevision,
+        ...(isRollback && { undoes: undone ?? previousModRevision }),
+      }
+      group.push(write)
+      return write
+    },
+  )
 }
 
 function versionOf(content: Parameters<typeof valueOf>[0], revision: number): PastWrite['value'] {

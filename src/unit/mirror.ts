@@ -79,7 +79,9 @@ export class Mirror {
         const before = this.#held.get(write.path) ?? null
         if (!news.has(write) || !this.#put(write)) return []
         const value = this.#held.get(write.path) ?? null
-        return [[write.path, { ...terms, deliveredAt: activation.revision, before, value }] as const]
+        return [
+          [write.path, { ...terms, deliveredAt: activation.revision, before, value }] as const,
+        ]
       })
       return new Map(writes)
     })

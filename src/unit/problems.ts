@@ -30,7 +30,8 @@ const causeOf = ({ error }: Fault): unknown => error.details['cause'] ?? error.c
 
 /** True if the unit only misses its first values. A stage may keep them until it selects this unit, so nothing is blamed. */
 export function isWaiting({ choice: { target, obstacle }, snapshot, running }: Position): boolean {
-  if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? [])) return false
+  if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? []))
+    return false
   return isUnset(snapshot ?? []) || causeOf(obstacle.fault) === 'UNKNOWN_PATH'
 }
 
@@ -58,10 +59,13 @@ export function stateOf(position: Position, restarts: boolean): UnitState {
   // With revision 0, the nodes would take a held change for a unit that cannot start.
   const held = revision === 0 ? [] : (target?.held ?? [])
   const deliveriesOf = (isTried: boolean): readonly number[] =>
-    held.filter(({ fault }) => isTried === (fault.tried !== undefined)).map(({ deliveredAt }) => deliveredAt)
+    held
+      .filter(({ fault }) => isTried === (fault.tried !== undefined))
+      .map(({ deliveredAt }) => deliveredAt)
   const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
   // A refusal may last for long, and must not hide the harm of a later change.
-  const isWorse = harmIn(choice) !== undefined && (problem?.revision ?? 0) >= (failure?.revision ?? 0)
+  const isWorse =
+    harmIn(choice) !== undefined && (problem?.revision ?? 0) >= (failure?.revision ?? 0)
   return {
     revision,
     problem: isWorse ? (problem ?? failure) : (failure ?? problem),
@@ -80,14 +84,15 @@ interface Notice {
   readonly tell: (program: Program) => void
 }
 
-export function noticesOf({ target, obstacle, warning }: Choice, waits: boolean): readonly Notice[] {
-  const notices = (target?.held ?? []).map(
-    (held): Notice => ({
-      key: held.changeId,
-      isTried: held.fault.tried !== undefined,
-      tell: (program) => program.problem(heldError(held)),
-    }),
-  )
+export function noticesOf(
+  { target, obstacle, warning }: Choice,
+  waits: boolean,
+): readonly Notice[] {
+  const notices = (target?.held ?? []).map((held): Notice => ({
+    key: held.changeId,
+    isTried: held.fault.tried !== undefined,
+    tell: (program) => program.problem(heldError(held)),
+  }))
   if (warning !== undefined)
     notices.push({ key: warning, isTried: false, tell: (program) => program.warn(warning) })
   if (obstacle !== undefined) {

@@ -13,6 +13,7 @@ import {
   withLabel,
   withReadMode,
   withTurn,
+  writtenLabel,
   type Reader,
   type ReadMode,
   type ReportBody,
@@ -92,6 +93,7 @@ export class Reporter {
   #appliedAt: number | undefined
   #unwell: DatedProblem | undefined
   #driftedAt: number | undefined
+  #isOnlyWritten = false
   #unready: string | null = null
   #reason = { given: '', shown: '' }
   #at = 0
@@ -170,6 +172,12 @@ export class Reporter {
   setDrifted(isDrifted: boolean): void {
     if (isDrifted === (this.#driftedAt !== undefined)) return
     this.#driftedAt = isDrifted ? this.#clock.now() : undefined
+    this.#wake.abort()
+  }
+
+  setOnlyWritten(isOnlyWritten: boolean): void {
+    if (isOnlyWritten === this.#isOnlyWritten) return
+    this.#isOnlyWritten = isOnlyWritten
     this.#wake.abort()
   }
 
@@ -293,7 +301,8 @@ export class Reporter {
   }
 
   /** These labels come last, so that they take no room from those on which rollouts depend. */
-  #withNotes(report: UnitReport): UnitReport {
+  #withNotes(given: UnitReport): UnitReport {
+    const report = this.#isOnlyWritten ? withLabel(given, writtenLabel, 'yes') : given
     const at = this.#driftedAt
     const noted = at === undefined ? report : withLabel(report, driftedLabel, String(at))
     return this.#unready === null ? noted : withLabel(noted, unreadyLabel, this.#unready)

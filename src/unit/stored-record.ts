@@ -15,7 +15,8 @@ interface StoredPosition extends Partial<Pick<Selection, 'upTo' | 'ahead'>> {
 }
 
 export interface StoredRecord
-  extends StoredPosition,
+  extends
+    StoredPosition,
     Partial<Pick<UnitRecord, 'verdict' | 'isOver' | 'refused' | 'failedCheck' | 'ends'>> {
   /** The running values. */
   readonly values: readonly (readonly [string, VersionedValue])[]
@@ -105,7 +106,13 @@ function earlierIn(
 }
 
 /** Lists all values in it. A file notes by their positions how they were signed, so the order is part of the format. */
-export function valuesIn({ values, trials = [], former, good, ends = [] }: StoredRecord): readonly Json[] {
+export function valuesIn({
+  values,
+  trials = [],
+  former,
+  good,
+  ends = [],
+}: StoredRecord): readonly Json[] {
   const entries = [...values, ...trials.flatMap(({ undo }) => undo), ...(good?.edits ?? [])]
   const own = [...entries.map(([, held]) => held), ...ends.map(({ earlier }) => earlier)]
   return [...own.map((held) => held?.value ?? null), ...(former ? valuesIn(former) : [])]

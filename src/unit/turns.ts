@@ -10,7 +10,9 @@ import type { Clock } from './time.js'
 const askAgainMs = { min: 50, unanswered: 1000, max: 30_000 }
 
 export type AskNode = (
-  question: Pick<TurnQuestion, 'running' | 'revision' | 'waitedMs'> & { readonly wasStopped: boolean },
+  question: Pick<TurnQuestion, 'running' | 'revision' | 'waitedMs'> & {
+    readonly wasStopped: boolean
+  },
   signal: AbortSignal,
 ) => Promise<Turn>
 
@@ -72,7 +74,8 @@ export class Turns {
     this.stopAsking()
     const { answer } = this.#state
     const hasQueued =
-      this.#reported?.state === 'waiting' && (answer?.state === 'free' || answer?.state === 'unknown')
+      this.#reported?.state === 'waiting' &&
+      (answer?.state === 'free' || answer?.state === 'unknown')
     if (this.#options.ask === undefined || !(isTurn || hasQueued)) return
     const revision = alone ?? target.values.revision
     const sent = this.#say({ state: 'taking', revision, alone: alone === undefined ? [] : [alone] })

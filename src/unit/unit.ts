@@ -10,7 +10,7 @@ import {
   afterTime,
   afterVerdict,
   covers,
-  forRetry,
+  forAttempt,
   withOver,
 } from './decision/record.js'
 import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
@@ -130,7 +130,6 @@ export class Unit {
   async update(snapshot: Snapshot): Promise<void> {
     this.#keep(afterTime(this.#record, this.#clock.now()))
     if (snapshot === this.#snapshot && this.#inquiry?.isIncomplete !== true) return
-    if (snapshot !== this.#snapshot) this.#retry.pauseMs = 0
     this.#snapshot = snapshot
     await this.wake()
   }
@@ -180,8 +179,8 @@ export class Unit {
   }
 
   async #settle(program: Program): Promise<void> {
-    while (!this.#isStopped()) {
-      const inquiry = this.#inquire(program)
+    for (let isFirst = true; !this.#isStopped(); isFirst = false) {
+      const inquiry = this.#inquire(program, isFirst)
       const situation = this.#situation(program)
       const decision = await inquiry.decide(situation)
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
@@ -197,17 +196,19 @@ export class Unit {
     }
   }
 
-  /** What was refused is tried again with each snapshot, and after growing pauses. */
-  #inquire(program: Program): Inquiry {
+  /** A new snapshot goes to the program before anything that it has rejected is tried again, so no emergency waits for that. */
+  #inquire(program: Program, mayRetry: boolean): Inquiry {
     const { ledger, isBlind = false } = this.#options
-    const last = this.#inquiry
-    const isCurrent = last?.snapshot === this.#snapshot && this.#clock.now() < this.#retry.atMs
-    if (last !== undefined && isCurrent) return last
-    this.#retry.atMs = Infinity
-    const { refused } = this.#record
-    const blamed = refused.filter(({ paths }) => paths.length > 0)
+    const [last, nowMs] = [this.#inquiry, this.#clock.now()]
+    const isDue = mayRetry && nowMs >= this.#retry.atMs
+    if (last !== undefined && last.snapshot === this.#snapshot && !isDue) return last
+    const isRetry = last === undefined || last.snapshot === this.#snapshot
+    if (isRetry) this.#retry.atMs = Infinity
+    else if (this.#retry.atMs === Infinity) this.#retry.pauseMs = 0
+    else
+      this.#retry = { pauseMs: retryMs.min, atMs: Math.min(this.#retry.atMs, nowMs + retryMs.min) }
     // It is stored with the outcome, so that a crash in between forgets no rejection.
-    this.#record = isBlind ? { ...this.#record, refused: blamed } : forRetry(this.#record)
+    this.#record = forAttempt(this.#record, isRetry && !isBlind)
     return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
   }
 
@@ -249,7 +250,9 @@ export class Unit {
       values,
       reason,
       fallback: fallback?.values,
-      wasRejected: this.#record.refused.some((one) => one.kind === 'refused' && covers(one, values)),
+      wasRejected: this.#record.refused.some(
+        (one) => one.kind === 'refused' && covers(one, values),
+      ),
       isMakeshift: harmIn(decision) !== undefined,
     })
     if (typeof outcome === 'object') {

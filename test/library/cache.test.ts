@@ -4,8 +4,6 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
-import { LastGood } from '../../src/library/last-good.js'
-import { probationMs } from '../../src/library/limits.js'
 import { shopCluster, until, valuesOf } from '../unit/units.js'
 
 const down = { cluster: { addresses: ['127.0.0.1:1'] }, startWithinMs: 50 }
@@ -74,35 +72,3 @@ await t.test('a cache that cannot be read is a problem, and stops nothing', asyn
   })
   await unit.config.close()
 })
-
-for (const [name, afterMs, rolledBackAt, failedWith, kept] of [
-  ['an early failure brings back the earlier values', probationMs, 0, 20, 10],
-  ['a late failure does not', probationMs + 1, 0, 20, 20],
-  ['nor one after the earlier values were rolled back', 0, 20, 20, 20],
-  ['nor a failure with values that were never cached', 0, 0, 30, 20],
-] as const) {
-  await t.test(name, async (t) => {
-    let [nowMs, written] = [0, 0]
-    const at = (revision: number) => ({
-      revision,
-      values: [['/a', { value: 1, revision }]] as const,
-    })
-    const lastGood = new LastGood({
-      cache: {
-        write({ revision }) {
-          written = revision
-          return Promise.resolve()
-        },
-      },
-      kept: at(10),
-      progress: () => ({ received: 30, confirmedAt: 0 }),
-      rolledBackAt: () => rolledBackAt,
-      problem: (error) => t.error(error),
-      nowMs: () => nowMs,
-    })
-    await lastGood.well(at(20))
-    nowMs += afterMs
-    await lastGood.unwell(failedWith)
-    t.equal(written, kept)
-  })
-}

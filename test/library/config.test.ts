@@ -329,7 +329,9 @@ await t.test('refused values reach neither the service nor its cache', async (t)
   t.same(first.status.problem, { kind: 'refused', revision, why: 'the limit is negative' })
   await first.close()
   const elsewhere = { validate, cacheDir: path.join(on.cacheDir, 'other') }
-  t.equal(await codeOf(on.open(elsewhere)), 'VALUES_REFUSED', 'a start without good values')
+  t.equal((await on.open(elsewhere)).get('limit', 5), 10, 'a new replica gets the same')
+  const never = { ...elsewhere, validate: () => Promise.reject(new Error('no')) }
+  t.equal(await codeOf(on.open(never)), 'VALUES_REFUSED', 'a start without good values')
 
   const config = await on.open({ validate })
   t.equal(config.get('limit', 5), 10)
@@ -495,11 +497,20 @@ await t.test('a node that is behind the unit is not believed that nothing is sta
   ] as const
   const changeId = harness.activated({ '/prod/b': 2 }, { stages })
   on.cluster.deliver()
-  const unit = await openUnit({
-    cluster: { addresses: on.addresses },
-    prefix: '/prod/',
-    startWithinMs: 10_000,
-  })
+  const unit = await openUnit(
+    {
+      cluster: { addresses: on.addresses },
+      prefix: '/prod/',
+      startWithinMs: 10_000,
+    },
+    {
+      listener: {
+        stale: () => undefined,
+        fresh: () => undefined,
+        problem: (error) => t.error(error),
+      },
+    },
+  )
   t.teardown(() => unit.close({ hasLeft: true }))
 
   on.node.status = () => behind

@@ -6,7 +6,7 @@ import t from 'tap'
 import { HeldConfig } from '../../src/library/config.js'
 import { valueOf } from '../../src/client/index.js'
 import { CountersignProvider } from '../../src/library/openfeature/index.js'
-import { Values } from '../../src/unit/values.js'
+import { Values } from '../../src/unit/index.js'
 import type { Json } from '../../src/signing/index.js'
 import { loneMachine } from '../cli/lone-machine.js'
 import { run } from '../cli/terminal.js'
@@ -39,7 +39,7 @@ for (const by of ['bob', 'carol']) await cs(`approve ${id} --as ${by}`)
 const { value: entries } = await client.list('/prod/app/')
 
 function open(): { config: HeldConfig; set: (name: string, value?: Json) => Promise<unknown> } {
-  const values = new Values(
+  let values = new Values(
     1,
     entries.map(({ path, content }) => [path, { value: valueOf(content) ?? null, revision: 1 }]),
   )
@@ -48,7 +48,11 @@ function open(): { config: HeldConfig; set: (name: string, value?: Json) => Prom
     config,
     set(name, value) {
       const [at, revision] = [config.pathOf(name), values.revision + 1]
-      values.edit(revision, new Map([[at, value === undefined ? null : { value, revision }]]))
+      values = values.with(
+        new Map([[at, value === undefined ? null : { value, revision }]]),
+        revision,
+      )
+      config.use(values)
       return config.change({ revision, paths: [at] })
     },
   }

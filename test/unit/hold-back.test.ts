@@ -3,6 +3,7 @@
 import t from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
 import { generateIdentity } from '../../src/client/index.js'
+import type { ConfigValues } from '../../src/library/index.js'
 import { shopCluster, until, valuesOf, type Writes } from './units.js'
 
 const first = { HOST: 'a', POOL: 1 }
@@ -181,5 +182,30 @@ await t.test('an extended change ends although the value beneath it is held back
     [await cluster.valuesAfterAll(running), valuesOf(await cluster.start())],
     [first, first],
   )
-  t.equal(running.rolledBackAt, 0, 'and exec does not hurry as for a rollback')
+})
+
+await t.test('a temporary value stands in for a held one until its end', async (t) => {
+  const cluster = await shopCluster(t, 16)
+  cluster.write(first)
+  const running = await cluster.start()
+  const both = async () => [await cluster.valuesAfterAll(running), valuesOf(await cluster.start())]
+  cluster.write({ POOL: 9 }, { lasts: '1h' })
+  cluster.write({ POOL: 2, PROXY: null })
+  t.has(await both(), [{ POOL: 9 }, { POOL: 9 }])
+  cluster.passTime(2 * 3_600_000)
+  t.strictSame(await both(), [first, first])
+})
+
+await t.test('what `validate` refuses without naming a value is held back too', async (t) => {
+  const cluster = await shopCluster(t)
+  const validate = (candidate: ConfigValues): void => {
+    if (!candidate.list().has('HOST') || candidate.get('POOL', 0) < 0) throw new Error('no')
+  }
+  cluster.write(first)
+  const running = await cluster.start({ validate })
+  for (const writes of [{ POOL: -1 }, { A: 1 }, { HOST: undefined }, { POOL: -2, B: 1 }, { A: 2 }])
+    cluster.write(writes)
+  cluster.rollBack(cluster.write({ POOL: 3 }))
+  t.strictSame(await cluster.valuesAfterAll(running), { ...first, A: 2 })
+  t.strictSame(valuesOf(await cluster.start({ validate })), { ...first, A: 2 })
 })

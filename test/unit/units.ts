@@ -2,13 +2,18 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Test } from 'tap'
 import type { Op } from '../../src/approval/index.js'
-import { openUnit, type Unit, type UnitOptions } from '../../src/library/open-config.js'
+import type { HeldConfig } from '../../src/library/config.js'
+import { openConfig, type Config, type ConfigOptions } from '../../src/library/index.js'
 import { generateIdentity, sealValue } from '../../src/client/index.js'
 import { Environments } from '../../src/daemons/exec/environments.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import { upstream } from '../daemons/edge/upstream.js'
 import { minute, type ProposeFields } from '../support/state-machine/harness.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
+
+interface Unit {
+  readonly config: Config
+}
 
 const prefix = '/prod/shop/'
 const marker = 'MARKER_'
@@ -29,7 +34,8 @@ export async function shopCluster(t: Test, level = 15) {
     by: [{ count: 1, group: 'operators' }],
   } as const
   const harness = new ReceiptHarness({ prod: { bake: { for: '1m' }, rollback } }, level)
-  harness.tick(minute)
+  // A unit also ends a temporary value by its own clock, which must not be ahead of the log's.
+  harness.tickTo(Date.now() + 60 * minute)
   const on = await upstream(t, harness)
   const written = new Set<string>()
   const publish = (): void => {
@@ -84,7 +90,7 @@ export async function shopCluster(t: Test, level = 15) {
       }
       return { identity, seal }
     },
-    async start(options: Partial<UnitOptions> = {}): Promise<Unit> {
+    async start(options: Partial<ConfigOptions> = {}): Promise<Unit> {
       const { identity } = options
       const service = 'shop'
       const environments = new Environments({
@@ -95,19 +101,19 @@ export async function shopCluster(t: Test, level = 15) {
         identity,
         service,
       })
-      const unit = await openUnit({
+      const config = await openConfig({
         cluster: { addresses: on.addresses },
         trust: { genesis: encodeCanonical(harness.genesis as unknown as Json) },
         prefix,
         service,
         startWithinMs: 120_000,
-        validate: (candidate) => environments.of(candidate.stored()),
+        validate: (candidate) => environments.of((candidate as HeldConfig).stored()),
         ...options,
       })
       // This node calls a receipt late after 50 ms. Without a listener, that would be among the unit's problems.
-      unit.config.on('stale', () => undefined)
-      t.teardown(() => unit.close({ hasLeft: true }))
-      return unit
+      config.on('stale', () => undefined)
+      t.teardown(() => config.close())
+      return { config }
     },
     /** Waits until the unit has taken everything, by a further change that nothing holds back. */
     async valuesAfterAll(unit: Unit): Promise<Record<string, Json>> {

@@ -24,7 +24,8 @@ export async function* settle(
   let batches: (Batch | LateBatch)[] = []
   for await (const event of events) {
     if (event.kind === 'started') isSettled = false
-    if (event.kind === 'snapshot' || (event.kind === 'progress' && hasCaughtUp(event))) isSettled = true
+    if (event.kind === 'snapshot' || (event.kind === 'progress' && hasCaughtUp(event)))
+      isSettled = true
     if (event.kind === 'snapshot') batches = []
     if (event.kind !== 'batch') {
       yield { ...event, isSettled }
@@ -49,7 +50,13 @@ export async function* settle(
 }
 
 /** Nodes and edges before 0.5 do not say it. They send an early message only while they wait for a receipt. */
-function hasCaughtUp({ caughtUp, stale }: { readonly caughtUp?: boolean; readonly stale?: string }): boolean {
+function hasCaughtUp({
+  caughtUp,
+  stale,
+}: {
+  readonly caughtUp?: boolean
+  readonly stale?: string
+}): boolean {
   return caughtUp ?? (stale !== 'NOT_CERTIFIED' && stale !== 'UNWITNESSED')
 }
 

@@ -67,6 +67,7 @@ export class FileCheck {
 
   async warnIfUnchecked(files: readonly RenderedFile[], { values }: OpenedValues): Promise<void> {
     const objection = this.#hasObjected && (await this.#validator?.objectTo(files, values))
-    if (objection) this.warnOnce(`${objection.text} Installing the files without it. See check in the plan.`)
+    if (objection)
+      this.warnOnce(`${objection.text} Installing the files without it. See check in the plan.`)
   }
 }

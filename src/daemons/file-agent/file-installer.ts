@@ -21,10 +21,10 @@ import {
   type Values,
 } from '../../unit/index.js'
 import { askHealth } from '../health.js'
-import { runCommand } from '../run-command.js'
 import { DriftWatch } from './drift-watch.js'
 import { FileCheck } from './file-check.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
+import { LoadProof } from './load-proof.js'
 import { markPlan } from './mark-plan.js'
 import { configurationOf } from './memory.js'
 import { putInPlace, recover, Rejected, restoreMissing, type Unloaded } from './put-in-place.js'
@@ -49,6 +49,7 @@ export class FileInstaller implements Installer, Program {
   readonly #check: FileCheck
   readonly #watch: ServiceWatch
   readonly #drift: DriftWatch
+  readonly #proof: LoadProof
   #isInstalled = false
   #unloaded: Unloaded | undefined
   #secrets: readonly string[] = []
@@ -75,6 +76,7 @@ export class FileInstaller implements Installer, Program {
       onTick: () => markPlan(plan, 'existing'),
       warn,
     })
+    this.#proof = new LoadProof(options, (is) => reporter?.setOnlyWritten(is))
     this.#check = new FileCheck(options)
     const record = memory.record(wallMs())
     const unit = (this.#unit = new Unit({
@@ -87,7 +89,8 @@ export class FileInstaller implements Installer, Program {
       reporter,
       ledger,
       // Files that nothing reloads or checks would show nothing in a turn.
-      askTurn: !isOnce && (plan.reload ?? plan.health) ? reporter?.turnsAt(client, false) : undefined,
+      askTurn:
+        !isOnce && (plan.reload ?? plan.health) ? reporter?.turnsAt(client, false) : undefined,
       contact: contactOf(aside, isOnce ? undefined : plan.revertAfterMs),
       restarts: true,
       isBlind: plan.reload === undefined,
@@ -141,6 +144,7 @@ export class FileInstaller implements Installer, Program {
     await this.#unit.stop()
     await this.#endRetries()
     this.#drift.stop()
+    this.#proof.stop()
     this.#watch.interrupt()
     await this.#keep()
     // A single run that has only held a change back must leave, or later stages would wait for it.
@@ -213,7 +217,11 @@ export class FileInstaller implements Installer, Program {
   async #keepTrying(values: Values, signal: AbortSignal): Promise<void> {
     const { memory, warn } = this.#options
     await this.#keep()
-    for (let ms = retryMs.min; this.#unloaded || !memory.isKept; ms = Math.min(2 * ms, retryMs.max)) {
+    for (
+      let ms = retryMs.min;
+      this.#unloaded || !memory.isKept;
+      ms = Math.min(2 * ms, retryMs.max)
+    ) {
       const isDown = this.#unloaded?.isTimeout === false && !this.#watch.isRejecting
       await delay(isDown ? reloadAgainMs : ms, null, { signal, ref: false }).catch(() => null)
       if (signal.aborted) return
@@ -258,8 +266,8 @@ export class FileInstaller implements Installer, Program {
   async #install(step: Pick<Step, 'values'> & Partial<Step>, isInPlace = false): Promise<void> {
     const { values, wasRejected = false, isMakeshift = false } = step
     const { revision } = values
-    const { plan, memory, variables, isOnce, onInterrupt, report, warn } = this.#options
-    const run = (reload: Reload): Promise<string | null> => runCommand(reload, variables)
+    const { plan, memory, isOnce, onInterrupt, report, warn } = this.#options
+    const run = (reload: Reload): Promise<string | null> => this.#proof.reload(reload)
     const open = (some: Values): Promise<OpenedValues> => openValues(plan, configurationOf(some))
     const done = onInterrupt(() => {
       done()
@@ -277,7 +285,10 @@ export class FileInstaller implements Installer, Program {
       await markPlan(plan)
       const rendered = renderFiles(plan, opened)
       if (!isInPlace) await this.#check.warnIfUnchecked(rendered, opened)
-      const beforeWrite = (): void => this.#watch.interrupt()
+      const beforeWrite = (): void => {
+        this.#proof.beforeWrite()
+        this.#watch.interrupt()
+      }
       // The service may have ended since its last check. One that is known to be down is not asked, so no fix waits.
       const isHealthy = async (): Promise<boolean> => !this.#watch.isDown && (await this.#answers())
       const how = { plan, memory, run, beforeWrite, fallback, isHealthy, isInPlace, wasRejected }
@@ -298,6 +309,7 @@ export class FileInstaller implements Installer, Program {
       this.#drift.expectAlso((file) => (memory.mayBeBehind ? null : memory.taken(file)))
       throw thrown
     } finally {
+      await this.#proof.afterInstall()
       done()
     }
   }

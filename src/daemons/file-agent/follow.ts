@@ -48,7 +48,8 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   const { trust } = upstreams
   const ledger = trust && ledgerOf({ client, trust, reader, signal })
   const installer =
-    options.createInstaller?.(options, end) ?? new FileInstaller(options, { prefix, client, ledger })
+    options.createInstaller?.(options, end) ??
+    new FileInstaller(options, { prefix, client, ledger })
   const feed: Feed = new Feed({
     client,
     upstreams,
@@ -139,7 +140,8 @@ async function list(
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }
   try {
-    const prefix = known ?? (await prefixWithLayout(readingOf(plan), (path) => client.get(path, how)))
+    const prefix =
+      known ?? (await prefixWithLayout(readingOf(plan), (path) => client.get(path, how)))
     const { value: entries, revision } = await client.list(prefix, how)
     if (local && known === undefined && revision < (memory.configuration?.revision ?? 0))
       throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
@@ -160,6 +162,8 @@ function storedValues({ plan, memory, wallMs }: AgentOptions): Selection | undef
   const { running } = memory.record(wallMs())
   if (running === undefined || plan.release === undefined) return running
   // A release is never held back. Its memory does not say which revision wrote it, so any write replaces it.
-  const undated = running.values.plain().map(([path, value]) => [path, { value, revision: 0 }] as const)
+  const undated = running.values
+    .plain()
+    .map(([path, value]) => [path, { value, revision: 0 }] as const)
   return { ...running, values: new Values(running.values.revision, undated), isWhole: true }
 }

@@ -12,7 +12,13 @@ import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Skip } from '../../client/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/held-sealed.js'
-import { recordOf, storedOf, valuesIn as valuesInRecord, type UnitRecord, type Values } from '../../unit/index.js'
+import {
+  recordOf,
+  storedOf,
+  valuesIn as valuesInRecord,
+  type UnitRecord,
+  type Values,
+} from '../../unit/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { recordIn, type OlderFields } from './older-memory.js'
@@ -81,6 +87,8 @@ interface Stored extends OlderFields {
   readonly of: string
   /** True if the service may not have loaded the files in place. */
   readonly isReloadDue?: boolean
+  /** True if files were written while the service may have been running. */
+  readonly hasReplaced?: boolean
   /** The text of each file as the service last accepted it. */
   readonly taken: Readonly<Record<string, string>>
   /** The same for binary files, in base64. */
@@ -165,6 +173,10 @@ export class Memory {
     return this.#stored.isReloadDue === true
   }
 
+  get hasReplaced(): boolean {
+    return this.#stored.hasReplaced === true
+  }
+
   get skipped(): readonly Skip[] {
     return this.#stored.skipped ?? []
   }
@@ -225,6 +237,10 @@ export class Memory {
     this.learn(configurationOf(record.running.values))
     const older = { placed: undefined, undone: undefined, heldBack: undefined, refused: undefined }
     this.#remember({ ...older, accepted })
+  }
+
+  learnReplaced(hasReplaced: boolean): void {
+    this.#remember({ hasReplaced })
   }
 
   learnReloadDue(isReloadDue: boolean): void {

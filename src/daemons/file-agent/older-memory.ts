@@ -49,5 +49,10 @@ export function recordIn(stored: OlderFields, nowMs: number): StoredRecord | und
     ([path, [value]]) => [path, value === undefined ? null : { value, revision }] as const,
   )
   if (edits.length === 0) return record
-  return { ...record, verdict: 'none', isOver: true, good: { revision, edits, replacedAtMs: nowMs } }
+  return {
+    ...record,
+    verdict: 'none',
+    isOver: true,
+    good: { revision, edits, replacedAtMs: nowMs },
+  }
 }

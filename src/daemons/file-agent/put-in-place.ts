@@ -153,10 +153,7 @@ const areSame = (a: readonly RenderedFile[], b: typeof a): boolean =>
   a.every((file, at) => b[at] !== undefined && contentOf(file).equals(contentOf(b[at])))
 
 /** Writes the last accepted files where there are none, as under /run after a reboot. Returns false if it lacks one. */
-export async function restoreMissing(
-  memory: Memory,
-  { files }: Plan,
-): Promise<boolean> {
+export async function restoreMissing(memory: Memory, { files }: Plan): Promise<boolean> {
   const missing: FormerFile[] = []
   for (const file of files) {
     const { to } = file

@@ -49,7 +49,11 @@ export class Configurations {
     return this.#at({ unit, labels, reads, revision: Infinity }, [])
   }
 
-  *#at(unit: Position, gaps: readonly Revision[], ahead: readonly Revision[] = []): Steps<UnitValues> {
+  *#at(
+    unit: Position,
+    gaps: readonly Revision[],
+    ahead: readonly Revision[] = [],
+  ): Steps<UnitValues> {
     const key = `${unit.revision} ${gaps.join()} ${ahead.join()} ${unit.reads.join(' ')}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
@@ -68,7 +72,8 @@ export class Configurations {
       const isStaged =
         delivery !== undefined && (gaps.length > 0 || !isOver(written, unit.revision))
       const at = isStaged ? deliveredAt(delivery, unit) : revision
-      const hasIt = at !== undefined && (at <= unit.revision || ahead.includes(at)) && !gaps.includes(at)
+      const hasIt =
+        at !== undefined && (at <= unit.revision || ahead.includes(at)) && !gaps.includes(at)
       isPersonal ||= isStaged
       // The fingerprint holds the last writes that the unit lacks, and the earlier ones that it has instead.
       if (hasIt !== index < latest.length) fingerprint ^= yield* this.#fingerprintOf(written)

@@ -115,7 +115,12 @@ export class WatchOutbox {
     if (this.#isWriting) return
     const isLate = performance.now() - this.#askedAtMs > this.#limits.watchProgressMs
     const stale = (!caughtUp || (this.#awaitsReceipt && isLate)) && { stale: this.#whyHeld }
-    const response = { kind: 'progress', revision: this.#reportedRevision, caughtUp, ...stale } as const
+    const response = {
+      kind: 'progress',
+      revision: this.#reportedRevision,
+      caughtUp,
+      ...stale,
+    } as const
     this.#write({ response, bytes: encoded(response) })
   }
 

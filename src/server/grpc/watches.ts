@@ -314,7 +314,12 @@ class WatchStream {
       stale: this.#whyStale?.(this.#request, this.#node.person),
       membersDigest: this.#membersDigest(),
     })
-    this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision, caughtUp: true, ...news })
+    this.#outbox.send({
+      kind: 'progress',
+      revision: this.#reportedRevision,
+      caughtUp: true,
+      ...news,
+    })
   }
 
   /** Reports without waiting for the next tick, because a starting service waits for this message. */

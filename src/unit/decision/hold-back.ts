@@ -36,7 +36,11 @@ export function* holdBack(search: Search, first: Fault): Asking<Choice | undefin
   let attempt: Attempt = { held: [], values: search.newest.values, unproven: [] }
   // A service whose values were all deleted was retired, and must not start again with its last ones.
   if (first.isVague === true && isUnset(attempt.values)) return undefined
-  for (let fault: Fault | null = first; fault !== null; fault = yield* search.check(attempt.values)) {
+  for (
+    let fault: Fault | null = first;
+    fault !== null;
+    fault = yield* search.check(attempt.values)
+  ) {
     // A unit that was started with the wrong identity must fail, and not run without its secrets.
     if (fault.mayLackIdentity === true && !(yield* canRunOn(search))) return undefined
     const write = yield* newestSuspect(search, fault, attempt)
@@ -79,7 +83,9 @@ function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
 }
 
 function* canRunOn({ record: { running }, check }: Search): Asking<boolean> {
-  return running !== undefined && !isUnset(running.values) && (yield* check(running.values)) === null
+  return (
+    running !== undefined && !isUnset(running.values) && (yield* check(running.values)) === null
+  )
 }
 
 /** The newest write to a blamed path. Where several values clash, the older ones were fine until it came. */

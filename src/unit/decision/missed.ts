@@ -38,7 +38,12 @@ export function* missedBy(
     const since = yield* ask('writesSince', path, own)
     if (since === 'unknown') {
       isDivisible &&= value !== null
-      writes.push({ path, value, kind: 'change', deliveredAt: value?.revision ?? snapshot.revision })
+      writes.push({
+        path,
+        value,
+        kind: 'change',
+        deliveredAt: value?.revision ?? snapshot.revision,
+      })
       continue
     }
     let earlier = own.values.get(path) ?? null
@@ -64,7 +69,8 @@ function standingIn(writes: readonly Delivered[], own: Delivered['value']): read
     if (!isUndoing(write)) standing.push(write)
     else {
       const restored = standing.findLastIndex(({ value }) => isSame(value, write.value))
-      standing = restored >= 0 || isSame(own, write.value) ? standing.slice(0, restored + 1) : [write]
+      standing =
+        restored >= 0 || isSame(own, write.value) ? standing.slice(0, restored + 1) : [write]
     }
   }
   return standing

@@ -60,7 +60,15 @@ function* passStop(
     if (target.values.equals(running.values)) continue
     if (revision === turn.answer?.passes) {
       const fallback = writes.every(isUndoing) ? target : undefined
-      return { kind: 'apply', target, fallback, ends, reason: 'change', isTurn: true, alone: revision }
+      return {
+        kind: 'apply',
+        target,
+        fallback,
+        ends,
+        reason: 'change',
+        isTurn: true,
+        alone: revision,
+      }
     }
     alone.unshift(revision)
   }

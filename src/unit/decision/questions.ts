@@ -65,5 +65,7 @@ export function* ask<Name extends keyof Questions>(
   return (yield { name, about }) as ReturnType<Questions[Name]>
 }
 
-export const hasEnded = ({ endsAt = Infinity }: Pick<Delivered, 'endsAt'>, nowMs: number): boolean =>
-  endsAt <= nowMs
+export const hasEnded = (
+  { endsAt = Infinity }: Pick<Delivered, 'endsAt'>,
+  nowMs: number,
+): boolean => endsAt <= nowMs

@@ -97,7 +97,7 @@ const withoutGood = (record: UnitRecord): UnitRecord => ({
 
 function refusalsAfter(
   { record, snapshot = new Values() }: Situation,
-  { values, held, isWhole }: Selection,
+  { values, held }: Selection,
 ): Pick<UnitRecord, 'refused' | 'failedCheck'> {
   const digests = new Map(Object.entries(record.failedCheck))
   for (const path of failedCheckIn(record, values)) digests.delete(path)
@@ -107,7 +107,7 @@ function refusalsAfter(
     failedCheck: Object.fromEntries(digests),
     // A cut-off is remembered through its second attempt, and a rejection for a rollback that brings its values again.
     refused: record.refused.filter((one) =>
-      one.kind === 'reverted' ? !isWhole || covers(one, values) : !covers(one, values),
+      one.kind === 'reverted' ? values !== snapshot || covers(one, values) : !covers(one, values),
     ),
   }
 }
@@ -149,7 +149,11 @@ function afterCutOff(record: UnitRecord, target: Selection, nowMs: number): Unit
 }
 
 /** Going back has restored the connection, or not. If not, the cluster was probably down, and the change is harmless. */
-export function afterGoingBack(record: UnitRecord, refusal: Refusal, isReached: boolean): UnitRecord {
+export function afterGoingBack(
+  record: UnitRecord,
+  refusal: Refusal,
+  isReached: boolean,
+): UnitRecord {
   if (!record.refused.includes(refusal) || isReached !== refusal.isRepeated) return record
   return withRefusal(record, { ...refusal, retryAt: isReached ? null : 0 })
 }
@@ -161,12 +165,13 @@ function withRefusal(record: UnitRecord, refusal: Refusal): UnitRecord {
   return { ...record, refused: [...others, refusal].slice(-2 * refusalsMax) }
 }
 
-/** Lets the program try again what it has rejected. */
-export function forRetry(record: UnitRecord): UnitRecord {
-  const isRejection = (one: Refusal): boolean => one.kind === 'refused' && one.retryAt === null
-  if (!record.refused.some(isRejection)) return record
+/** A failure for which no value was to blame lasts for one attempt. With `isRetry`, the other rejections end too. */
+export function forAttempt(record: UnitRecord, isRetry: boolean): UnitRecord {
   const blamed = record.refused.filter(({ paths }) => paths.length > 0)
-  return { ...record, refused: blamed.map((one) => (isRejection(one) ? { ...one, retryAt: 0 } : one)) }
+  const refused = blamed.map((one) =>
+    isRetry && one.kind === 'refused' ? { ...one, retryAt: 0 } : one,
+  )
+  return { ...record, refused }
 }
 
 /** The running values have not cut the unit off. */

@@ -13,13 +13,13 @@ const [started, progress, resuming, snapshot] = ['started', 'progress', 'resumin
   (kind) => ({ kind }),
 )
 
-/** Returns each batch as its revision, paths, rolled-back paths, and whether a unit may take it. */
+/** Returns each batch as its revision, its paths, and whether a unit may take it. */
 async function batchesOf(...events: readonly unknown[]): Promise<unknown[]> {
   const batches: unknown[] = []
   for await (const event of settle(Readable.from(events))) {
     if (event.kind !== 'batch') continue
-    const { revision, written, rolledBack, isSettled } = event
-    batches.push([revision, written.map(({ path }) => path), [...rolledBack], isSettled])
+    const { revision, written, isSettled } = event
+    batches.push([revision, written.map(({ path }) => path), isSettled])
   }
   return batches
 }
@@ -28,23 +28,39 @@ await t.test('what each new stream has missed is not settled', async (t) => {
   t.same(
     await batchesOf(started, batch(2, '/a'), progress, batch(3, '/a'), started, batch(4, '/a')),
     [
-      [2, ['/a'], [], false],
-      [3, ['/a'], [], true],
-      [4, ['/a'], [], false],
+      [2, ['/a'], false],
+      [3, ['/a'], true],
+      [4, ['/a'], false],
     ],
   )
 })
 
 await t.test('a revision arrives whole, also if the stream breaks within it', async (t) => {
-  const first = batch(2, '/a', { more: true, isRollback: true })
+  const first = batch(2, '/a', { more: true })
   t.same(await batchesOf(first, resuming, started, batch(2, '/b'), batch(3, '/c')), [
-    [2, ['/a', '/b'], ['/a'], false],
-    [3, ['/c'], [], false],
+    [2, ['/a', '/b'], false],
+    [3, ['/c'], false],
   ])
 })
 
 await t.test('a snapshot replaces the first part of a revision', async (t) => {
   t.same(await batchesOf(batch(2, '/a', { more: true }), snapshot, batch(5, '/b')), [
-    [5, ['/b'], [], true],
+    [5, ['/b'], true],
   ])
 })
+
+for (const [name, said, isSettled] of [
+  [
+    'a node that waits for a receipt has not caught the reader up',
+    { stale: 'NOT_CERTIFIED' },
+    false,
+  ],
+  ['unless it says so', { stale: 'NOT_CERTIFIED', caughtUp: true }, true],
+  ['an older edge that is cut off has sent all that it has', { stale: 'UNREACHABLE' }, true],
+] as const) {
+  t.same(
+    await batchesOf(started, { ...progress, ...said }, batch(2, '/a')),
+    [[2, ['/a'], isSettled]],
+    name,
+  )
+}

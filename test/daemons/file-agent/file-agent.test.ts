@@ -68,7 +68,11 @@ const standing = (a: Json): CountersignClient => ({
   ...lone,
   list: () => {
     revision += 1
-    const entry = { path: '/shop/a', content: { kind: 'value', value: a } } as EntryView
+    const entry = {
+      path: '/shop/a',
+      modRevision: revision,
+      content: { kind: 'value', value: a },
+    } as EntryView
     return Promise.resolve({ value: [entry], revision })
   },
 })
@@ -136,10 +140,7 @@ await t.test('it follows, and a bad value stops neither the agent nor the servic
   async function* watch(): AsyncGenerator<WatchEvent, void> {
     for (const value of ['bad', 3]) {
       seen.push(await read())
-      revision += 1
-      const written = [{ path: '/shop/a', content: { kind: 'value', value } }]
-      const batch = { kind: 'batch', revision, at: 0, changeId: '', written, more: false }
-      yield batch as unknown as WatchEvent
+      yield batchOf(value)
     }
     yield { kind: 'resuming', error: new CountersignError('UNREACHABLE', 'gone') }
   }
@@ -168,7 +169,7 @@ await t.test('without a cluster the last verified configuration serves', async (
 
   await agent(standing('bad'), '--once')
   await rm(at('a.conf'))
-  t.equal((await agent(away, '--once')).exit, 4)
+  t.equal((await agent(away, '--once')).exit, 0)
   t.equal(await read(), 'a = 1\n', 'the last one that the service took')
 })
 
@@ -320,7 +321,7 @@ await t.test('a memory that cannot be written does not bring old values back', a
   await putInPlace(options, { values: new Map([['/shop/a', 1]]), secrets: new Map() })
   t.equal(await read(), 'a = 2\n')
   const newer = { revision, values: new Map([['/shop/a', 3]]), secrets: new Map() }
-  memory.learn(newer)
+  memory.noteCluster(revision)
   await putInPlace(options, newer)
   t.equal(await read(), 'a = 3\n')
 })
@@ -425,7 +426,7 @@ function hearing(client: CountersignClient) {
 
 function batchOf(value: Json, path = '/shop/a'): WatchEvent {
   revision += 1
-  const written = [{ path, content: { kind: 'value', value } }]
+  const written = [{ path, modRevision: revision, content: { kind: 'value', value } }]
   const batch = { kind: 'batch', revision, at: 0, changeId: '', written, more: false }
   return batch as unknown as WatchEvent
 }
@@ -555,6 +556,31 @@ await t.test('after a refusal by the check, a service starts with its last files
   t.same([await read(), await calls()], ['a = good\n', ['a = good\n']])
 })
 
+await t.test('a run without a reload does not write what the last reload refused', async (t) => {
+  const { agent, at, read } = await shop(t)
+  await agent(standing('good'), '--once')
+  t.match((await agent(standing('bad'), '--once')).stderr, 'Restored')
+  await rm(at('a.conf'))
+  const atBoot = (value: string) => agent(standing(value), '--once', '--no-reload')
+  t.match(await atBoot('bad'), { exit: 0, stderr: 'previous files stay' })
+  t.equal(await read(), 'a = good\n')
+  await atBoot('fixed')
+  t.equal(await read(), 'a = fixed\n')
+})
+
+await t.test('it starts from its memory, whatever the cluster answers', async (t) => {
+  const { agent, at, read } = await shop(t)
+  await agent(standing(1), '--once')
+  await rm(at('a.conf'))
+  const error = new CountersignError('TOKEN_REFUSED', 'The key is revoked.')
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield await Promise.resolve({ kind: 'resuming', error } as const)
+  }
+  const ran = await agent({ ...lone, list: () => Promise.reject(error), watch })
+  t.match(ran, { exit: 0, stderr: 'TOKEN_REFUSED' })
+  t.equal(await read(), 'a = 1\n')
+})
+
 await t.test('a single update leaves its refusal behind', async (t) => {
   const { agent } = await shop(t)
   await agent(standing(1), '--once', '--as', 'alice')
@@ -613,7 +639,7 @@ await t.test('going back from one change does not undo the rollback of another',
     await until(({ problem }) => problem?.kind === 'refused')
     yield rollbackTo('old')
     isLost = true
-    await until((last) => last.revision === revision - 3)
+    while ((await read()) !== 'old 0') await delay(20)
   }
   await agent({ ...client, status, watch }, '--as', 'alice')
   t.equal(await read(), 'old 0')

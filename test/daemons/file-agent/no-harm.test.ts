@@ -89,31 +89,8 @@ await t.test('the check gets the real secret, which stays in no message or folde
   const values = new Map([['/app/key', 'tiger']])
   const files = renderFiles(plan, { values, secrets: new Map([['/app/key', { kind: 'opened' }]]) })
   t.has(plan.check && (await new Validator(plan.check, options).objectTo(files, values)), {
-    kind: 'refused',
     text: 'The check lint failed with exit code 1 (its output is withheld, because it may quote secrets).',
   })
   const used = await readFile(path.join(folder, 'lint.folder'), 'utf8')
   await t.rejects(readdir(used.trim()), { code: 'ENOENT' })
-})
-
-await t.test('a run without a reload does not write what the last reload refused', async (t) => {
-  const folder = t.testdir({
-    'plan.yaml': 'service: app\nreload: [reload]\nfiles: [{from: /app/a, to: a}]',
-  })
-  const plan = await readPlan(path.join(folder, 'plan.yaml'))
-  const { reload: _reload, ...atBoot } = plan
-  const read = () => readFile(path.join(folder, 'a'), 'utf8')
-  const install = async (its: typeof plan, value: string): Promise<void> => {
-    const memory = await Memory.open(plan.memory, ['x'])
-    const run = async () => ((await read()) === 'bad' ? 'failed' : null)
-    const values = { values: new Map([['/app/a', value]]), secrets: new Map<string, never>() }
-    await putInPlace({ plan: its, memory, run }, values).finally(() => memory.keep())
-  }
-  await install(plan, 'good')
-  await t.rejects(install(plan, 'bad'), /Restored/)
-  await rm(path.join(folder, 'a'))
-  await t.rejects(install(atBoot, 'bad'), /previous files stay/)
-  t.equal(await read(), 'good')
-  await install(atBoot, 'fixed')
-  t.equal(await read(), 'fixed')
 })

@@ -1,7 +1,7 @@
 /** The provider through the SDK of OpenFeature, as a service has it. */
 import { OpenFeature, ProviderEvents, type EvaluationContext } from '@openfeature/server-sdk'
 import t from 'tap'
-import { Values } from '../../../src/unit/values.js'
+import { Values } from '../../../src/unit/index.js'
 import { HeldConfig } from '../../../src/library/config.js'
 import { CountersignProvider } from '../../../src/library/openfeature/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -100,14 +100,7 @@ await t.test('rules: attributes first, then a share that only grows', async (t) 
     new Set(['SPLIT', 'DEFAULT off']),
   )
   t.same(await Promise.all(people.map((person) => of('split', person))), some, 'the same once more')
-  values.take(2, [
-    {
-      path: '/prod/flags/split',
-      modRevision: 2,
-      createRevision: 1,
-      content: { kind: 'value', value: split(60) },
-    },
-  ])
+  config.use(values.with(new Map([entry('split', split(60), 2)]), 2))
   const more = await Promise.all(people.map((person) => of('split', person)))
   t.ok(
     some.every(({ value }, n) => !value || more[n]?.value === true),

@@ -184,7 +184,7 @@ await t.test('a refused value does not reach the file through a missed rollback'
   const next = await change('--set=/prod/pod/b=next')
   t.same(await boot(), [0, 'next'])
   await countersign(`rollback ${next} --as=bob --yes`)
-  t.same(await boot(), [0, 'next'], 'nor one that the agent has never seen')
+  t.same(await boot(), [0, 'old'], 'nor one that the agent has never seen')
 
   const files = '[{from: /prod/pod/b, to: b}, {from: /prod/pod/, to: pod.json}]'
   write('pod.yaml', `service: pod\nfiles: ${files}\n${check}`)

@@ -4,11 +4,7 @@ import path from 'node:path'
 import { parseEnv } from 'node:util'
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { Config } from '../../../../src/library/config.js'
-import {
-  openConfig,
-  openUnit,
-  type ConfigOptions,
-} from '../../../../src/library/open-config.js'
+import { openConfig, openUnit, type ConfigOptions } from '../../../../src/library/open-config.js'
 import { Upstreams } from '../../../../src/client/follow/index.js'
 import { connect } from '../../../../src/client/index.js'
 import { Environments } from '../../../../src/daemons/exec/environments.js'
