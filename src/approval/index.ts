@@ -23,6 +23,7 @@ export {
   driftedLabel,
   gapsIn,
   restartDueLabel,
+  stoppedLabel,
   turnOf,
   unreadyLabel,
   waitingLabel,

@@ -59,13 +59,18 @@ export interface ReportedTurn {
   readonly revision: number
   /** Behind stopped turns, the deliveries that it could take alone, or the one that it takes. */
   readonly alone?: readonly number[]
+  /** True if a node has told it that the turns are stopped. Only `status` shows that. */
+  readonly isStopped?: boolean
 }
 
 const turnLabel = 'countersign/turn'
+export const stoppedLabel = 'countersign/stopped'
 
 export function withTurn(report: UnitReport, turn: ReportedTurn | undefined): UnitReport {
   if (turn === undefined) return report
-  return withLabel(report, turnLabel, [turn.state, turn.revision, ...(turn.alone ?? [])].join(' '))
+  const { state, revision, alone = [], isStopped = false } = turn
+  const marked = withLabel(report, turnLabel, [state, revision, ...alone].join(' '))
+  return isStopped ? withLabel(marked, stoppedLabel, 'yes') : marked
 }
 
 export function turnOf({ labels }: Pick<UnitReport, 'labels'>): ReportedTurn | undefined {

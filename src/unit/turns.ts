@@ -108,7 +108,13 @@ export class Turns {
 
   /** The report keeps the first revision, by which the nodes know for what the unit has waited longest. */
   #sayWaiting({ revision, alone }: AskForTurn): void {
-    void this.#say({ state: 'waiting', revision: this.#reported?.revision ?? revision, alone })
+    const isStopped = this.#state.answer?.state === 'stopped'
+    void this.#say({
+      state: 'waiting',
+      revision: this.#reported?.revision ?? revision,
+      alone,
+      isStopped,
+    })
   }
 
   async #poll(asked: Asked, ask: AskNode): Promise<void> {

@@ -201,21 +201,28 @@ for (const scene of ['agent-accepted', 'agent-reverted'] as const) {
   )
 }
 
-await testScene('agent-refused', 'a refused reload brings back a lost file', async (t, folder) => {
-  for (const start of starts) {
-    rmSync(fileIn(folder))
-    t.match((await installOnce(folder)).stderr, 'RELOAD_FAILED', start)
-    t.equal(textIn(folder), settings(1, 1))
-  }
-})
+/** Release 0.3 stored only the latest values. Later ones have those of the files, with which a start goes on. */
+const triesUpdate = (release: string): boolean => release === '0.3'
+
+await testScene(
+  'agent-refused',
+  'a refused reload brings back a lost file',
+  async (t, folder, release) => {
+    for (const start of starts) {
+      rmSync(fileIn(folder))
+      t.equal((await installOnce(folder)).exit, triesUpdate(release) ? 4 : 0, start)
+      t.equal(textIn(folder), settings(1, 1))
+    }
+  },
+)
 
 await testScene(
   'agent-undone',
   'a value that was rolled back is not restored',
-  async (t, folder) => {
+  async (t, folder, release) => {
     for (const start of starts) {
       writeFileSync(fileIn(folder), settings(2, 1))
-      t.match((await installOnce(folder)).stderr, 'RELOAD_FAILED', start)
+      t.equal((await installOnce(folder)).exit, triesUpdate(release) ? 4 : 0, start)
       t.equal(textIn(folder), settings(1, 1))
     }
   },
@@ -224,27 +231,26 @@ await testScene(
 await testScene(
   'agent-killed',
   'a service that refuses the update gets its previous file',
-  async (t, folder) => {
+  async (t, folder, release) => {
     t.equal(textIn(folder), settings(2, 1))
     writeFileSync(path.join(folder, 'reload.sh'), 'grep -qv pool=2 shop.conf')
     for (const start of starts) {
-      t.match((await installOnce(folder)).stderr, 'RELOAD_FAILED', start)
+      t.equal((await installOnce(folder)).exit, triesUpdate(release) ? 4 : 0, start)
       t.equal(textIn(folder), settings(1, 1))
     }
   },
 )
 
-await testScene(
-  'agent-killed',
-  'a service that takes the update is reloaded once',
-  async (t, folder) => {
-    writeFileSync(path.join(folder, 'reload.sh'), 'cat shop.conf >> loaded')
-    for (const start of starts) {
-      t.equal((await installOnce(folder)).exit, 0, start)
-      t.equal(readFileSync(path.join(folder, 'loaded'), 'utf8'), settings(2, 1))
-    }
-  },
-)
+await testScene('agent-killed', 'the service is reloaded once', async (t, folder, release) => {
+  writeFileSync(path.join(folder, 'reload.sh'), 'cat shop.conf >> loaded')
+  for (const start of starts) {
+    t.equal((await installOnce(folder)).exit, 0, start)
+    t.equal(
+      readFileSync(path.join(folder, 'loaded'), 'utf8'),
+      settings(triesUpdate(release) ? 2 : 1, 1),
+    )
+  }
+})
 
 await testScene(
   'agent-plain',

@@ -59,13 +59,7 @@ async function forEachService(act: (service: Service) => Promise<unknown>): Prom
 
 async function checkNewReplicas(): Promise<void> {
   await stage.settled()
-  await forEachService(async (service) => {
-    for (const name of await service.checkNewReplica({ hasCache: false }))
-      journal.note(
-        'trouble',
-        `new replicas of ${service.name} differ in ${name} since a restriction`,
-      )
-  })
+  await forEachService((service) => service.checkNewReplica({ hasCache: false }))
   journal.note('phase', 'new replicas start with the cluster up')
   await Promise.all(stage.cluster.nodes.map((node) => node.kill()))
   await forEachService((service) => service.checkNewReplica({ hasCache: true }))

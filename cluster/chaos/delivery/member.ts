@@ -20,8 +20,6 @@ export class Member {
   readonly #active: { readonly changeId: string; readonly text: string }[] = []
   /** Called after each change that took effect. */
   readonly #check: () => Promise<void>
-  /** The names that awkward changes have written, or clash with. */
-  readonly #awkward: (readonly [Service, string])[] = []
   /** The paths that may hold a value which their service cannot take. */
   readonly #dubious = new Set<string>()
   #texts = 0
@@ -69,8 +67,6 @@ export class Member {
   async #writeAwkward(name: string, value?: string): Promise<void> {
     const services = this.#someServices()
     for (const one of services) this.#dubious.add(`/prod/${one.name}/${name}`)
-    const names = name.startsWith('db') ? ['mode', 'db', 'db_host'] : ['mode']
-    for (const one of services) for (const its of names) this.#awkward.push([one, its])
     await this.#write(services, (one, text) => [
       set(one, name, value ?? text),
       set(one, 'mode', text),
@@ -124,7 +120,6 @@ export class Member {
     const paths = [`/prod/${name}/${random.pick(['**', '**', 'db/**'])}`]
     const readers = JSON.stringify({ paths, people: [], groups: ['operators'] })
     const words = ['propose', '--title=Restrict', `--set=/sys/readers/${name}=${readers}`]
-    for (const [service, setting] of this.#awkward) service.unprovable.add(setting)
     const followsAdvice = random.chance(0.8)
     const outcome = await this.#carry(...words)
     if (outcome.ok || !followsAdvice) return

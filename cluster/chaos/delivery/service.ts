@@ -12,8 +12,6 @@ export class Service {
   readonly name: string
   /** What `join` writes. No replica runs here, so it never has a cache. */
   readonly joinedFolder: string
-  /** The names at which a restriction may have hidden the value before a held-back change (docs/delivery.md). */
-  readonly unprovable = new Set<string>()
   readonly #way: Way
   /** The first is the one that keeps running. */
   readonly #replicas: Replica[] = []
@@ -35,23 +33,16 @@ export class Service {
 
   /**
    * Throws unless a new replica starts with what the running one has. The running one and its cache may lag for a moment,
-   * so a difference is tried again. A failed start is not. Returns the unprovable names at which the two differ.
+   * so a difference is tried again. A failed start is not.
    */
-  async checkNewReplica({ hasCache }: { readonly hasCache: boolean }): Promise<readonly string[]> {
+  async checkNewReplica({ hasCache }: { readonly hasCache: boolean }): Promise<void> {
     const untilMs = performance.now() + withinMs
     for (;;) {
       const replica = await this.#startIn(hasCache ? this.#running.plan.folder : this.joinedFolder)
       const fresh = replica.settings()
       await replica.stop()
       const running = this.#running.settings()
-      const differing = Object.keys({ ...fresh, ...running }).filter(
-        (name) => !isDeepStrictEqual(fresh?.[name], running?.[name]),
-      )
-      const mayDiffer = !hasCache && this.#way !== 'library'
-      if (differing.every((name) => mayDiffer && this.unprovable.has(name))) {
-        await rm(replica.plan.folder, { recursive: true })
-        return differing
-      }
+      if (isDeepStrictEqual(fresh, running)) return rm(replica.plan.folder, { recursive: true })
       if (performance.now() > untilMs) {
         throw new Error(
           `${replica.plan.unit} has ${JSON.stringify(fresh)}, and the running replica ${JSON.stringify(running)}.`,

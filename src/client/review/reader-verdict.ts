@@ -120,6 +120,11 @@ function explain(
         `stays at index ${revision}, although a later change has reached it`,
         'Its log says why. See docs/runbook-changes.md#units-are-behind',
       ]
+    case 'stopped':
+      return [
+        `stays at index ${revision}, because newer values have harmed another unit`,
+        '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/rollout-rules.md#turns',
+      ]
     case 'skipping':
       return [`cannot verify the change of index ${revision}, and has skipped it`, restrictedCure]
     case 'restricted':

@@ -36,7 +36,6 @@ export class FileCheck {
 
   forget(): void {
     this.#validator?.forget()
-    this.#warnings = { before: this.#warnings.now, now: new Set() }
     this.#hasObjected = false
   }
 
@@ -65,7 +64,9 @@ export class FileCheck {
     }
   }
 
+  /** Call this before each installation. */
   async warnIfUnchecked(files: readonly RenderedFile[], { values }: OpenedValues): Promise<void> {
+    this.#warnings = { before: this.#warnings.now, now: new Set() }
     const objection = this.#hasObjected && (await this.#validator?.objectTo(files, values))
     if (objection)
       this.warnOnce(`${objection.text} Installing the files without it. See check in the plan.`)

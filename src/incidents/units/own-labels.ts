@@ -31,9 +31,6 @@ export const isRestartDue = (unit: KnownUnit): boolean =>
 export const isOnlyWritten = (unit: Pick<UnitReport, 'labels'>): boolean =>
   labelOf(unit, writtenLabel) !== undefined
 
-export const hasDrifted = (report: UnitReport): boolean =>
-  labelOf(report, driftedLabel) !== undefined
-
 /** Returns undefined unless the unit's files have drifted. Its clock may be wrong, so the time is kept within its run. */
 export function driftedSince(unit: KnownUnit): number | undefined {
   const at = labelOf(unit, driftedLabel)
@@ -54,6 +51,14 @@ export const isWaiting = (unit: KnownUnit): boolean => labelOf(unit, waitingLabe
 
 export function withProcesses(report: UnitReport, processes: number): UnitReport {
   return processes < 2 ? report : withLabel(report, processesLabel, String(processes))
+}
+
+export function areSameLabels(a: readonly Label[] = [], b: readonly Label[] = []): boolean {
+  if (a === b) return true
+  return (
+    a.length === b.length &&
+    a.every(({ name, value }, at) => b[at]?.name === name && b[at].value === value)
+  )
 }
 
 export function hasLabels(unit: KnownUnit, labels: readonly Label[]): boolean {

@@ -12,6 +12,7 @@ import {
 } from '../../approval/index.js'
 import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
+import { areSameLabels } from './own-labels.js'
 import type { KnownUnit } from './types.js'
 
 export interface DeliveredChange {
@@ -81,7 +82,7 @@ export class Reach {
     if (delivery.stages === undefined) return delivery.moves[0]?.index
     const { unit, labels = [] } = reader
     const known = this.#delivered.get(unit)
-    if (known !== undefined && areSame(known.labels, labels)) return known.at
+    if (known !== undefined && areSameLabels(known.labels, labels)) return known.at
     const at = deliveredAt(delivery, reader)
     this.#delivered.set(unit, { labels, at })
     this.#hashed += 1
@@ -137,12 +138,4 @@ export class Reach {
 export function lastStepOf({ delivery, rolledBackAt }: Omit<DeliveredChange, 'paths'>): Revision {
   const { moves, selections } = delivery
   return Math.max(rolledBackAt ?? 0, moves.at(-1)?.index ?? 0, selections?.at(-1)?.index ?? 0)
-}
-
-function areSame(a: readonly Label[], b: readonly Label[]): boolean {
-  if (a === b) return true
-  return (
-    a.length === b.length &&
-    a.every(({ name, value }, at) => b[at]?.name === name && b[at].value === value)
-  )
 }

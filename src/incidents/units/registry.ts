@@ -22,7 +22,7 @@ import {
 } from './entries.js'
 import * as limits from './limits.js'
 import { Listing } from './listing.js'
-import { hasDrifted, isOnlyWritten, whyUnready, withProcesses } from './own-labels.js'
+import { areSameLabels, withProcesses } from './own-labels.js'
 import { Room } from './room.js'
 import { hasNeverRun, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
@@ -230,12 +230,8 @@ export class UnitRegistry {
     const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
     const entry = heard(known, report, { run, ...arrival }, { now, tick })
-    // A relay passes these labels on at once. They leave `changedAt` alone, which decides between the reports of a unit.
-    const isNews =
-      known !== undefined &&
-      (hasDrifted(known.report) !== hasDrifted(report) ||
-        isOnlyWritten(known.report) !== isOnlyWritten(report) ||
-        whyUnready(known.report) !== whyUnready(report))
+    // A relay passes new labels on at once. They leave `changedAt` alone, which decides between the reports of a unit.
+    const isNews = known !== undefined && !areSameLabels(known.report.labels, report.labels)
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
       Object.assign(known, entry)

@@ -1,5 +1,5 @@
-/** Finds the services whose units refuse a change, or stay behind without saying why. */
-import { deploymentsPrefix, readModeTextIn } from '../../approval/index.js'
+/** Finds the services whose units refuse a change, wait behind stopped turns, or stay behind without saying why. */
+import { deploymentsPrefix, readModeTextIn, stoppedLabel } from '../../approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { isRestartDue, type KnownUnit } from '../../incidents/index.js'
@@ -62,14 +62,16 @@ export class StoppedUnits {
       if (!isThere(unit)) return
       const { person, signer, problem, reads } = unit
       const isRefusing = problem?.kind === 'refused'
-      if (!isRefusing && nowMs - (this.#queueOf(unit)?.movedAtMs ?? nowMs) < behindMsMax) return
-      const kind = isRefusing ? 'refusing' : 'behind'
+      const isBehind = nowMs - (this.#queueOf(unit)?.movedAtMs ?? nowMs) >= behindMsMax
+      const isStopped = unit.labels?.some(({ name }) => name === stoppedLabel) === true
+      if (!isRefusing && !isBehind && !isStopped) return
+      const kind = isRefusing ? 'refusing' : isStopped ? 'stopped' : 'behind'
       const key = `${kind} ${person} ${signer} ${reads.join(' ')}`
       const finding = found.get(key) ?? {
         kind,
         person,
         // A unit of an older build does not say when it waits on purpose.
-        isFault: isRefusing || readModeTextIn(unit.labels) !== '',
+        isFault: isRefusing || (isBehind && readModeTextIn(unit.labels) !== ''),
         units: 0,
         revision: isRefusing ? problem.revision : unit.revision,
         ...(reads.every(isPublic) && { name: unit.unit }),

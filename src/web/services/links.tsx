@@ -14,7 +14,7 @@ export const serviceLink = (name: string, query?: QueryValues): string =>
 
 /** Reports whether the view of services explains this reason of the cluster's verdict. */
 export const isAboutUnits = (reason: { readonly kind: string } | undefined): boolean =>
-  reason?.kind === 'reader-refusing' || reason?.kind === 'reader-behind'
+  ['reader-refusing', 'reader-behind', 'reader-stopped'].includes(reason?.kind ?? '')
 
 /** Names and folders rarely change, so all links share one answer for this long. */
 const keptMs = 60_000

@@ -102,6 +102,17 @@ await t.test('units that take a change in turns are not stuck, and the one that 
   t.end()
 })
 
+await t.test('units behind stopped turns are named at once, in a note', async (t) => {
+  const { state, after } = setup()
+  const labels = ['restart-due', 'stopped'].map((name) => ({
+    name: `countersign/${name}`,
+    value: 'yes',
+  }))
+  state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, labels }))
+  t.match(after(0), [{ kind: 'stopped', revision: 1, units: 2, isFault: false }])
+  t.match(describeReaders(after(behindMsMax), 8).suspicion, [{ text: 'have harmed another unit' }])
+})
+
 await t.test('a unit that restarts late on purpose fails no check', async (t) => {
   const { state, after } = setup()
   state.units = [

@@ -198,3 +198,40 @@ await t.test('an end is not on trial as a rollback is, but harm stops it', async
     ['wait', 'go', 'stopped'],
   )
 })
+
+await t.test('a delivery that units offer to take alone has turns of its own', async (t) => {
+  const turn = (value: string) => ({ name: 'countersign/turn', value })
+  const past = {
+    revision: 5,
+    labels: [turn('waiting 10'), { name: 'countersign/ahead', value: '30' }],
+  }
+  const fields: ReturnType<typeof kinds> = {
+    ...kinds(5, 10),
+    offers: { revision: 5, labels: [turn('waiting 10 10 30')] },
+    passes: { revision: 5, labels: [turn('taking 30 30')] },
+    past,
+    hit: { ...trouble('failing', 30, 0), ...past },
+    born: trouble('failing', 30, 0),
+  }
+  for (const [what, fleet, expected] of [
+    ['one goes first, and not with what has harmed', 'broken offers offers', [30, undefined]],
+    ['the next waits for its verdict', 'broken passes offers', [undefined]],
+    ['and then goes', 'broken past offers', [30]],
+    ['an older build holds nobody up', 'broken waits offers', [30]],
+    ['nor does a new replica that fails with all changes', 'broken born offers', [30]],
+    ['harm stops it too', 'broken hit offers', [undefined]],
+  ] as const) {
+    const words = fleet.split(' ')
+    const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
+    const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
+    const asking = units.filter((_unit, at) => words[at] === 'offers')
+    const turns = await Promise.all(
+      asking.map((one) => ask(changes, units, { unit: one.unit, waitedMs: hour })),
+    )
+    t.same(
+      turns.map(({ passes }) => passes),
+      expected,
+      what,
+    )
+  }
+})
