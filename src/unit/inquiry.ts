@@ -27,7 +27,7 @@ export class Inquiry {
   readonly #clock: Clock
   readonly #faults = new Map<string, Fault | null>()
   #refusingMs = 0
-  #lookUpsEndAtMs = 0
+  #lookUpMs = 0
 
   readonly #answers: Answers = {
     check: (values) => this.#check(values),
@@ -49,12 +49,18 @@ export class Inquiry {
     this.#program = program
     this.#past = ledger && new PastWrites(ledger)
     this.#clock = clock
-    program.forgetChecks?.()
+    this.forgetChecks()
+  }
+
+  forgetChecks(): void {
+    this.#faults.clear()
+    this.#refusingMs = 0
+    this.#program.forgetChecks?.()
   }
 
   async decide(situation: Situation): Promise<Decision> {
     this.isIncomplete = false
-    this.#lookUpsEndAtMs = this.#clock.now() + lookUpMsMax
+    this.#lookUpMs = 0
     return this.#run(situation).catch((thrown: unknown) => {
       if (!(thrown instanceof NoAnswer)) throw thrown
       return this.#run({ ...situation, hasHistory: false })
@@ -95,10 +101,10 @@ export class Inquiry {
     })
     if (first >= 0) return seen.slice(first)
     const known = seen.length > 0 ? seen : 'unknown'
-    if (this.#past === undefined) return known
-    if (this.#clock.now() > this.#lookUpsEndAtMs) return known
-    const newest = this.snapshot?.values.get(path)
+    if (this.#past === undefined || this.#lookUpMs > lookUpMsMax) return known
+    const [newest, beganMs] = [this.snapshot?.values.get(path), this.#clock.now()]
     const found = await this.#lookUp((past) => past.between(path, own, newest)).catch(() => known)
+    this.#lookUpMs += this.#clock.now() - beganMs
     return found === 'unknown' ? known : found
   }
 

@@ -31,6 +31,7 @@ import {
 } from './problems.js'
 import type { Program } from './program.js'
 import type { DatedProblem, Reporter } from './reporter.js'
+import { Retries } from './retries.js'
 import { realClock, type Clock } from './time.js'
 import { Turns, type AskNode } from './turns.js'
 
@@ -64,7 +65,8 @@ export class Unit {
   #snapshot: Snapshot | undefined
   #record: UnitRecord
   #isCutOff = false
-  #hasGivenUp = false
+  /** True from a rejection or a cut-off until the unit has found other values. */
+  #isSearching = false
   /** This unit's share of a random delay. */
   #share: number
 
@@ -75,7 +77,9 @@ export class Unit {
   #told: ReadonlySet<string> = new Set()
 
   #inquiry: Inquiry | undefined
-  #retry = { pauseMs: 0, atMs: Infinity }
+  readonly #retries = new Retries()
+  /** The snapshot of which the unit has taken all that it can. */
+  #finished: Snapshot | undefined
   #timer = new AbortController()
   #next: Promise<void> | undefined
   #work: Promise<void> = Promise.resolve()
@@ -200,16 +204,17 @@ export class Unit {
   #inquire(program: Program, mayRetry: boolean): Inquiry {
     const { ledger, isBlind = false } = this.#options
     const [last, nowMs] = [this.#inquiry, this.#clock.now()]
-    const isDue = mayRetry && nowMs >= this.#retry.atMs
-    if (last !== undefined && last.snapshot === this.#snapshot && !isDue) return last
-    const isRetry = last === undefined || last.snapshot === this.#snapshot
-    if (isRetry) this.#retry.atMs = Infinity
-    else if (this.#retry.atMs === Infinity) this.#retry.pauseMs = 0
-    else
-      this.#retry = { pauseMs: retryMs.min, atMs: Math.min(this.#retry.atMs, nowMs + retryMs.min) }
+    const isSame = last !== undefined && last.snapshot === this.#snapshot
+    if (isSame && !(mayRetry && this.#retries.take(nowMs))) return last
+    if (!isSame) this.#retries.restart(nowMs)
+    const isRetry = last === undefined || (isSame && this.#finished === this.#snapshot)
     // It is stored with the outcome, so that a crash in between forgets no rejection.
     this.#record = forAttempt(this.#record, isRetry && !isBlind)
-    return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
+    // Of the past, only the end of a temporary change can turn out otherwise.
+    if (!isSame || this.#choice.standInEndsAt !== undefined || last.isIncomplete)
+      return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
+    last.forgetChecks()
+    return last
   }
 
   #situation(program: Program): Situation {
@@ -233,7 +238,9 @@ export class Unit {
       },
       hasHistory: ledger !== undefined,
       isCutOff: this.#isCutOff,
-      hasGivenUp: this.#hasGivenUp,
+      hasGivenUp:
+        this.#isSearching ||
+        (this.#finished === this.#snapshot && harmIn(this.#choice)?.fault.tried !== undefined),
     }
   }
 
@@ -258,7 +265,7 @@ export class Unit {
     if (typeof outcome === 'object') {
       const { error, isBlamed } = outcome
       this.#keep(afterRejection(this.#record, action, { why: whyOf(error), isBlamed }))
-      this.#hasGivenUp = true
+      this.#isSearching = true
       program.problem(error)
     } else {
       if (outcome === 'taken') {
@@ -279,21 +286,21 @@ export class Unit {
     const { action, target, obstacle, standInEndsAt } = decision
     this.#tell(program, decision)
     if (health !== 'starting' && health !== 'unready') this.#turns.end()
+    this.#isSearching = false
+    if (action.kind === 'stay') this.#finished = this.#snapshot
     if (action.kind === 'stay') this.#turns.leave()
     else this.#turns.wait(nowMs)
     if (action.kind !== 'ask for turn') this.#turns.stopAsking()
     else this.#turns.ask({ ...action, running: this.#used?.upTo ?? 0 })
 
-    if ((obstacle ?? target?.held[0]) !== undefined && this.#retry.atMs === Infinity) {
-      // No watch tells of the early end of a stand-in, so the unit keeps asking.
-      const max = standInEndsAt === undefined ? retryMs.max : retryMs.standIn
-      const pauseMs = Math.min(Math.max(retryMs.min, 2 * this.#retry.pauseMs), max)
-      this.#retry = { pauseMs, atMs: this.#clock.now() + pauseMs }
-    }
+    // No watch tells of the early end of a stand-in, so the unit keeps asking.
+    const pauseMsMax = standInEndsAt === undefined ? retryMs.max : retryMs.standIn
+    if ((obstacle ?? target?.held[0]) !== undefined)
+      this.#retries.plan(this.#clock.now(), pauseMsMax)
     const untilMs = action.kind === 'wait' ? action.untilMs : undefined
     const retries = this.#record.refused.map(({ retryAt }) => retryAt)
     const times = [untilMs, standInEndsAt, ...retries].flatMap((at) => (at && at > nowMs ? at : []))
-    this.#wakeAt(minOf([this.#retry.atMs, ...times]))
+    this.#wakeAt(minOf([this.#retries.atMs, ...times]))
     void this.#watchContact()
   }
 
@@ -306,14 +313,14 @@ export class Unit {
   }
 
   #tell(program: Program, choice: Choice): void {
+    const isLogged = this.#isSearching || harmIn(this.#choice)?.fault.tried !== undefined
     this.#choice = choice
     const notices = noticesOf(choice, this.isWaiting)
     for (const { key, isTried, tell } of notices) {
       // What was given up in this run was logged when it failed.
-      if (!this.#told.has(key) && !(isTried && this.#hasGivenUp)) tell(program)
+      if (!this.#told.has(key) && !(isTried && isLogged)) tell(program)
     }
     this.#told = new Set(notices.map(({ key }) => key))
-    this.#hasGivenUp = harmIn(choice)?.fault.tried !== undefined
     this.#report()
   }
 
@@ -341,7 +348,7 @@ export class Unit {
     // Until a node answers, the unit cannot know whether the change has been rolled back.
     this.#snapshot = undefined
     this.#isCutOff = false
-    this.#hasGivenUp = true
+    this.#isSearching = true
     if (refusal === undefined) return
     program.problem(revertedError(refusal.revision, revision))
     const isReached = await this.#options.contact?.reach(this.#stop.signal)

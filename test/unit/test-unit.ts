@@ -88,6 +88,9 @@ export function testUnit(
     isDown: false,
     needsValues: false,
     rejects: 'rejected',
+    isBlamed: true,
+    /** Replaces the usual check. */
+    check: undefined as Program['check'] | undefined,
     refusal: null as CountersignError | null,
     health: (): unknown => undefined,
     started: Promise.resolve(),
@@ -138,6 +141,7 @@ export function testUnit(
   unit.runsWith(kept?.revision ?? 0)
   const program: Program = {
     check(values) {
+      if (world.check) return world.check(values)
       const isBad = values.plain().some(([, value]) => value === 'bad')
       const isRefused = isBad || (world.needsValues && isUnset(values))
       return Promise.resolve(isRefused ? refusalBy(new Error('it is bad'), values, '/') : null)
@@ -146,7 +150,7 @@ export function testUnit(
       used.push(values.get('/a')?.value)
       const isRejected = values.plain().some(([, value]) => value === world.rejects)
       const error = new CountersignError('RELOAD_FAILED', 'no')
-      return Promise.resolve(isRejected ? { error, isBlamed: true } : 'taken')
+      return Promise.resolve(isRejected ? { error, isBlamed: world.isBlamed } : 'taken')
     },
     probe({ revision }) {
       world.state = 'starting'

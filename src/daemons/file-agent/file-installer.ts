@@ -165,11 +165,10 @@ export class FileInstaller implements Installer, Program {
     await this.#endRetries()
     try {
       await this.#install(step)
-      // The files of a rollback stay whatever the reload does. A service that runs on has rejected them.
+      // The files of a rollback stay whatever the reload does. One failure is no reason to try still older values.
       const { error, isTimeout } = this.#unloaded ?? {}
       const isRollback = isTimeout === false && step.values.equals(step.fallback)
-      if (error && isRollback && (step.wasRejected || (await this.#answers())))
-        throw new Rejected(error)
+      if (error && isRollback && step.wasRejected) throw new Rejected(error)
       return 'taken'
     } catch (thrown) {
       const error = CountersignError.from(thrown)

@@ -63,7 +63,7 @@ export async function runAgent(options: AgentOptions): Promise<void> {
     stored: outage && storedValues(options),
     seen: outage && memory.configuration?.revision,
     skipped: memory.skipped,
-    list: async () => listing ?? (await list(options, prefix)).listing,
+    list: async () => listing ?? (await list({ ...options, signal }, prefix)).listing,
     take(snapshot) {
       memory.learnSkipped(feed.follower.skipped)
       return installer.use(snapshot)
@@ -129,13 +129,14 @@ async function readFirst(options: AgentOptions): Promise<Start> {
 }
 
 async function list(
-  options: AgentOptions,
+  options: AgentOptions & { readonly signal?: AbortSignal },
   known?: string,
   local = false,
 ): Promise<Required<Omit<Start, 'outage'>>> {
-  const { plan, memory, client, reader, startWithinMs } = options
+  const { plan, memory, client, reader, startWithinMs, signal } = options
   const how = {
     reader,
+    ...(signal && { signal }),
     ...(local && { local }),
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }

@@ -30,8 +30,10 @@ export function recordIn(stored: OlderFields, nowMs: number): StoredRecord | und
       Object.entries(plain).map(([path, value]) => [path, { value, revision }]),
     )
   const latest = valuesOf(stored.values, stored.revision)
-  const older = accepted?.verdict === undefined ? accepted : undefined
   const inFiles = Object.keys(placed).length > 0 ? valuesOf(placed, stored.revision - 1) : latest
+  // An agent that stopped reporting left its last accepted values in the file.
+  const isCurrent = accepted && !accepted.verdict && inFiles.equals(new Values(0, accepted.values))
+  const older = isCurrent ? accepted : undefined
   const running = older ? new Values(older.revision, older.values) : inFiles
   const { revision } = running
   const paths = stored.refused === undefined ? [] : [...running.editsTo(latest).keys()]

@@ -24,6 +24,25 @@ export function asSeenFrom(at: Revision | undefined, known: KnownUnit): KnownUni
   // A rollback would not help a unit that cannot verify the change, so that one is only behind.
   const isSkipped = at !== undefined && gapsIn(known, 'skipped')?.includes(at) === true
   const unit = isSkipped ? { ...known, revision: Math.min(known.revision, at - 1) } : known
+  if (!isSkipped && hasGivenUp(unit)) {
+    const { problem: _problem, trouble: _trouble, ...ordinary } = unit
+    return at !== undefined && gapsIn(unit, 'held-back')?.includes(at) === true
+      ? asHolding(at, unit)
+      : ordinary
+  }
+  return asHolding(at, unit)
+}
+
+/** True if its problem is a change that it has tried and left out. That stops the turns of this one change. */
+function hasGivenUp(unit: KnownUnit): boolean {
+  const { kind, revision = 0 } = unit.problem ?? {}
+  return (
+    (kind === 'refused' || kind === 'reverted') &&
+    gapsIn(unit, 'skipped')?.includes(revision) === true
+  )
+}
+
+function asHolding(at: Revision | undefined, unit: KnownUnit): KnownUnit {
   const held = gapsIn(unit, 'held-back')
   if (held === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
     return unit

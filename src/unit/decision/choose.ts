@@ -53,7 +53,13 @@ function* advance(
   let taken: Delivery['writes'] = []
   let refused: readonly (Delivery & Obstacle)[] = []
   const isDivisible = missed.isDivisible && !isUnset(running.values)
-  for (const delivery of isDivisible ? missed.deliveries.slice(-heldChangesMax) : []) {
+  // Without the history, a change that is held back may show only its harmless part.
+  const held = situation.hasHistory ? [] : running.held
+  const lacked = missed.deliveries.filter(
+    ({ revision }) =>
+      !held.some((one) => revision === one.revision || revision === one.deliveredAt),
+  )
+  for (const delivery of isDivisible ? lacked.slice(-heldChangesMax) : []) {
     const writes = [...taken, ...delivery.writes]
     const its = yield* check(withWrites(running, missed, writes).values)
     if (its === null) taken = writes
@@ -63,6 +69,7 @@ function* advance(
   }
   const target = withWrites(running, missed, taken)
   const isUsable = health !== 'idle' || (yield* check(target.values)) === null
+  if (held.length > 0 && isDivisible && isUsable && refused.length === 0) return { target }
   // The oldest is blamed, so that the nodes do not roll back a harmless change that waits behind it.
   const revision = missed.deliveries[0]?.revision ?? snapshot.revision
   return { target: isUsable ? target : undefined, obstacle: refused[0] ?? { revision, fault } }

@@ -3,19 +3,24 @@ import { CountersignError } from '../../base/errors.js'
 import { ask, type Asking } from './questions.js'
 import { covers, failedCheckIn, isInForce } from './record.js'
 import type { Fault, Refusal, Situation } from './types.js'
-import type { Values } from './values.js'
+import { isSame, type Values } from './values.js'
 
 export type Check = (values: Values) => Asking<Fault | null>
 
 /** With `isLenient`, a check counts only if it has shown that it works. */
-export function checkOf({ record, health, nowMs, traits }: Situation, isLenient = false): Check {
+export function checkOf(situation: Situation, isLenient = false): Check {
+  const { snapshot, record, health, nowMs, traits } = situation
   return function* (values) {
     const refusal = record.refused.findLast((one) => isInForce(one, nowMs) && covers(one, values))
     if (refusal !== undefined) return { ...faultOfRefusal(refusal), whole: traits.prefix }
     if (health !== 'idle' && values.equals(record.running?.values)) return null
     const fault = yield* ask('check', values)
     if (fault?.doubt === undefined || (fault.doubt === 'untested' && !isLenient)) return fault
-    const paths = failedCheckIn(record, values)
+    // The values between the running one and a refused one may have been refused too.
+    const unchecked = failedCheckIn(record, snapshot ?? values).filter(
+      (path) => !isSame(values.get(path), record.running?.values.get(path)),
+    )
+    const paths = [...failedCheckIn(record, values), ...unchecked]
     return paths.length === 0 ? null : { error: fault.error, paths }
   }
 }

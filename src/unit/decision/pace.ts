@@ -19,7 +19,7 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   const isFirstOrLast = isUnset(running.values) || (traits.mayStop && isUnset(values))
   if (isFirstOrLast || !(yield* ask('interrupts', values))) return apply
   if (answer?.state === 'stopped') return yield* passStop(situation, running, apply, missed)
-  // A unit that has given values up has had its turn, and the others wait for it to get better ones.
+  // A unit that has given values up has had its turn with them, and the others wait for the outcome.
   if (health === 'idle' || situation.hasGivenUp) return apply
 
   const inTurn = { ...apply, isTurn: true }

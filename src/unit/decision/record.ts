@@ -125,7 +125,7 @@ export function afterRejection(
   const { revision } = values
   const digest = digestOf(values, paths)
   const next = withRefusal(record, { kind: 'refused', revision, why, paths, digest, retryAt: null })
-  if (fallback === undefined) return next
+  if (fallback === undefined || !isBlamed) return next
   return { ...next, running: fallback, verdict: 'none', healthySinceMs: undefined, isOver: false }
 }
 
@@ -154,8 +154,10 @@ export function afterGoingBack(
   refusal: Refusal,
   isReached: boolean,
 ): UnitRecord {
-  if (!record.refused.includes(refusal) || isReached !== refusal.isRepeated) return record
-  return withRefusal(record, { ...refusal, retryAt: isReached ? null : 0 })
+  if (!record.refused.includes(refusal)) return record
+  if (refusal.isRepeated === true)
+    return isReached ? withRefusal(record, { ...refusal, retryAt: null }) : record
+  return isReached ? record : withRefusal(record, { ...refusal, retryAt: 0 })
 }
 
 function withRefusal(record: UnitRecord, refusal: Refusal): UnitRecord {

@@ -15,7 +15,7 @@ export interface Situation {
   readonly hasHistory: boolean
   /** True if no node has answered for `revertAfterMs`. */
   readonly isCutOff: boolean
-  /** True while the unit reports values that it has tried and given up. */
+  /** True while the unit looks for other values than those that it has just given up, or tries those again. */
   readonly hasGivenUp: boolean
 }
 
@@ -104,7 +104,7 @@ export interface Refusal {
   /** It covers all values that have this digest at these paths. Without paths, it covers any. */
   readonly paths: readonly string[]
   readonly digest: string
-  /** When they may be tried again, or null if no time is set. */
+  /** From when they may be tried again, so 0 means now. Null until the unit's next retry, or for good after two cut-offs. */
   readonly retryAt: number | null
   readonly isRepeated?: boolean
 }

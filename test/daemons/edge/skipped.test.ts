@@ -323,6 +323,9 @@ await t.test('an edge does not confirm values that it may no longer read', async
   on.write('/prod/shop/port', 2)
   await reach(on.write('/prod/web/port', 1), running)
   const stale = { ready: true, freshness: { isFresh: false, why: { code: 'NOT_A_READER' } } }
+  // This node calls a receipt late after 50 ms, and that reason lasts until its next message.
+  while (JSON.stringify(await running.get('/readyz')).includes('NOT_CERTIFIED'))
+    await new Promise(setImmediate)
   t.match(await running.get('/readyz'), [200, stale])
   t.match(logged.join(), /1 of its paths.*delete its data folder/)
   for (const prefix of ['/prod/', '/prod/shop/'])

@@ -199,6 +199,22 @@ await t.test('an end is not on trial as a rollback is, but harm stops it', async
   )
 })
 
+await t.test('a unit that has given one change up takes turns with the next', async (t) => {
+  const labels = [{ name: 'countersign/skipped', value: '10' }]
+  const refusing = { ...trouble('refused', 10, 0), revision: 5, labels }
+  const units = [
+    unit('shop-0', refusing),
+    unit('shop-1', refusing),
+    unit('shop-2', { revision: 5 }),
+  ]
+  const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
+  const turns = await Promise.all(units.map((one) => ask(changes, units, { unit: one.unit })))
+  t.same(
+    turns.map(({ state }) => state),
+    ['go', 'wait', 'stopped'],
+  )
+})
+
 await t.test('a delivery that units offer to take alone has turns of its own', async (t) => {
   const turn = (value: string) => ({ name: 'countersign/turn', value })
   const past = {

@@ -1,0 +1,114 @@
+/** A unit that knows the cluster only from listings, while its disk, its check or the cluster's history fails. */
+import t from 'tap'
+import type { PastWrite } from '../../src/unit/decision/questions.js'
+import { refusalBy, Values, type Ledger, type VersionedValue } from '../../src/unit/index.js'
+import { lookUpMsMax, retryMs } from '../../src/unit/limits.js'
+import type { UnitOptions } from '../../src/unit/unit.js'
+import { testUnit } from './test-unit.js'
+
+/** It starts with `old` at `/a` and `/b`, which revision 10 has written. */
+async function listingUnit(options: Partial<UnitOptions> = {}) {
+  const writes: PastWrite[] = []
+  const values = new Map<string, VersionedValue>()
+  const answer = <T>(found: T): Promise<T> =>
+    shop.world.isDown ? Promise.reject(new Error('down')) : Promise.resolve(found)
+  const ledger: Ledger = {
+    history: (path, before, limit) =>
+      answer(
+        writes
+          .filter((one) => one.path === path && one.revision < (before || Infinity))
+          .slice(0, limit),
+      ),
+    writesOf: (changeId) => answer(writes.filter((one) => one.changeId === changeId)),
+    recentPaths: () => answer([]),
+  }
+  const shop = testUnit(undefined, { ledger, contact: undefined, ...options })
+  function write(revision: number, set: Readonly<Record<string, string>>, undoes?: number): void {
+    const group: PastWrite[] = []
+    for (const [path, text] of Object.entries(set)) {
+      const value = { value: text, revision }
+      const terms =
+        undoes === undefined
+          ? ({ kind: 'change' } as const)
+          : ({ kind: 'rollback', undoes } as const)
+      const [changeId, base] = [String(revision), values.get(path)?.revision ?? 0]
+      group.push({ ...terms, path, changeId, revision, deliveredAt: revision, value, group, base })
+      values.set(path, value)
+    }
+    writes.unshift(...group)
+  }
+  async function list(...change: Parameters<typeof write>): Promise<void> {
+    write(...change)
+    void shop.unit.update({ values: new Values(change[0], values), recent: [] })
+    await shop.clock.pass(0)
+  }
+  await list(10, { '/a': 'old', '/b': 'old' })
+  await shop.start(false)
+  return { ...shop, write, list, both: () => ['/a', '/b'].map(shop.valueAt) }
+}
+
+await t.test(
+  'a rollback that cannot be written is tried again, and not reported before',
+  async (t) => {
+    const shop = await listingUnit()
+    await shop.list(20, { '/a': 'harmful' })
+    Object.assign(shop.world, { rejects: 'old', isBlamed: false })
+    await shop.list(30, { '/a': 'old' }, 20)
+    t.same(shop.said(), [20, 'refused', 30])
+    shop.world.rejects = ''
+    await shop.clock.pass(retryMs.min)
+    t.same([shop.used, shop.said()], [['old', 'harmful', 'old', 'old'], [30]])
+  },
+)
+
+await t.test('without the history, it takes no part of a change that it holds back', async (t) => {
+  const shop = await listingUnit()
+  await shop.list(20, { '/a': 'new', '/b': 'bad' })
+  await shop.list(30, { '/b': 'bad' })
+  await shop.loseCluster()
+  t.same(shop.both(), ['old', 'old'])
+  await shop.list(40, { '/c': 'new' })
+  t.same([shop.both(), shop.valueAt('/c')], [['old', 'old'], 'new'])
+})
+
+await t.test('a check that breaks lets in none of the values that it has refused', async (t) => {
+  const shop = await listingUnit()
+  const fault = refusalBy(new Error('no'), new Values(), '/')
+  shop.world.check = () => Promise.resolve(fault)
+  await shop.list(20, { '/a': 'first' })
+  await shop.list(30, { '/a': 'second' })
+  shop.world.check = () => Promise.resolve({ ...fault, doubt: 'broken' })
+  await shop.list(40, { '/b': 'new' })
+  t.same(shop.both(), ['old', 'new'])
+})
+
+await t.test('after a rejection, a later change still waits for its turn', async (t) => {
+  const shop = await listingUnit({
+    askTurn: ({ revision }) =>
+      Promise.resolve({ state: revision === 20 ? 'go' : 'stopped', askAgainMs: 1000 }),
+  })
+  await shop.list(20, { '/a': 'rejected' })
+  await shop.list(30, { '/b': 'harmful' })
+  await shop.clock.pass(4 * retryMs.min)
+  t.same(
+    [shop.both(), shop.said()],
+    [
+      ['old', 'old'],
+      [10, 'refused', 20],
+    ],
+  )
+})
+
+await t.test(
+  'a listing hides no rollback from what it may go back to, however slow its check',
+  async (t) => {
+    const shop = await listingUnit()
+    await shop.list(20, { '/a': 'harmful' })
+    const { signal } = new AbortController()
+    shop.world.check = () => shop.clock.pause(lookUpMsMax + 1, signal).then(() => null)
+    shop.write(30, { '/a': 'old' }, 20)
+    await shop.list(40, { '/a': 'new' })
+    await shop.clock.pass(4 * lookUpMsMax)
+    t.same([shop.valueAt('/a'), shop.unit.record.good?.values.get('/a')?.value], ['new', 'old'])
+  },
+)
