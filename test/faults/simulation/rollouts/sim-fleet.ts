@@ -1,21 +1,12 @@
-/** Programs under a supervisor, which starts them again, deploys and scales. They report as `exec` does. */
-import { withTurn, type UnitReport } from '../../../../src/approval/index.js'
-import type { TurnTaker } from '../../../../src/unit/turn-taker.js'
+/** Programs under a supervisor, which starts them again, deploys and scales. Each has a real unit. */
 import type { SeededRandom } from '../../../support/random.js'
+import { SimProcess, type Surroundings } from '../units/sim-process.js'
+import type { Behaviour, Load } from '../units/sim-program.js'
 import type { SimLink } from './sim-link.js'
 import { everyMs } from './sim-units.js'
 
-/**
- * What a bad value does. `crashes` says so in a last report, and `is killed` does not. `exits` ends with 0, and `hangs`
- * is stopped by a probe: both look like leaving in good order. `is unwell` goes on, and fails its health check.
- */
-export const symptoms = ['crashes', 'is killed', 'exits', 'hangs', 'is unwell'] as const
-
-export interface Habits {
+export interface Habits extends Pick<Behaviour, 'symptom' | 'failsAfterMs' | 'startMs'> {
   readonly names: 'last' | 'change'
-  readonly symptom: (typeof symptoms)[number]
-  readonly failsAfterMs: number
-  readonly startMs: number
   readonly restartMs: number
   /** False for a program that reports by itself, and takes all values at once. */
   readonly takesTurns: boolean
@@ -24,41 +15,23 @@ export interface Habits {
 export interface Identity {
   readonly service: string
   readonly person: string
-  readonly reads: readonly string[]
-}
-
-/** What the cluster offers to one name. */
-export interface Offer {
-  /** The latest delivery, or 0 if it has no values. */
-  readonly revision: number
-  readonly isBad: boolean
-  /** Two offers with the same values need no restart. */
-  readonly values: string
-  readonly rolledBackAt: number
-}
-
-interface Process {
-  readonly name: string
-  readonly run: string
-  loading: Offer & { readonly readyMs: number }
-  running: Offer
-  problem?: UnitReport['problem']
-  reportMs: number
-  turns?: TurnTaker
+  readonly prefix: string
+  /** Says whether a replica that starts with these changes fails. */
+  readonly isBad: (changes: readonly string[], replica: Replica) => boolean
 }
 
 /** A place in the fleet, which one process after another fills. */
 export interface Replica {
   readonly number: number
-  process: Process | null
+  process: SimProcess | null
   startsAtMs: number
   /** It fails whatever its values are. */
   isBroken: boolean
 }
 
-const nothing: Offer = { revision: 0, isBad: false, values: '', rolledBackAt: 0 }
-/** How long `exec` waits for a restarted program to become healthy. */
-const patienceMs = 30_000
+/** Each value is the id of its change. */
+export const hasChange = (load: Load | undefined, changeId: string): boolean =>
+  [...(load?.settings.values() ?? [])].includes(changeId)
 
 export class SimFleet {
   readonly replicas: Replica[] = []
@@ -68,6 +41,7 @@ export class SimFleet {
   readonly #identity: Identity
   #added = 0
   #runs = 0
+  #index = 0
 
   constructor(habits: Habits, random: SeededRandom, link: SimLink, identity: Identity) {
     this.#habits = habits
@@ -87,112 +61,61 @@ export class SimFleet {
   }
 
   restart(replica: Replica, atMs: number): void {
-    if (replica.process !== null) this.#send(replica.process, { presence: 'left' })
-    this.kill(replica, atMs)
+    replica.process?.end('leaves')
+    replica.startsAtMs = atMs
   }
 
   /** The process ends without a word, as with its host. */
   kill(replica: Replica, atMs: number): void {
-    replica.process?.turns?.cancel()
-    replica.process = null
+    replica.process?.end('is silent')
     replica.startsAtMs = atMs
   }
 
   /** True if the replica runs, with values that work for it. */
   isServing({ process, isBroken }: Replica): boolean {
-    return (
-      process !== null && process.running === process.loading && !process.running.isBad && !isBroken
-    )
+    const { running, loading } = process?.program ?? {}
+    return running === loading && running?.isBad === false && !isBroken
   }
 
-  step(nowMs: number, offerTo: (name: string, replica: Replica) => Offer): void {
+  step(nowMs: number): void {
+    const { index } = this.#link.log
     for (const replica of this.replicas) {
-      if (replica.process === null && nowMs < replica.startsAtMs) continue
-      const process = (replica.process ??= this.#start(replica))
-      const offer = offerTo(process.name, replica)
-      if (offer.revision !== process.loading.revision) this.#take(process, offer, nowMs)
-      const { loading } = process
-      const { symptom, failsAfterMs } = this.#habits
-      const isFailing = loading.isBad || replica.isBroken
-      const isDue = isFailing && nowMs >= loading.readyMs + failsAfterMs
-      const isNew = process.running !== loading && nowMs >= loading.readyMs
-      // A program that never becomes healthy has no verdict until `exec` loses patience.
-      const isUndecided =
-        isNew && isDue && symptom === 'is unwell' && nowMs < loading.readyMs + patienceMs
-      const hasVerdict =
-        isNew && !isUndecided && !(isDue && (symptom === 'is killed' || symptom === 'hangs'))
-      if (hasVerdict) process.running = loading
-      if (process.running === loading && !isFailing) process.problem = undefined
-      if (isDue && !isUndecided) this.#fail(replica, process, nowMs)
-      if (replica.process !== process) continue
-      if (hasVerdict) process.turns?.settle()
-      if (!hasVerdict && nowMs < process.reportMs) continue
-      process.reportMs = nowMs + everyMs
-      this.#send(process)
+      if (index > this.#index) void replica.process?.follow()
+      replica.process?.program.examine()
+      if (replica.process === null && nowMs >= replica.startsAtMs) this.#start(replica)
     }
+    this.#index = index
   }
 
-  /** Decides as `exec` does. */
-  #take(process: Process, offer: Offer, nowMs: number): void {
-    const { turns, loading, running } = process
-    if (turns !== undefined && running !== nothing) {
-      const isRollback = offer.rolledBackAt > loading.revision
-      if (offer.values === loading.values) {
-        turns.cancel()
-        if (running === loading)
-          process.running = process.loading = { ...loading, revision: offer.revision }
-        return
-      }
-      if (running !== loading && !isRollback) return
-      const isFailing = (): boolean =>
-        process.problem !== undefined || process.running !== process.loading
-      const update = { running: running.revision, revision: offer.revision, isRollback, isFailing }
-      if (!turns.mayTake({ ...update, wake: () => undefined })) return
+  #start(replica: Replica): void {
+    const { service, person, prefix, isBad } = this.#identity
+    const { names, takesTurns, restartMs } = this.#habits
+    const link = this.#link
+    const around: Surroundings = {
+      run: `run-${++this.#runs}`,
+      name: `${service}-${names === 'last' ? replica.number : this.#runs}`,
+      service,
+      everyMs,
+      log: link.log,
+      timers: link.clock,
+      share: replica.number / this.#added,
+      turn: takesTurns ? (question) => link.turn({ ...question, person }) : undefined,
+      send(report) {
+        link.send(person, report)
+      },
+      ended() {
+        replica.process = null
+        replica.startsAtMs = link.clock.nowMs + restartMs
+      },
     }
-    process.loading = { ...offer, readyMs: nowMs + this.#habits.startMs }
-  }
-
-  #start({ number }: Replica): Process {
-    const { service, person } = this.#identity
-    const run = `run-${++this.#runs}`
-    const name = `${service}-${this.#habits.names === 'last' ? number : this.#runs}`
-    const process: Process = {
-      name,
-      run,
-      loading: { ...nothing, readyMs: Infinity },
-      running: nothing,
-      reportMs: 0,
-    }
-    if (this.#habits.takesTurns)
-      process.turns = this.#link.takeTurns(person, () => this.#reportOf(process))
-    return process
-  }
-
-  #fail(replica: Replica, process: Process, nowMs: number): void {
-    const { symptom, restartMs } = this.#habits
-    if (symptom !== 'hangs')
-      process.problem ??= { kind: 'failing', revision: process.running.revision }
-    if (symptom === 'is unwell') return
-    if (symptom === 'crashes') this.#send(process)
-    if (symptom === 'crashes' || symptom === 'is killed') this.kill(replica, nowMs + restartMs)
-    else this.restart(replica, nowMs + restartMs)
-  }
-
-  #send(process: Process, last: Pick<UnitReport, 'presence'> = {}): void {
-    this.#link.send(this.#identity.person, { ...this.#reportOf(process), ...last })
-  }
-
-  #reportOf({ name, run, running, problem, turns }: Process): UnitReport {
-    const { service, reads } = this.#identity
-    const labels = [{ name: 'countersign/reads', value: `environment service=${service}` }]
-    const report = {
-      unit: name,
-      labels,
-      reads,
-      run,
-      revision: running.revision,
-      ...(problem && { problem }),
-    }
-    return withTurn(report, turns?.reported)
+    replica.process = new SimProcess(around, {
+      ...this.#habits,
+      kind: takesTurns ? 'exec' : 'library',
+      prefix,
+      switchMs: 0,
+      harms: (settings) => isBad([...settings.values()], replica),
+      isBroken: () => replica.isBroken,
+    })
+    void replica.process.start()
   }
 }

@@ -1,17 +1,44 @@
-/** What connects the units of a simulated fleet with the cluster: their reports, and the real code with which they take turns. */
+/** What connects the units of a simulated fleet with the cluster: its changes, their reports and their turns. */
 import type { UnitReport } from '../../../../src/approval/index.js'
-import { TurnTaker } from '../../../../src/unit/turn-taker.js'
+import type { Reach, Turn, TurnQuestion } from '../../../../src/incidents/index.js'
+import { SimLog } from '../units/sim-log.js'
 import type { SimCluster } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'
 import { everyMs } from './sim-units.js'
 
 export class SimLink {
+  readonly log = new SimLog()
+  readonly clock: SimCluster['clock']
+  readonly #reaches = new Map<string, Reach>()
   readonly #cluster: SimCluster
   readonly #edge: SimEdge | null
 
   constructor(cluster: SimCluster, hasEdge: boolean) {
     this.#cluster = cluster
     this.#edge = hasEdge ? new SimEdge() : null
+    this.clock = cluster.clock
+    cluster.harness.listeners.add(({ index }) => {
+      this.log.index = index
+      for (const change of this.log.standing) {
+        const reach = cluster.reachOf(change.changeId)
+        const { rolledBackAt } = reach.change
+        this.#reaches.set(change.changeId, reach)
+        if (rolledBackAt !== undefined) this.log.undo(change, rolledBackAt, false)
+      }
+    })
+  }
+
+  /** Serves an active change to the units, with its id as each of its values. */
+  publish(changeId: string): void {
+    const reach = this.#cluster.reachOf(changeId)
+    const { paths, delivery } = reach.change
+    this.log.activate({
+      changeId,
+      kind: 'change',
+      index: delivery.moves[0]?.index ?? 0,
+      writes: new Map(paths.map((path) => [path, changeId])),
+      deliveredAt: (unit) => (this.#reaches.get(changeId) ?? reach).deliveredAt({ unit }),
+    })
   }
 
   send(person: string, report: UnitReport): void {
@@ -20,30 +47,13 @@ export class SimLink {
     else this.#edge.registry.take(heard, this.#cluster.clock.wallMs())
   }
 
-  takeTurns(person: string, reportOf: () => UnitReport): TurnTaker {
-    const { clock } = this.#cluster
-    return new TurnTaker({
-      ask: (question) =>
-        this.#cluster.turn({
-          ...reportOf(),
-          ...question,
-          person,
-          isInPlace: false,
-          relay: this.#edge ? 'edge' : '',
-        }),
-      announce: () => {
-        this.send(person, reportOf())
-        return Promise.resolve()
-      },
-      note: () => undefined,
-      clock: {
-        now: clock.wallMs,
-        pause: (ms) => new Promise((resolve) => clock.after(ms, resolve)),
-      },
-    })
+  turn(question: TurnQuestion): Promise<Turn> {
+    return this.#cluster.turn({ ...question, relay: this.#edge ? 'edge' : '' })
   }
 
-  step(): void {
+  async step(): Promise<void> {
+    // The units finish what they have begun before time goes on.
+    await new Promise(setImmediate)
     const batch = this.#edge?.step(this.#cluster.clock.wallMs())
     if (batch) this.#cluster.deliver(batch)
   }

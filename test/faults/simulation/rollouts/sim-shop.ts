@@ -3,7 +3,7 @@ import type { Stage } from '../../../../src/approval/index.js'
 import type { Reach } from '../../../../src/incidents/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster } from './sim-cluster.js'
-import { SimFleet, type Habits, type Offer, type Replica } from './sim-fleet.js'
+import { hasChange, SimFleet, type Habits, type Replica } from './sim-fleet.js'
 import { SimLink } from './sim-link.js'
 
 export interface ShopScenario extends Habits {
@@ -41,7 +41,8 @@ export class SimShop {
       new SimFleet(scenario, this.random, this.#link, {
         service,
         person,
-        reads: [prefixes[service]],
+        prefix: prefixes[service],
+        isBad: (changes, replica) => this.isBad(changes, replica),
       })
     this.fleets = {
       shop: fleetOf('shop'),
@@ -86,6 +87,7 @@ export class SimShop {
       ...(stages && { stages }),
     })
     this.#changes.set(changeId, this.cluster.reachOf(changeId))
+    this.#link.publish(changeId)
     return changeId
   }
 
@@ -101,7 +103,7 @@ export class SimShop {
   }
 
   runs({ process }: Replica, changeId: string): boolean {
-    return process?.running.values.includes(changeId) === true
+    return hasChange(process?.program.running, changeId)
   }
 
   get serving(): number {
@@ -130,37 +132,26 @@ export class SimShop {
   async pass(ms: number, isOver = (): boolean => false): Promise<void> {
     const { clock } = this.cluster
     for (const endMs = clock.nowMs + ms; clock.nowMs < endMs && !isOver();) {
-      for (const service of ['shop', 'cart', 'cache'] as const) this.#step(service)
-      this.#link.step()
+      const before = Object.values(this.fleets).map((fleet) => ({
+        fleet,
+        serving: fleet.replicas.filter((replica) => fleet.isServing(replica)),
+      }))
+      for (const { fleet } of before) fleet.step(clock.nowMs)
+      await this.#link.step()
       await this.cluster.step()
+      for (const { fleet, serving } of before) this.#checkRestarts(fleet, serving)
     }
   }
 
-  #step(service: ServiceName): void {
-    const fleet = this.fleets[service]
-    const serving = fleet.replicas.filter((replica) => fleet.isServing(replica))
-    fleet.step(this.cluster.clock.nowMs, (unit, replica) => this.#offerTo(service, unit, replica))
-    const restarted = serving.filter(({ process }) => process?.running !== process?.loading)
-    for (const replica of restarted) if (replica.process?.loading.isBad) this.harmed.add(replica)
+  #checkRestarts(fleet: SimFleet, serving: readonly Replica[]): void {
+    const restarted = serving.filter(
+      ({ process }) => process?.program.running !== process?.program.loading,
+    )
+    for (const replica of restarted)
+      if (replica.process?.program.loading?.isBad) this.harmed.add(replica)
     this.expect(
       restarted.length <= Math.max(1, fleet.replicas.length / 4),
       'budget: more than a quarter of the healthy units restarted at once',
     )
-  }
-
-  #offerTo(service: ServiceName, unit: string, replica: Replica): Offer {
-    const offer = { revision: 0, rolledBackAt: 0 }
-    const changes: string[] = []
-    for (const [id, reach] of this.#changes) {
-      const at = reach.isReadBy({ reads: [prefixes[service]] })
-        ? reach.deliveredAt({ unit })
-        : undefined
-      if (at === undefined) continue
-      const { rolledBackAt = 0 } = reach.change
-      offer.revision = Math.max(offer.revision, rolledBackAt, at)
-      offer.rolledBackAt = Math.max(offer.rolledBackAt, rolledBackAt)
-      if (rolledBackAt === 0) changes.push(id)
-    }
-    return { ...offer, values: changes.join(), isBad: this.isBad(changes, replica) }
   }
 }

@@ -1,6 +1,7 @@
 /** Plays an accident on a fleet that its seed describes, and returns which properties of rollbacks it broke. */
 import { SeededRandom } from '../../../support/random.js'
-import { symptoms } from './sim-fleet.js'
+import { symptoms } from '../units/sim-program.js'
+import { hasChange } from './sim-fleet.js'
 import { SimShop, type ShopScenario } from './sim-shop.js'
 
 const minute = 60_000
@@ -169,7 +170,7 @@ const stories = {
       3 * minute,
       () => {
         for (const replica of shop.replicas)
-          replica.isBroken = replica.process?.loading.values.includes(id) !== true
+          replica.isBroken = !hasChange(replica.process?.program.loading, id)
         return shop.serving === shop.replicas.length
       },
       'way forward: failing units waited for the time of a stage that had cured one',

@@ -1,6 +1,7 @@
 /** Plays stories in which services with a scope disagree about a change, and returns which properties they broke. */
 import type { Stage } from '../../../../src/approval/index.js'
 import { minute } from '../../../support/state-machine/harness.js'
+import { hasChange } from './sim-fleet.js'
 import { SimShop, type ShopScenario } from './sim-shop.js'
 
 const mostlyOfShop = ['/prod/cache/a', '/prod/shop/a', '/prod/shop/b']
@@ -76,7 +77,7 @@ export const disputes: Readonly<Record<string, (shop: SimShop) => Promise<void>>
     const id = shop.write(paths, [{ share: 10, bake: '10m' }, everybody])
     await shop.pass(2 * minute, () => {
       for (const replica of shop.replicas)
-        replica.isBroken = replica.process?.loading.values.includes(id) !== true
+        replica.isBroken = !hasChange(replica.process?.program.loading, id)
       return false
     })
     shop.expect(shop.stageOf(id) === 1, 'it shortened the stage')

@@ -1,9 +1,10 @@
 /** Plays changes on a fleet that its seed describes, and returns which of the four properties of rollouts it broke. */
-import type { Stage } from '../../../../src/approval/index.js'
+import { turnOf, type Stage } from '../../../../src/approval/index.js'
 import type { Reach } from '../../../../src/incidents/index.js'
 import { SeededRandom } from '../../../support/random.js'
+import { symptoms } from '../units/sim-program.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
-import { SimFleet, symptoms, type Habits, type Offer } from './sim-fleet.js'
+import { SimFleet, type Habits } from './sim-fleet.js'
 import { SimLink } from './sim-link.js'
 import { everyMs, reads } from './sim-units.js'
 
@@ -51,6 +52,7 @@ export function scenarioOf(seed: number): FleetScenario {
   }
 }
 
+const prefix = '/prod/'
 const share = 10
 const stages: readonly Stage[] = [share, 100].map((one) => ({ share: one, bake: '30s' }))
 const activationMs = 120_000
@@ -93,7 +95,8 @@ class Run {
     this.#fleet = new SimFleet(scenario, this.#random, this.#link, {
       service: 'shop',
       person: 'shop',
-      reads,
+      prefix,
+      isBad: (ids) => this.#changes.some(({ changeId, isBad }) => isBad && ids.includes(changeId)),
     })
     this.#cluster.harness.listeners.add(({ events }) => {
       for (const change of this.#changes) change.reach = this.#cluster.reachOf(change.changeId)
@@ -110,8 +113,8 @@ class Run {
     if (this.#scenario.size > 0) this.#planChurn()
     let unsettledMs = activationMs
     while (clock.nowMs < Math.min(endMs, unsettledMs + calmMs)) {
-      this.#fleet.step(clock.nowMs, (name) => this.#offerTo(name))
-      this.#link.step()
+      this.#fleet.step(clock.nowMs)
+      await this.#link.step()
       this.#checkBudget()
       if (clock.nowMs > activationMs && !this.#isSettled()) unsettledMs = clock.nowMs
       await cluster.step()
@@ -174,7 +177,8 @@ class Run {
   /** A job that reports with the service's key, and ends well whatever its values are. */
   #runJob(run: string): void {
     const unit = this.#scenario.names === 'last' ? 'job' : run
-    const report = { unit, reads, run, revision: this.#offerTo(unit).revision }
+    const { revision = 0 } = this.#link.log.deliveriesTo(unit, prefix).at(-1) ?? {}
+    const report = { unit, reads, run, revision }
     this.#link.send('shop', report)
     this.#cluster.clock.after(everyMs, () => {
       this.#link.send('shop', { ...report, presence: 'left' })
@@ -192,6 +196,7 @@ class Run {
       ...(!isOld && this.#isStaged() && { stages }),
       ...(isFinal && { rollback: { plan: 'none' } }),
     })
+    this.#link.publish(changeId)
     this.#changes.push({ changeId, isBad, isOld, reach: this.#cluster.reachOf(changeId) })
   }
 
@@ -199,22 +204,9 @@ class Run {
     return stories[this.#scenario.story].length === 1
   }
 
-  #offerTo(unit: string): Offer {
-    const offer = { revision: 0, isBad: false, values: '', rolledBackAt: 0 }
-    for (const { reach, isBad } of this.#changes) {
-      const at = reach.deliveredAt({ unit })
-      if (at === undefined) continue
-      offer.revision = Math.max(offer.revision, reach.change.rolledBackAt ?? at)
-      offer.rolledBackAt = Math.max(offer.rolledBackAt, reach.change.rolledBackAt ?? 0)
-      if (reach.change.rolledBackAt === undefined) offer.values += ` ${at}`
-      offer.isBad ||= isBad && reach.change.rolledBackAt === undefined
-    }
-    return offer
-  }
-
   #isSettled(): boolean {
     if (this.#scenario.size === 0) return true
-    if (this.#fleet.replicas.some(({ process }) => process?.turns?.reported)) return false
+    if (this.#fleet.replicas.some(({ process }) => turnOf(process?.lastReport ?? {}))) return false
     return this.#changes.every((change) =>
       isUndone(change)
         ? this.#recovered.has(change.changeId)
@@ -230,7 +222,8 @@ class Run {
     if (!this.#isStaged()) return
     const { replicas } = this.#fleet
     this.#sizeMax = Math.max(this.#sizeMax, replicas.length)
-    for (const { number, process } of replicas) if (process?.loading.isBad) this.#harmed.add(number)
+    for (const { number, process } of replicas)
+      if (process?.program.loading?.isBad) this.#harmed.add(number)
     // A replica that the fleet no longer wants is not missed.
     const { length } = replicas.filter(({ number }) => this.#harmed.has(number))
     const budget = Math.max(1, (this.#sizeMax * share) / 100)
@@ -244,7 +237,9 @@ class Run {
     // The nodes cannot know yet what a change does that came after this rollback.
     if (harmful.some(({ reach }) => (reach.change.delivery.moves[0]?.index ?? 0) > rolledBackAt))
       return
-    const isHealthy = this.#fleet.replicas.every(({ process }) => process?.running.isBad !== true)
+    const isHealthy = this.#fleet.replicas.every(
+      ({ process }) => process?.program.running?.isBad !== true,
+    )
     this.#expect(
       isHealthy && harmful.every(isUndone),
       'true words: it recovered with a harmful change',
