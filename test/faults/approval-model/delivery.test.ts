@@ -86,7 +86,7 @@ await t.test(
   },
 )
 
-await t.test('a value that ends under a held-back change goes with that change', async (t) => {
+await t.test('a value that ends under a held-back change does not stand in for it', async (t) => {
   const run = await play([
     { word: 'write', change: 1, set: { [port]: { plain: 'v1' }, [host]: { plain: 'v2' } } },
     { word: 'write', change: 2, set: { [host]: { plain: 'v3' } }, lasts: '5m' },

@@ -6,6 +6,7 @@ import { nameOf, type Reader } from '../model/deliverable.js'
 import { compareReplicas, type Delivered, type DeliveryModel } from '../model/delivery.js'
 import type { Objection, Objections } from '../model/terms.js'
 import type { Cluster } from './cluster.js'
+import type { Step } from './history.js'
 import { startReplica, type Replica } from './replicas.js'
 import { firstName, usualNames } from './world.js'
 
@@ -49,17 +50,19 @@ export class Fleet {
       this.#running ??= await this.#start(`running-${this.#generation}`)
   }
 
-  async check(isRestart: boolean): Promise<readonly Objection[]> {
+  async check({ word }: Step): Promise<readonly Objection[]> {
     const { model, reader } = this.#options
     if (this.#running === undefined) return []
     const replica = await this.#start(`new-${++this.#starts}`, true)
     const fresh = await replica.delivered().finally(() => replica.stop())
+    // No watch tells of the end of a stand-in, and a unit looks again only after up to 30 s.
+    const slowness = word === 'wait' || word === 'end early' ? 4 : 1
     const found = [
       ...this.#about('new', model.check(reader, fresh, model.unprovable(reader))),
-      ...this.#about('running', await this.#awaitAgreement(this.#running, fresh)),
+      ...this.#about('running', await this.#awaitAgreement(this.#running, fresh, slowness)),
     ]
     this.wasExcused ||= found.length === 0 && [...model.check(reader, fresh)].length > 0
-    if (!isRestart) return found
+    if (word !== 'restart') return found
     const restarted = await this.#start(`restarted-${this.#generation}`)
     const objections = await this.#awaitAgreement(restarted, fresh).finally(() => restarted.stop())
     return [...found, ...this.#about('restarted', objections)]
@@ -75,7 +78,7 @@ export class Fleet {
     return startReplica({ cluster, reader, unit, folder: path.join(folder, unit), isOnce })
   }
 
-  async #awaitAgreement(replica: Replica, fresh: Delivered): Promise<Objections> {
+  async #awaitAgreement(replica: Replica, fresh: Delivered, slowness = 1): Promise<Objections> {
     const { model, reader, patienceMs } = this.#options
     const excused = model.unprovable(reader)
     const names = excused.map((one) => nameOf(reader, one))
@@ -93,7 +96,7 @@ export class Fleet {
         ...compareReplicas(delivered, fresh, names),
       ]
       if (first === undefined) return []
-      if (performance.eventLoopUtilization(began).idle > patienceMs) return [first]
+      if (performance.eventLoopUtilization(began).idle > slowness * patienceMs) return [first]
       await delay(pauseMs)
     }
   }

@@ -9,6 +9,7 @@ import { Upstreams } from '../../../../src/client/follow/index.js'
 import { connect } from '../../../../src/client/index.js'
 import { Environments } from '../../../../src/daemons/exec/environments.js'
 import { openMemory, readPlan, runAgent } from '../../../../src/daemons/file-agent/index.js'
+import { refusalBy } from '../../../../src/unit/index.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
 import { unopened, type Reader } from '../model/deliverable.js'
 import type { Delivered } from '../model/delivery.js'
@@ -97,20 +98,36 @@ async function startExec(place: Place): Promise<Replica> {
     identity: identityOf(reader),
     service: reader.service,
   })
-  const unit = await openUnit(
-    { ...readingOf(place), validate: (candidate) => environments.of(candidate.stored()) },
-    { isJob: place.isOnce, labels: [] },
-  )
-  const { config } = unit
-  config.on('problem', () => undefined)
-  return {
-    async delivered() {
-      const cache = unit.cacheLater()
-      const settings = Object.fromEntries(await environments.of(config.stored()))
-      await cache()
-      return { settings, complaint: complaintOf(config) }
+  const ignore = (): void => undefined
+  const source = await openUnit(readingOf(place), {
+    listener: { stale: ignore, fresh: ignore, problem: ignore },
+    supervised: { isJob: place.isOnce, takesTurns: false, labels: [] },
+  })
+  const { unit } = source
+  let settings: Delivered['settings'] = null
+  await source.start({
+    check: (values) =>
+      environments.of(values.plain()).then(
+        () => null,
+        (thrown: unknown) => refusalBy(thrown, values, reader.prefix),
+      ),
+    async apply({ values }): Promise<'taken'> {
+      settings = Object.fromEntries(await environments.of(values.plain()))
+      return 'taken'
     },
-    stop: () => config.close(),
+    probe({ revision }) {
+      unit.runsWith(revision)
+      unit.noteHealth(revision, true)
+    },
+    health: () => (settings === null ? 'idle' : 'healthy'),
+    problem: ignore,
+    warn: ignore,
+    waiting: ignore,
+  })
+  return {
+    delivered: () =>
+      Promise.resolve({ settings, complaint: source.freshness.why?.message ?? unit.problem?.why }),
+    stop: () => source.close(),
   }
 }
 

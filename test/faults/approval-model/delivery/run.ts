@@ -89,7 +89,7 @@ export class Run implements History {
     if (!tookEffect(result)) return false
     const check = async (fleet: Fleet): Promise<readonly Objection[]> => {
       await fleet.deploy()
-      return this.level < this.founding.level ? [] : fleet.check(step.word === 'restart')
+      return this.level < this.founding.level ? [] : fleet.check(step)
     }
     for (const [kind, why] of (await Promise.all(this.#fleets.map(check))).flat())
       if (!this.faults.has(kind)) this.faults.set(kind, why)

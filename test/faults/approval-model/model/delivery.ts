@@ -3,7 +3,7 @@
  *
  * - A reader is stopped only by a change of its own paths.
  * - A value that cannot be delivered holds back at most its own change, and the reader says so.
- * - No value stays after its rollback, nor after its end unless a change that is held back has overwritten it.
+ * - No value stays after its rollback or its end.
  * - A new replica gets what the running one has.
  *
  * Where two values clash, the model often accepts either. It does not say how a reader finds the earlier values.
@@ -33,8 +33,6 @@ interface Version {
   readonly value: Value | null
   readonly isChosen: boolean
   isUndone?: true
-  /** Under a later write, an end changes nothing. A reader that holds that write back keeps this value (docs/delivery.md). */
-  isOver?: true
   /** A rollback or another change has written the same value, so a reader may take or lack it with that one. */
   isRepeated?: boolean
 }
@@ -68,18 +66,13 @@ export class DeliveryModel {
       if (version.change === change) break
       if (version.isChosen && paths.includes(version.path)) version.isUndone = true
     }
-    for (const version of this.#versions)
-      if (version.change === change && paths.includes(version.path)) version.isUndone = true
     this.end(change, paths)
   }
 
   end(change: number, paths: readonly string[]): void {
-    const overwritten = new Set<string>()
     for (const version of this.#versions.filter(({ path }) => paths.includes(path))) {
-      if (version.change === change) version.isOver = true
+      if (version.change === change) version.isUndone = true
       else version.isRepeated = true
-      if (version.isOver && !overwritten.has(version.path)) version.isUndone = true
-      if (!version.isUndone) overwritten.add(version.path)
     }
     // A value that comes back can clash with any that was written meanwhile.
     this.#innocent.clear()
@@ -87,9 +80,7 @@ export class DeliveryModel {
 
   /** Returns what the cluster has, or would have without one change. */
   values(without?: number): Writes {
-    const standing = this.#versions.filter(
-      (one) => !one.isUndone && !one.isOver && one.change !== without,
-    )
+    const standing = this.#versions.filter((one) => !one.isUndone && one.change !== without)
     return Object.fromEntries(standing.reverse().map(({ path, value }) => [path, value]))
   }
 
