@@ -68,7 +68,8 @@ export class Mirror {
       if (!listed.has(path) && held.revision <= newest) this.#held.delete(path)
     for (const entry of entries) this.#put(entry)
     this.#moveTo(revision, [])
-    return this.#settled()
+    // Only the watch that follows can tell whether such a value was rolled back.
+    return this.#held.size > listed.size ? undefined : this.#settled()
   }
 
   #takeBatch({ revision, written, activations }: Batch): void {

@@ -20,7 +20,9 @@ const listed = [entry('/prod/both', 1, 50)]
 
 await t.test('an older list takes nothing back, and that of a restored cluster does', (t) => {
   const mirror = new Mirror(new Values(101, held))
-  t.same([...(mirror.replace({ revision: 60, entries: listed })?.values ?? [])], held)
+  t.equal(mirror.replace({ revision: 60, entries: listed }), undefined, 'a deletion may follow')
+  const confirmed = mirror.take({ kind: 'progress', revision: 101, isSettled: true })
+  t.same([...(confirmed?.values ?? [])], held)
   const { values } = mirror.replace({ revision: 1_000_000_000, entries: listed }) ?? {}
   t.same([values?.revision, values?.plain()], [1_000_000_000, [['/prod/both', 1]]])
   t.end()
