@@ -21,8 +21,6 @@ export class PastWrites {
   readonly #ledger: Ledger
   readonly #writes = new Map<string, PastWrite>()
   readonly #read = new Set<string>()
-  /** The paths whose deletions matter. Finding one takes a call, since a signed base does not name it. */
-  readonly #missed = new Set<string>()
   readonly #histories = new Map<string, readonly ClaimedWrite[]>()
   #recentPaths: readonly string[] | undefined
 
@@ -53,7 +51,6 @@ export class PastWrites {
   }
 
   async originOf(path: string, value: VersionedValue | undefined): Promise<Found> {
-    if (value === undefined) this.#missed.add(path)
     const write = await this.#writeOf(path, value)
     return typeof write === 'string' ? write : this.#throughRollbacks(write)
   }
@@ -65,7 +62,6 @@ export class PastWrites {
       undoes,
       base = (await this.wasSet(path, revision)) ? undefined : 0,
     } = write
-    if (undoes === 0) this.#missed.add(path)
     const replaced = undoes ?? base
     const earlier = await (replaced === 0
       ? this.#deletionBefore(write)
@@ -108,8 +104,9 @@ export class PastWrites {
     return write
   }
 
+  /** A signed base does not name a deletion, which may be held back or have ended too. */
   async #deletionBefore({ path, revision }: PastWrite): Promise<Found> {
-    const [claimed] = this.#missed.has(path) ? await this.#history(path, revision, 1) : []
+    const [claimed] = await this.#history(path, revision, 1)
     if (claimed === undefined || claimed.revision >= revision) return 'unset'
     const write = await this.#writeIn(claimed.changeId, path, claimed.revision)
     return typeof write === 'object' && write.value === null ? write : 'unset'
