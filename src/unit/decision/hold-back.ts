@@ -76,10 +76,24 @@ function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
   for (const one of all.held.length > 1 ? all.held : []) {
     const others = attempt.held.filter((other) => other !== one)
     const fewer = yield* without(search, others)
+    if (isSecondGuess(search, attempt, fewer)) continue
     if ((yield* search.check(fewer.values)) === null) attempt = fewer
   }
   // A change that is taken again may correct an older one.
   return attempt === all ? attempt : yield* withoutHarmless(search, attempt)
+}
+
+/** Only the program can tell what it rejects. It gets one new change at a time, or it would have to try each combination. */
+function isSecondGuess({ record: { running } }: Search, attempt: Attempt, next: Attempt): boolean {
+  const isNew = ([path, value]: readonly [string, PastWrite['value']]): boolean => {
+    const own = running?.values.get(path)
+    return (value?.revision ?? 0) > (own?.revision ?? 0) && !isSame(value, own)
+  }
+  return (
+    attempt.held.some(({ fault }) => fault.tried === 'refused') &&
+    [...attempt.values].some(isNew) &&
+    [...attempt.values.editsTo(next.values)].some(isNew)
+  )
 }
 
 function* canRunOn({ record: { running }, check }: Search): Asking<boolean> {

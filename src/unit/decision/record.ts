@@ -1,6 +1,12 @@
 /** How the record of a unit changes. A unit stores it whenever it gets another object. */
 import { canonicalText, sha256OfText } from '../../signing/index.js'
-import { formerKeptMs, probationMs, refusalsMax, retryRevertedMs } from '../limits.js'
+import {
+  formerKeptMs,
+  probationMs,
+  refusalsKeptMax,
+  refusalsMax,
+  retryRevertedMs,
+} from '../limits.js'
 import type { Apply, Decision, Refusal, Selection, Situation, UnitRecord } from './types.js'
 import { isUnset, Values } from './values.js'
 
@@ -118,16 +124,26 @@ export function afterRejection(
   { target: { values }, fallback }: Apply,
   { why, isBlamed }: { readonly why: string; readonly isBlamed: boolean },
 ): UnitRecord {
-  const accepted = fallback && !values.equals(fallback.values) ? fallback : record.running
-  const attempts = record.refused.filter((one) => one.kind === 'refused' && one.retryAt === null)
-  const isSearching = isBlamed && attempts.length + 1 < refusalsMax
-  const paths = isSearching ? [...(accepted?.values ?? new Values()).editsTo(values).keys()] : []
-  const { revision } = values
-  const digest = digestOf(values, paths)
-  const next = withRefusal(record, { kind: 'refused', revision, why, paths, digest, retryAt: null })
+  const refusalAt = (paths: readonly string[]): Refusal => {
+    const digest = digestOf(values, paths)
+    return { kind: 'refused', revision: values.revision, why, paths, digest, retryAt: null }
+  }
+  const noted = isBlamed ? withRefusal(record, refusalAt(suspectsIn(record, values))) : record
+  const isPaused = !isBlamed || rejectionsIn(noted) % refusalsMax === 0
+  const next = isPaused ? withRefusal(noted, refusalAt([])) : noted
   if (fallback === undefined || !isBlamed) return next
   return { ...next, running: fallback, verdict: 'none', healthySinceMs: undefined, isOver: false }
 }
+
+/** The cause lies in what differs from the running values, unless a rollback has left the program with rejected ones. */
+function suspectsIn({ running, refused }: UnitRecord, values: Values): readonly string[] {
+  const own = running?.values ?? new Values()
+  const earlier = refused.filter((one) => one.kind === 'refused' && covers(one, own))
+  return [...new Set([...own.editsTo(values).keys(), ...earlier.flatMap(({ paths }) => paths)])]
+}
+
+const rejectionsIn = ({ refused }: UnitRecord): number =>
+  refused.filter(({ retryAt }) => retryAt === null).length
 
 function afterCutOff(record: UnitRecord, target: Selection, nowMs: number): UnitRecord {
   const { values } = record.running ?? target
@@ -164,14 +180,16 @@ function withRefusal(record: UnitRecord, refusal: Refusal): UnitRecord {
   const others = record.refused.filter(
     ({ digest, paths }) => digest !== refusal.digest || paths.join() !== refusal.paths.join(),
   )
-  return { ...record, refused: [...others, refusal].slice(-2 * refusalsMax) }
+  return { ...record, refused: [...others, refusal].slice(-refusalsKeptMax) }
 }
 
 /** A failure for which no value was to blame lasts for one attempt. With `isRetry`, the other rejections end too. */
 export function forAttempt(record: UnitRecord, isRetry: boolean): UnitRecord {
   const blamed = record.refused.filter(({ paths }) => paths.length > 0)
+  // A search that began anew after each pause would never get further.
+  const goesOn = blamed.length < record.refused.length && rejectionsIn(record) < refusalsKeptMax
   const refused = blamed.map((one) =>
-    isRetry && one.kind === 'refused' ? { ...one, retryAt: 0 } : one,
+    isRetry && !goesOn && one.kind === 'refused' ? { ...one, retryAt: 0 } : one,
   )
   return { ...record, refused }
 }
