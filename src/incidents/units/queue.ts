@@ -88,7 +88,8 @@ const offers = (unit: KnownUnit, change: QueuedChange): boolean =>
  * Returns the units whose failure says nothing against an emergency or a choice, because they also have another stopped
  * change. A rollback gets no such benefit of the doubt, since it would cost one more unit that nobody has chosen to risk.
  */
-function harmedByOthers({ reach }: Lacked, stops: readonly Lacked[]): ReadonlySet<string> {
+function harmedByOthers(change: Lacked, stops: readonly Lacked[]): ReadonlySet<string> {
+  const { reach } = change
   if (reach.change.rolledBackAt !== undefined) return new Set()
   const keys = stops
     .filter((stop) => writtenAt(stop.reach) !== writtenAt(reach))
@@ -96,7 +97,9 @@ function harmedByOthers({ reach }: Lacked, stops: readonly Lacked[]): ReadonlySe
       stop.harmed.flatMap(({ unit }) => {
         const { state, alone } = troubleOf(unit)?.turn ?? {}
         const lacksIt = unit.revision > 0 && unit.revision < dueOf(unit, stop)
-        return lacksIt || (state === 'taking' && alone !== undefined) ? [] : queueKeyOf(unit)
+        return lacksIt || (state === 'taking' && alone?.includes(dueOf(unit, change)) === true)
+          ? []
+          : queueKeyOf(unit)
       }),
     )
   return new Set(keys)
