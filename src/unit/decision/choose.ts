@@ -53,11 +53,13 @@ function* advance(
   let taken: Delivery['writes'] = []
   let refused: readonly (Delivery & Obstacle)[] = []
   const isDivisible = missed.isDivisible && !isUnset(running.values)
-  // Without the history, a change that is held back may show only its harmless part.
+  // Without the history, a change that is held back may show only its harmless part, also through a later end.
   const held = situation.hasHistory ? [] : running.held
   const lacked = missed.deliveries.filter(
     ({ revision }) =>
-      !held.some((one) => revision === one.revision || revision === one.deliveredAt),
+      !held.some(
+        (one) => revision <= running.upTo || [one.revision, one.deliveredAt].includes(revision),
+      ),
   )
   for (const delivery of isDivisible ? lacked.slice(-heldChangesMax) : []) {
     const writes = [...taken, ...delivery.writes]
