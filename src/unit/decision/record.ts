@@ -54,7 +54,9 @@ export function lastGood({
 }: Situation): UnitRecord['good'] {
   // Values that only a job has used are no better than those before them.
   const ranWell = verdict === 'proven' || (verdict === 'healthy' && healthySinceMs !== undefined)
-  const mayCutOff = unconfirmed !== undefined && nowMs < (good?.replacedAtMs ?? 0) + revertAfterMs
+  // A unit that has all values gets others only from a node. One that lacks some may take them while it is cut off.
+  const isHeard = running?.isWhole === true && nowMs >= (good?.replacedAtMs ?? 0) + revertAfterMs
+  const mayCutOff = unconfirmed !== undefined && !isHeard
   if (good !== undefined && (mayCutOff || !(ranWell || isUnset(good.values)))) return good
   return running && { ...running, replacedAtMs: nowMs }
 }
