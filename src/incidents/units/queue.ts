@@ -66,7 +66,8 @@ export function* queueOf(
   yield* eachInSteps([...queue.places.values()], ({ unit, lacks, isStopped }) => {
     for (const one of isStopped ? lacks : []) {
       if (one.isStopped) stops.add(one)
-      if (offers(unit, one)) offered.add(one)
+      // What has needed a fix would harm the next unit that takes it alone.
+      if (offers(unit, one) && one.fixes.length === 0) offered.add(one)
     }
   })
   const passing = new Map<Lacked, Queue>()
