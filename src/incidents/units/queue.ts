@@ -31,6 +31,8 @@ interface Lacked extends Progress, QueuedChange {
   readonly fixes: readonly Reach[]
 }
 
+type Stop = Progress & QueuedChange
+
 interface Place {
   readonly unit: KnownUnit
   readonly lacks: Lacked[]
@@ -61,18 +63,17 @@ export function* queueOf(
   units: readonly KnownUnit[],
   changes: readonly QueuedChange[],
 ): Steps<Queue> {
-  const queue = yield* lineUp(units, changes, (unit) => turnOf(unit) !== undefined)
-  const [offered, stops] = [new Set<Lacked>(), new Set<Lacked>()]
+  const { stops, ...queue } = yield* lineUp(units, changes, (unit) => turnOf(unit) !== undefined)
+  const offered = new Set<Lacked>()
   yield* eachInSteps([...queue.places.values()], ({ unit, lacks, isStopped }) => {
     for (const one of isStopped ? lacks : []) {
-      if (one.isStopped) stops.add(one)
       // What has needed a fix would harm the next unit that takes it alone.
       if (offers(unit, one) && one.fixes.length === 0) offered.add(one)
     }
   })
   const passing = new Map<Lacked, Queue>()
   for (const one of offered) {
-    const explained = harmedByOthers(one, [...stops])
+    const explained = harmedByOthers(one, stops)
     const others = yield* filterInSteps(units, (unit) => !explained.has(queueKeyOf(unit)))
     passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
   }
@@ -89,7 +90,7 @@ const offers = (unit: KnownUnit, change: QueuedChange): boolean =>
  * Returns the units whose failure says nothing against an emergency or a choice, because they also have another stopped
  * change. A rollback gets no such benefit of the doubt, since it would cost one more unit that nobody has chosen to risk.
  */
-function harmedByOthers(change: Lacked, stops: readonly Lacked[]): ReadonlySet<string> {
+function harmedByOthers(change: Lacked, stops: readonly Stop[]): ReadonlySet<string> {
   const { reach } = change
   if (reach.change.rolledBackAt !== undefined) return new Set()
   const keys = stops
@@ -97,7 +98,8 @@ function harmedByOthers(change: Lacked, stops: readonly Lacked[]): ReadonlySet<s
     .flatMap((stop) =>
       stop.harmed.flatMap(({ unit }) => {
         const { state, alone } = troubleOf(unit)?.turn ?? {}
-        const lacksIt = unit.revision > 0 && unit.revision < dueOf(unit, stop)
+        const hasTriedIt = unit.problem?.revision === dueOf(unit, stop)
+        const lacksIt = !hasTriedIt && unit.revision > 0 && unit.revision < dueOf(unit, stop)
         return lacksIt || (state === 'taking' && alone?.includes(dueOf(unit, change)) === true)
           ? []
           : queueKeyOf(unit)
@@ -110,7 +112,7 @@ function* lineUp(
   units: readonly KnownUnit[],
   changes: readonly QueuedChange[],
   isQueued: (unit: KnownUnit) => boolean,
-): Steps<Queue> {
+): Steps<Queue & { readonly stops: readonly Stop[] }> {
   const running = yield* filterInSteps(
     units,
     (unit) =>
@@ -122,9 +124,11 @@ function* lineUp(
   const busy = new Set<string>()
   yield* eachInSteps(running, (unit) => isTakingTurn(unit) && busy.add(queueKeyOf(unit)))
   const places = new Map<string, Place>()
+  const stops: Stop[] = []
   for (const { reach, applied } of changes) {
     if (!reach.mayDeliverAfter(oldest)) continue
     const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
+    if (progress.isStopped) stops.push({ ...progress, reach, applied })
     if (progress.lacking.length === 0) continue
     const lacked = { ...progress, reach, applied, fixes: fixesOf(reach, progress, changes) }
     yield* eachInSteps(progress.lacking, ({ unit }) => {
@@ -157,7 +161,7 @@ function* lineUp(
     ahead += 1
     if (isQueued(place.unit)) aheadWaiting += 1
   })
-  return { places, busy }
+  return { places, busy, stops }
 }
 
 function longestBehindFirst({ unit: a }: Place, { unit: b }: Place): number {
