@@ -133,7 +133,8 @@ export function afterRejection(
   const noted = isBlamed ? withRefusal(record, refusalAt(suspectsIn(record, values))) : record
   const isPaused = !isBlamed || rejectionsIn(noted) % refusalsMax === 0
   const next = isPaused ? withRefusal(noted, refusalAt([])) : noted
-  if (fallback === undefined || !isBlamed) return next
+  // The program may have rejected another fallback too, which only a step of its own can show.
+  if (!values.equals(fallback?.values) || !isBlamed) return next
   return { ...next, running: fallback, verdict: 'none', healthySinceMs: undefined, isOver: false }
 }
 
