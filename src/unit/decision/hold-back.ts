@@ -28,6 +28,8 @@ interface Attempt {
   readonly values: Values
   /** The paths that stay unset, because no node can prove their earlier values to this unit. */
   readonly unproven: readonly string[]
+  /** The earlier writes that stand in, by path. The values alone do not say which deletion that is. */
+  readonly standIns?: ReadonlyMap<string, PastWrite>
   readonly standInEndsAt?: number | undefined
 }
 
@@ -106,14 +108,14 @@ function* canRunOn({ record: { running }, check }: Search): Asking<boolean> {
 function* newestSuspect(
   search: Search,
   fault: Fault,
-  { held, values }: Attempt,
+  { held, values, standIns }: Attempt,
 ): Asking<PastWrite | undefined> {
   const suspects = yield* blamedPaths(search, fault, values)
   const latestOf = (path: string): number => values.get(path)?.revision ?? Number.MAX_VALUE
   let newest: PastWrite | undefined
   for (const path of suspects.toSorted((a, b) => latestOf(b) - latestOf(a))) {
     if (latestOf(path) <= (newest?.revision ?? 0)) break
-    const write = yield* ask('originOf', path, values.get(path))
+    const write = standIns?.get(path) ?? (yield* ask('originOf', path, values.get(path)))
     if (typeof write === 'string' || held.some((one) => one.write.group === write.group)) continue
     if (write.revision > (newest?.revision ?? 0)) newest = write
   }
@@ -138,6 +140,7 @@ function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
   const writes = new Set(held.flatMap(({ write }) => write.group))
   const edits = new Map<string, PastWrite['value']>()
   const unproven: string[] = []
+  const standIns = new Map<string, PastWrite>()
   let standInEndsAt: number | undefined
   for (const { path, value } of writes) {
     const isRead = isAtOrBelow(path, search.traits.prefix)
@@ -147,6 +150,7 @@ function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
     const standIn = yield* standInFor(search, origin, writes)
     if (standIn !== 'unknown') {
       edits.set(path, standIn.value)
+      if ('group' in standIn) standIns.set(path, standIn)
       if ((standIn.endsAt ?? Infinity) < (standInEndsAt ?? Infinity)) standInEndsAt = standIn.endsAt
     } else if (held.some(({ write }) => write.path === path)) {
       edits.set(path, null)
@@ -157,6 +161,7 @@ function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
     held: held.toSorted((a, b) => a.write.revision - b.write.revision),
     values: values.with(edits),
     unproven,
+    standIns,
     standInEndsAt,
   }
 }
@@ -166,7 +171,7 @@ function* standInFor(
   search: Search,
   write: PastWrite,
   held: ReadonlySet<PastWrite>,
-): Asking<Pick<PastWrite, 'value' | 'endsAt'> | 'unknown'> {
+): Asking<PastWrite | Pick<PastWrite, 'value' | 'endsAt'> | 'unknown'> {
   const earlier = yield* ask('before', write)
   if (earlier === 'unset') return { value: null }
   if (earlier !== 'unknown') {
