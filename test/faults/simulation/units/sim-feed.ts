@@ -22,20 +22,24 @@ export class SimFeed {
     return this.#mirror.revision
   }
 
-  /** Yields what the mirror hands out on the way to `index`. A node that has compacted its log sends a listing. */
+  /** Yields what the mirror hands out on the way to `index`. A watch that cannot go on begins with a listing. */
   *catchUp(
     all: readonly Delivery[],
     index: number,
     isCompacted: boolean,
   ): Generator<Snapshot | undefined> {
-    const missed = all.filter(({ revision }) => revision > this.revision)
-    if (this.#needsListing || (isCompacted && missed.length > 0)) {
+    if (
+      this.#needsListing ||
+      (isCompacted && all.some(({ revision }) => revision > this.revision))
+    ) {
       this.#needsListing = false
       const latest = new Map(all.flatMap(({ entries }) => entries).map((one) => [one.path, one]))
       const entries = [...latest.values()].filter(({ value }) => value !== null).map(writeOf)
-      yield this.#mirror.replace({ revision: all.at(-1)?.revision ?? 0, entries })
-      return
+      // A listing proves no revision above its newest value, and the watch goes on from there.
+      const revision = Math.max(0, ...entries.map(({ modRevision }) => modRevision))
+      yield this.#mirror.replace({ revision, entries })
     }
+    const missed = all.filter(({ revision }) => revision > this.revision)
     for (const delivery of missed) yield this.#take(delivery)
     const snapshot = this.#mirror.take({ kind: 'progress', revision: index, isSettled: true })
     // The mirror reads these terms from the receipt of a batch, and the model has no receipts.

@@ -46,6 +46,8 @@ export interface Surroundings {
   lookUp?(): Promise<void>
   /** The unit gets a new snapshot from a node that has this index. */
   heard?(index: number): void
+  /** It has done what it can with that snapshot. */
+  digested?(): void
   failedToStart?(): void
 }
 
@@ -117,6 +119,7 @@ export class SimProcess {
         if (snapshot !== this.#snapshot) around.heard?.(index)
         this.#snapshot = snapshot
         await this.unit.update(snapshot)
+        if (this.program.loading !== undefined && this.survives()) around.digested?.()
       }
     }
     this.#isFollowing = false

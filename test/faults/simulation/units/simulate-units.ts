@@ -1,0 +1,110 @@
+/** Plays a generated history on real units, freezes one fault and heals the rest, and then demands that they converge. */
+import { SeededRandom } from '../../../support/random.js'
+import { isBehindStop, objectionTo, type Objection } from './at-rest.js'
+import { edit } from './edits.js'
+import { has, paths, textOf } from './natures.js'
+import { isFault, type Fault, type Scenario } from './scenario.js'
+import { SimHost, type World } from './sim-host.js'
+import { SimNode } from './sim-node.js'
+import { areSame } from './sim-program.js'
+import { Findings } from './witness.js'
+
+/** A harmed replica that is gone stops the turns for 15 minutes, and a unit tries refused values again within 10. */
+const patienceMs = 40 * 60_000
+/** All faults and temporary changes have ended by then. */
+const healedMs = 120_000
+
+export async function simulateUnits(scenario: Scenario): Promise<World> {
+  const world = { scenario, node: new SimNode(), findings: new Findings() }
+  const { node, findings } = world
+  const { size, natures, frozen } = scenario
+  const random = new SeededRandom(scenario.seed).fork()
+  node.activate('change', new Map(paths.slice(0, -1).map((path) => [path, 'first'])))
+  // Even shares, so that no two random delays meet by chance.
+  const hosts = Array.from(
+    { length: size },
+    (_, at) => new SimHost(world, `shop-${at}`, at / size, random.fork()),
+  )
+  await node.time.pass(random.pick([10_000, 70_000]))
+  for (const { word, seed } of scenario.steps) {
+    const dice = new SeededRandom(seed)
+    const pauseMs = dice.pick([0, 150, 700, 3000, 10_000, 10_000, 40_000, 70_000])
+    if (isFault(word)) inject(world, hosts, word, dice)
+    else edit(node, word, natures, dice)
+    await node.time.pass(pauseMs)
+  }
+  const lost = frozen === 'none' || size === 1 ? undefined : hosts.shift()
+  if (lost !== undefined && frozen !== 'none') {
+    node.note(`${frozen} of ${lost.name} for good`)
+    lost.untilMs[frozen] = Infinity
+    findings.hasLostReports = true
+  }
+  for (const host of hosts) host.stepsToCrash = Infinity
+  await node.time.pass(healedMs)
+  const objection =
+    (await converge(world, hosts)) ?? (await compareWithNew(world, random.pick(hosts), random))
+  if (hosts.some(isBehindStop)) findings.excused.add('behind stopped turns')
+  if (objection !== undefined && !findings.broken.has(objection[0]))
+    findings.broken.set(...objection)
+  return world
+}
+
+function inject(
+  { node, findings }: World,
+  hosts: readonly SimHost[],
+  fault: Fault,
+  dice: SeededRandom,
+): void {
+  const hit = fault.endsWith('outage') ? hosts : [dice.pick(hosts)]
+  const ms = dice.pick([2000, 15_000, 90_000])
+  const untilMs = node.time.nowMs + ms
+  node.note(`${fault} (${ms} ms): ${hit.map(({ name }) => name).join()}`)
+  findings.hasLostReports ||= fault !== 'lost look-ups'
+  for (const host of hit) {
+    if (fault === 'partition' || fault.endsWith('outage')) host.untilMs.partition = untilMs
+    if (fault === 'crash' || fault === 'restart in an outage') host.process?.end('is silent')
+    if (fault === 'crash between steps') host.stepsToCrash = dice.int(1, 12)
+    if (fault === 'stall') host.untilMs.stall = untilMs
+    if (fault === 'lost look-ups') host.untilMs.lookUps = untilMs
+    if (fault === 'lost cache') host.replace()
+  }
+}
+
+function isStranded({ witness: { stranded } }: SimHost, { excused }: Findings): boolean {
+  if (stranded !== undefined) excused.add(stranded)
+  return stranded !== undefined
+}
+
+/** Waits until the replicas have the right values, and have kept them for longer than a unit waits to try others. */
+async function converge(
+  { node: { time, log }, findings }: World,
+  hosts: readonly SimHost[],
+): Promise<Objection | undefined> {
+  const calmMs = log.standing.some(({ writes }) => has(writes, 'cutting')) ? 330_000 : 45_000
+  for (const endMs = time.nowMs + patienceMs; ; await time.pass(15_000)) {
+    const objection = hosts
+      .map((host) => (isStranded(host, findings) ? undefined : objectionTo(host, log)))
+      .find((one) => one !== undefined)
+    if (objection === undefined && time.nowMs >= findings.lastLoadMs + calmMs) return undefined
+    if (time.nowMs >= endMs) return objection ?? ['convergence', 'the values keep changing']
+  }
+}
+
+async function compareWithNew(
+  world: World,
+  old: SimHost,
+  random: SeededRandom,
+): Promise<Objection | undefined> {
+  const fresh = new SimHost(world, `new-${old.name}`, 1, random)
+  const objection = await converge(world, [old, fresh])
+  if (
+    objection !== undefined ||
+    [old, fresh].some((one) => isBehindStop(one) || isStranded(one, world.findings))
+  )
+    return objection
+  if (old.settings && areSame(old.settings, fresh.settings)) return undefined
+  return [
+    'no history',
+    `${old.name} runs ${textOf(old.settings)}, and a new one ${textOf(fresh.settings)}`,
+  ]
+}
