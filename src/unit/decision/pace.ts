@@ -10,7 +10,7 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   const { record, health, turn, traits, nowMs } = situation
   const { running } = record
   const { answer, sinceMs = nowMs } = turn
-  const { values, upTo } = apply.target
+  const { values, upTo, held } = apply.target
   if (running === undefined) return apply
   if (values.equals(running.values)) {
     const isNews = values.revision !== running.values.revision || upTo !== running.upTo
@@ -36,7 +36,7 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   if (!isFree && answer?.state !== 'unknown')
     return { kind: 'ask for turn', revision: values.revision, alone: [] }
   // The nodes know nothing of a stand-in that ends, which it does on all replicas at the same moment.
-  const isKnown = isFree && values.revision > running.values.revision
+  const isKnown = isFree && values.revision > running.values.revision && held.length === 0
   return (isKnown ? undefined : delayed(answer.atMs + traits.spreadMs)) ?? apply
 }
 
