@@ -94,14 +94,21 @@ export class PastWrites {
   async #throughRollbacks(write: PastWrite): Promise<Found> {
     if (write.undoes === undefined) return write
     let earlier: Found = write
+    let ended: PastWrite | undefined
     // It also passes over the changes beneath it that were extended, or whose time is over.
     for (let left = limits.temporaryDepthMax; left > 0 && typeof earlier === 'object'; left--) {
       earlier = await this.before(earlier)
-      if (earlier !== 'unknown' && isSame(earlier === 'unset' ? null : earlier.value, write.value))
-        return earlier
+      if (
+        earlier !== 'unknown' &&
+        isSame(earlier === 'unset' ? null : earlier.value, write.value)
+      ) {
+        if (earlier === 'unset' || earlier.endsAt !== 0) return earlier
+        // It may have ended before, and only have had the same value as one beneath it.
+        ended ??= earlier
+      }
       if (write.kind !== 'end' && typeof earlier === 'object' && earlier.endsAt === undefined) break
     }
-    return write
+    return ended ?? write
   }
 
   /** A signed base does not name a deletion, which may be held back or have ended too. */
