@@ -64,8 +64,9 @@ export function stateOf(position: Position, restarts: boolean): UnitState {
       .map(({ deliveredAt }) => deliveredAt)
   const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
   // A refusal may last for long, and must not hide the harm of a later change.
-  const isWorse =
-    harmIn(choice) !== undefined && (problem?.revision ?? 0) >= (failure?.revision ?? 0)
+  // Nor must a change that is left out hide a failure, because the nodes take a unit that refuses for a healthy one.
+  const harm = failure?.kind === 'failing' ? choice.obstacle : harmIn(choice)
+  const isWorse = harm !== undefined && (problem?.revision ?? 0) >= (failure?.revision ?? 0)
   return {
     revision,
     problem: isWorse ? (problem ?? failure) : (failure ?? problem),
