@@ -106,7 +106,8 @@ export class PastWrites {
         // It may have ended before, and only have had the same value as one beneath it.
         ended ??= earlier
       }
-      if (write.kind !== 'end' && typeof earlier === 'object' && earlier.endsAt === undefined) break
+      const isLasting = typeof earlier === 'object' && earlier.endsAt === undefined
+      if (isLasting && (write.kind !== 'end' || ended !== undefined)) break
     }
     return ended ?? write
   }
