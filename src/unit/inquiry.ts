@@ -52,6 +52,10 @@ export class Inquiry {
     this.forgetChecks()
   }
 
+  get mayBeOutdated(): boolean {
+    return this.isIncomplete || this.#past?.hasStaged === true
+  }
+
   forgetChecks(): void {
     this.#faults.clear()
     this.#refusingMs = 0

@@ -28,6 +28,11 @@ export class PastWrites {
     this.#ledger = ledger
   }
 
+  /** True if it has read a write whose stages have not reached the unit. Once that is overwritten, no watch says when they do. */
+  get hasStaged(): boolean {
+    return [...this.#writes.values()].some(({ deliveredAt }) => deliveredAt === undefined)
+  }
+
   /** Gives only the last write if the unit's own is not among the latest. */
   async between(
     path: string,

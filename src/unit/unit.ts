@@ -210,8 +210,8 @@ export class Unit {
     const isRetry = last === undefined || (isSame && this.#finished === this.#snapshot)
     // It is stored with the outcome, so that a crash in between forgets no rejection.
     this.#record = forAttempt(this.#record, isRetry && !isBlind)
-    // Of the past, only the end of a temporary change can turn out otherwise.
-    if (!isSame || this.#choice.standInEndsAt !== undefined || last.isIncomplete)
+    // Of the past, only a stage or the end of a temporary change can turn out otherwise.
+    if (!isSame || this.#choice.standInEndsAt !== undefined || last.mayBeOutdated)
       return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
     last.forgetChecks()
     return last
