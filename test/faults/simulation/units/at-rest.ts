@@ -1,5 +1,5 @@
 /** Says what a replica must run once the faults have stopped. It judges a result, and knows no way to find one. */
-import { turnOf } from '../../../../src/approval/index.js'
+import { stoppedLabel } from '../../../../src/approval/index.js'
 import { canTake, has, textOf } from './natures.js'
 import type { SimHost } from './sim-host.js'
 import { settingsAfter, type Change, type Settings, type SimLog } from './sim-log.js'
@@ -10,7 +10,13 @@ export type Objection = readonly [Property, string]
 
 /** The report is what `status` shows. */
 export const isBehindStop = ({ witness, process }: SimHost): boolean =>
-  witness.turn?.state === 'stopped' && turnOf(process?.lastReport ?? {})?.state === 'waiting'
+  witness.turn?.state === 'stopped' &&
+  process?.lastReport?.labels?.some(({ name }) => name === stoppedLabel) === true
+
+export const hasOver = (settings: Settings | undefined, standing: readonly Change[]): boolean =>
+  [...(settings ?? [])].some(([path, value]) =>
+    standing.every(({ writes }) => writes.get(path) !== value),
+  )
 
 export function objectionTo(host: SimHost, log: SimLog): Objection | undefined {
   const { name, settings, process } = host
@@ -29,8 +35,7 @@ export function objectionTo(host: SimHost, log: SimLog): Objection | undefined {
   }
   const newest = settingsAfter(due)
   if (areSame(newest, settings) && canTake(newest)) return undefined
-  if ([...settings].some(([path, value]) => due.every(({ writes }) => writes.get(path) !== value)))
-    return ['nothing comes back', `${runs}, of which some is over`]
+  if (hasOver(settings, due)) return ['nothing comes back', `${runs}, of which some is over`]
   if (!canTake(settings)) return ['convergence', `${runs}, which it cannot take`]
   if (canTake(newest)) return ['convergence', `${runs}, and not the newest values`]
   const taken = changesIn(settings, due)

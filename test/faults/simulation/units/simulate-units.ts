@@ -1,6 +1,6 @@
 /** Plays a generated history on real units, freezes one fault and heals the rest, and then demands that they converge. */
 import { SeededRandom } from '../../../support/random.js'
-import { isBehindStop, objectionTo, type Objection } from './at-rest.js'
+import { hasOver, isBehindStop, objectionTo, type Objection } from './at-rest.js'
 import { edit } from './edits.js'
 import { has, paths, textOf } from './natures.js'
 import { isFault, type Fault, type Scenario } from './scenario.js'
@@ -43,7 +43,10 @@ export async function simulateUnits(scenario: Scenario): Promise<World> {
   await node.time.pass(healedMs)
   const objection =
     (await converge(world, hosts)) ?? (await compareWithNew(world, random.pick(hosts), random))
-  if (hosts.some(isBehindStop)) findings.excused.add('behind stopped turns')
+  for (const { settings } of hosts.filter(isBehindStop)) {
+    const keeps = hasOver(settings, node.log.standing) ? ', with a value that is over' : ''
+    findings.excused.add(`behind stopped turns${keeps}`)
+  }
   if (objection !== undefined && !findings.broken.has(objection[0]))
     findings.broken.set(...objection)
   return world

@@ -6,7 +6,9 @@ import { shortestStory } from './shrink.js'
 import { simulateUnits } from './simulate-units.js'
 
 /** Each has shown a fault. They describe other histories once the generator changes. */
-const telling = [203, 221, 361, 573, 606, 697, 992, 1001, 1868, 2915, 3586, 4081]
+const telling = [
+  203, 221, 361, 573, 606, 697, 992, 1001, 1868, 2915, 3586, 4081, 4985, 6155, 8007, 8297,
+]
 
 const replay = process.env['FLEET_SEED']
 const length = Number(process.env['FLEET_SEEDS'] ?? 60)

@@ -47,6 +47,7 @@ export class Witness {
   #digested = 0
   #lacksHistory = false
   #hasEverLackedHistory = false
+  #hasCrashed = false
   #hasCache = false
   #current: Settings | undefined
   #last: Settings | undefined
@@ -66,6 +67,7 @@ export class Witness {
   ended(): void {
     this.turn = this.#current = this.#warningDue = undefined
     this.#heard = 0
+    this.#hasCrashed = true
     this.#isHealthy = false
     this.#parts.findings.restarting.delete(this.#name)
   }
@@ -97,18 +99,20 @@ export class Witness {
     const isOfflineStart = this.#current === undefined && (this.#heard === 0 || this.#lacksHistory)
     if (over.length > 0) {
       const why = `takes up ${textOf(new Map(over))}`
-      if (
-        (isOfflineStart || reason === 'cut-off') &&
-        over.every((one) => this.#hasEndedUnseen(...one))
-      )
-        this.#parts.findings.excused.add('early end that wrote nothing, and no node to ask')
+      const excuse = isOfflineStart || reason === 'cut-off' ? this.#whyUnaware(over) : undefined
+      if (excuse !== undefined) this.#parts.findings.excused.add(excuse)
       else if (isOfflineStart) this.#warningDue = why
       else this.#fail('nothing comes back', why)
     }
     // The service of an agent outlives it, and has those files anyway.
     const isAgentsFile = this.#parts.scenario.kind === 'agent' && has(this.#last, 'harmful')
+    const well = this.#ranWell
     const hasBetter =
-      this.#ranWell !== undefined && this.#overIn(this.#ranWell, Infinity).length === 0
+      well !== undefined &&
+      this.#parts.node.log.changes.every(
+        (one) =>
+          !one.over || [...one.writes].every(([path, value]) => value !== (well.get(path) ?? null)),
+      )
     if (
       this.#current === undefined &&
       this.#heard === 0 &&
@@ -125,10 +129,10 @@ export class Witness {
 
   interrupted(): void {
     const { findings, scenario } = this.#parts
-    // Without the history it reports a plain refusal, and the queues have no place for such a unit.
-    if (this.#hasEverLackedHistory && this.turn?.state === 'free')
-      findings.excused.add('no turn after a refusal without history')
-    else if (this.#isHealthy) findings.restarting.add(this.#name)
+    const excuse = this.#whyNoTurn()
+    if (excuse !== undefined) findings.excused.add(excuse)
+    // After a crash the nodes do not count it as healthy yet, and give it a rollback at once.
+    else if (this.#isHealthy && !this.#hasCrashed) findings.restarting.add(this.#name)
     if (
       scenario.takesTurns &&
       !findings.hasLostReports &&
@@ -165,6 +169,24 @@ export class Witness {
     this.#parts.findings.restarting.delete(this.#name)
   }
 
+  #whyNoTurn(): string | undefined {
+    if (this.turn?.state !== 'free') return undefined
+    // It then reports a plain refusal, and the queues have no place for such a unit.
+    if (this.#hasEverLackedHistory) return 'no turn after a refusal without history'
+    const hasEnded = [...(this.#current ?? [])].some((one) => this.#hasEndedUnseen(...one, 0))
+    return hasEnded ? 'no turn for the end of a stand-in' : undefined
+  }
+
+  /** Returns why a unit that can ask no node does not know that these values are over. */
+  #whyUnaware(over: readonly (readonly [string, string])[]): string | undefined {
+    const nowMs = this.#parts.node.time.wallMs()
+    if (over.every((one) => this.#hasEndedUnseen(...one, nowMs)))
+      return 'unaware of an early end that wrote nothing'
+    return this.#hasEverLackedHistory
+      ? 'unaware of what was undone while look-ups failed'
+      : undefined
+  }
+
   #whyNoWayBack(settings: Settings): string | undefined {
     const { changes } = this.#parts.node.log
     const restored = [...settings].filter(([path, value]) =>
@@ -172,18 +194,19 @@ export class Witness {
         .slice(changes.findIndex(({ writes }) => writes.get(path) === value) + 1)
         .some(({ writes, over }) => over !== undefined && writes.has(path)),
     )
-    if (has(new Map(restored), 'cutting')) return 'cut off by a rollback or an end'
+    const isLastOver = this.#last !== undefined && this.#overIn(this.#last, this.#heard).length > 0
+    if (isLastOver || has(new Map(restored), 'cutting')) return 'cut off by a rollback or an end'
     if (this.#ranWell === undefined) return 'cut off before any values ran well'
     return has(this.#last, 'harmful') ? 'cut off while it was failing' : undefined
   }
 
-  #hasEndedUnseen(path: string, value: string): boolean {
-    const { log, time } = this.#parts.node
+  #hasEndedUnseen(path: string, value: string, plannedAfterMs: number): boolean {
+    const { log } = this.#parts.node
     return log.changes.some(
       ({ writes, over, endsAt = 0 }) =>
         writes.get(path) === value &&
         over?.paths.includes(path) === false &&
-        time.wallMs() < endsAt,
+        plannedAfterMs < endsAt,
     )
   }
 
