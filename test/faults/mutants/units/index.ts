@@ -1,0 +1,73 @@
+/** Faults that readers have had, planted in the unit. */
+import type { Property } from '../../simulation/units/witness.js'
+import type { Mutant } from '../mutant.js'
+
+interface UnitMutant extends Mutant {
+  /** The property that the simulator must find broken. */
+  readonly source: Property
+  /** The history that is tried first. An outdated one only costs a search. */
+  readonly seed: number
+}
+
+export const unitMutants: readonly UnitMutant[] = [
+  {
+    name: 'stuck-after-rollback',
+    breaks:
+      'When a rollback restores a refused value, the unit keeps its own and takes no later change.',
+    source: 'nothing comes back',
+    seed: 7,
+    file: 'src/unit/decision/choose.ts',
+    find: 'const found = yield* acceptable(situation, newest, isAdded)',
+    replace: `const isRolledBack = missed.undoing.some(({ kind }) => kind === 'rollback')
+      if (isRolledBack && (yield* checkOf(situation)(snapshot))) return { target: situation.record.running }
+      const found = yield* acceptable(situation, newest, isAdded)`,
+  },
+  {
+    name: 'emergency-behind-stop',
+    breaks: 'An emergency or a choice on other paths waits behind stopped turns.',
+    source: 'a stop holds only its change',
+    seed: 253,
+    file: 'src/unit/decision/pace.ts',
+    find: "kind !== 'change'",
+    replace: "kind !== 'change' && kind !== 'urgent'",
+  },
+  {
+    name: 'stand-in-outlasts-end',
+    breaks: 'A temporary value stays after its end, in place of a change that is held back.',
+    source: 'nothing comes back',
+    seed: 13,
+    file: 'src/unit/decision/hold-back.ts',
+    find: ' || hasEnded(earlier, search.nowMs)',
+    replace: '',
+  },
+  {
+    name: 'rollback-only-from-events',
+    breaks:
+      'After a listing, a rollback looks like any change, so the unit may go back to what it has undone.',
+    source: 'nothing comes back',
+    seed: 348,
+    file: 'src/unit/inquiry.ts',
+    find: '? known : found',
+    replace:
+      "? known : found.map((one) => (one.kind === 'rollback' ? { ...one, kind: 'change' } : one))",
+  },
+  {
+    name: 'state-before-catch-up',
+    breaks: 'A unit that catches up runs a change whose rollback is next in its watch.',
+    source: 'nothing comes back',
+    seed: 77,
+    file: 'src/unit/mirror.ts',
+    find: 'event.isSettled ? this.#settled() : undefined',
+    replace: 'this.#settled()',
+  },
+  {
+    name: 'cache-keeps-crashing-values',
+    breaks:
+      'While the cluster is down, a program starts with the values that have just crashed it.',
+    source: 'never down',
+    seed: 88,
+    file: 'src/unit/decision/record.ts',
+    find: '(ranWell && !isOver)',
+    replace: '!isOver',
+  },
+]
