@@ -74,7 +74,14 @@ export function* queueOf(
   const passing = new Map<Lacked, Queue>()
   for (const one of offered) {
     const explained = harmedByOthers(one, stops)
-    const others = yield* filterInSteps(units, (unit) => !explained.has(queueKeyOf(unit)))
+    const others: KnownUnit[] = []
+    yield* eachInSteps(units, (unit) => {
+      if (unit.problem !== undefined && !isDown(unit) && offers(unit, one)) {
+        // It serves, and what it has refused is another change, so it needs a place here.
+        const { problem: _problem, trouble: _trouble, ...serving } = unit
+        others.push(serving)
+      } else if (!explained.has(queueKeyOf(unit))) others.push(unit)
+    })
     passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
   }
   return { ...queue, passing }
