@@ -48,6 +48,7 @@ export class Witness {
   #lacksHistory = false
   #hasEverLackedHistory = false
   #hasCrashed = false
+  #isLeftWithRejected = false
   #hasCache = false
   #current: Settings | undefined
   #last: Settings | undefined
@@ -86,12 +87,18 @@ export class Witness {
   }
 
   failedToStart(): void {
-    if (this.#hasCache && this.#ranWell) this.#fail('never down', 'does not start from its cache')
+    // The files of a rollback stay whatever the reload does, and only the history has better ones.
+    if (this.#isLeftWithRejected && (this.#lacksHistory || this.#heard === 0))
+      this.#parts.findings.excused.add('rejected rollback, and no history')
+    else if (this.#hasCache && this.#ranWell)
+      this.#fail('never down', 'does not start from its cache')
   }
 
   given(settings: Settings, reason: Step['reason']): void {
     if (settings.size === 0 || refuses(settings) !== null)
       this.#fail('never down', `gets what its check refuses: ${textOf(settings)}`)
+    this.#isLeftWithRejected =
+      has(settings, 'rejected') && this.#overIn(this.#ranWell ?? settings, Infinity).length > 0
     const known = this.#lacksHistory ? this.#digested : Math.max(this.#heard, this.#digested)
     const over = this.#overIn(settings, known).filter(
       ([path, value]) => this.#current?.get(path) !== value,
