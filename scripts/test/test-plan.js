@@ -53,7 +53,7 @@ const rows = [
   { folders: ['cli'], parts: 2, cores: 0.7 },
   { folders: ['node'], parts: 2, cores: 0.5 },
   { folders: ['system/process'], parts: 6, cores: 0.6, fileSeconds: 14 },
-  { folders: ['client', 'daemons', 'provisioning', 'formats'], cores: 0.5 },
+  { folders: ['client', 'unit', 'library', 'daemons', 'provisioning', 'formats'], cores: 0.5 },
   { folders: ['server', 'wire', 'base'], cores: 0.6 },
   { folders: ['storage'], cores: 0.6 },
   { folders: ['system/cluster'], cores: 0.6 },

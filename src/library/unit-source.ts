@@ -60,7 +60,7 @@ export class UnitSource {
     const { supervised } = role
     this.#parts = parts
     this.#opened = parts.dial((why) => {
-      const message = `${why}. The service reads only what everybody may read, and cannot report.`
+      const message = `${why.replace(/\.$/, '')}. The service reads only what everybody may read, and cannot report.`
       this.#keyRefused(new CountersignError('TOKEN_REFUSED', message))
     })
     const { client } = this.#opened

@@ -34,7 +34,7 @@ export const retryMs = { min: 10_000, standIn: 30_000, max: 600_000 }
 export const listAgainMs = { minMs: 500, maxMs: 4_000 }
 /** The deliveries that one report offers to take past a stop. A label has room for no more. */
 export const passingMax = 6
-/** The refusals that a record keeps. A search that needs more begins anew. It must be a whole number of attempts. */
+/** The refusals that a record keeps. A search that needs more starts over. It must be a whole number of attempts. */
 export const refusalsKeptMax = 8 * refusalsMax
 export const leaveMsMax = 1_000
 /** When a change is tried once more, if going back from it has restored the connection and it is still active. */

@@ -6,6 +6,9 @@ import { isSame, type VersionedValue } from './decision/values.js'
 import type { ClaimedWrite, Ledger } from './ledger.js'
 import { missedWritesMax } from './limits.js'
 
+/** Finding the deletion before a write takes a call. In a larger change, only a path that is missed gets one. */
+const searchedWritesMax = 32
+
 /** Reports whether a path had the unit's own value after this write. The same content may have been written again later. */
 export function isOwnWrite(
   { values }: Selection,
@@ -21,6 +24,7 @@ export class PastWrites {
   readonly #ledger: Ledger
   readonly #writes = new Map<string, PastWrite>()
   readonly #read = new Set<string>()
+  readonly #missed = new Set<string>()
   readonly #histories = new Map<string, readonly ClaimedWrite[]>()
   #recentPaths: readonly string[] | undefined
 
@@ -56,6 +60,7 @@ export class PastWrites {
   }
 
   async originOf(path: string, value: VersionedValue | undefined): Promise<Found> {
+    if (value === undefined) this.#missed.add(path)
     const write = await this.#writeOf(path, value)
     return typeof write === 'string' ? write : this.#throughRollbacks(write)
   }
@@ -118,7 +123,8 @@ export class PastWrites {
   }
 
   /** A signed base does not name a deletion, which may be held back or have ended too. */
-  async #deletionBefore({ path, revision }: PastWrite): Promise<Found> {
+  async #deletionBefore({ path, revision, group }: PastWrite): Promise<Found> {
+    if (group.length > searchedWritesMax && !this.#missed.has(path)) return 'unset'
     const [claimed] = await this.#history(path, revision, 1)
     if (claimed === undefined || claimed.revision >= revision) return 'unset'
     const write = await this.#writeIn(claimed.changeId, path, claimed.revision)

@@ -63,19 +63,23 @@ export function stateOf(position: Position, restarts: boolean): UnitState {
       .filter(({ fault }) => isTried === (fault.tried !== undefined))
       .map(({ deliveredAt }) => deliveredAt)
   const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
-  // A refusal may last for long, and must not hide the harm of a later change.
-  // Nor must a change that is left out hide a failure, because the nodes take a unit that refuses for a healthy one.
-  const harm = failure?.kind === 'failing' ? choice.obstacle : harmIn(choice)
-  const isWorse = harm !== undefined && (problem?.revision ?? 0) >= (failure?.revision ?? 0)
   return {
     revision,
-    problem: isWorse ? (problem ?? failure) : (failure ?? problem),
+    problem: problem && failure ? worseOf(choice, problem, failure) : (problem ?? failure),
     isWaiting: revision === 0 && isUnset(target?.values ?? []),
     heldBack: deliveriesOf(false),
     skipped: deliveriesOf(true),
     ahead,
     isRestartDue: restarts && revision > 0 && revision < (target?.upTo ?? 0),
   }
+}
+
+/** A report has one problem. A refusal may last for long, and must not hide that the program is down. */
+function worseOf(choice: Choice, refusal: Problem, failure: DatedProblem): DatedProblem {
+  if (harmIn(choice) === undefined || refusal.revision < failure.revision) return failure
+  if (choice.obstacle !== undefined || failure.kind !== 'failing') return refusal
+  // The values that it gave up may have ended the program, so their turns must stay stopped.
+  return { ...failure, revision: refusal.revision }
 }
 
 interface Notice {

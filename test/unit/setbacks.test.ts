@@ -112,3 +112,25 @@ await t.test(
     t.same([shop.valueAt('/a'), shop.unit.record.good?.values.get('/a')?.value], ['new', 'old'])
   },
 )
+
+await t.test(
+  'a program that is down after a rejection is reported with the rejected change',
+  async (t) => {
+    const shop = await listingUnit()
+    await shop.list(20, { '/a': 'rejected' })
+    shop.unit.runsWith(10, { kind: 'failing', revision: 10, why: 'it is down' })
+    await shop.clock.pass(0)
+    t.same(shop.said(), [10, 'failing', 20])
+  },
+)
+
+await t.test('each change that is held back has its own reason', async (t) => {
+  const shop = await listingUnit()
+  shop.world.check = (values) => {
+    const [path] = values.plain().find(([, value]) => value === 'bad') ?? []
+    return Promise.resolve(path === undefined ? null : refusalBy(new Error(path), values, '/'))
+  }
+  await shop.list(20, { '/a': 'bad' })
+  await shop.list(30, { '/b': 'bad' })
+  t.same(shop.unit.problem, { kind: 'refused', revision: 30, why: '/b' })
+})

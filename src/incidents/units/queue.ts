@@ -235,16 +235,18 @@ export function turnAt({ places, busy, passing }: Queue, key: string, waitedMs: 
   }
   const others = busy.size - (busy.has(key) ? 1 : 0)
   const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)
+  const { problem, isSettling = false, follows } = place.unit
+  // A unit that has crashed with a change does not know that at its next start.
+  const mayHaveCrashed =
+    isSettling && place.lacks.some(({ reach }) => reach.change.rolledBackAt !== undefined)
   const mayGo =
     !place.isHeld &&
     place.lacks.every(
-      ({ budget, isOnTrial }) => ahead < budget && (!isOnTrial || waitedMs >= trialMsMax),
+      ({ budget, isOnTrial }) =>
+        ahead < budget && (!isOnTrial || mayHaveCrashed || waitedMs >= trialMsMax),
     )
-  // A unit that has crashed with a change does not know that at its next start.
-  const { problem, isSettling = false } = place.unit
-  const isUrgent =
-    problem?.kind === 'failing' ||
-    (isSettling && place.lacks.some(({ reach }) => reach.change.rolledBackAt !== undefined))
+  // Only the failure of its own last run shows that. A deployment also starts units soon after another has failed.
+  const isUrgent = problem?.kind === 'failing' || (mayHaveCrashed && follows !== undefined)
   return mayGo || isUrgent
     ? { state: 'go', askAgainMs: 0 }
     : { state: 'wait', askAgainMs: Math.max(200, paceMs) }

@@ -97,6 +97,12 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
           next(batch)
           return
         }
+        // So does a restriction of the whole prefix, with the error that a new watch would get.
+        const [hidden] = rootOf(request.prefix).filter((path) => !sees(path))
+        if (hidden !== undefined) {
+          ended(permissions().denied(hidden, { path: hidden }))
+          return
+        }
         const written = batch.written.filter(({ path }) => sees(path)).map(entry)
         // Pass on the same object if possible, because a shared batch is encoded once for all watchers.
         if (batch.written.every((write, at) => write === written[at])) next(batch)

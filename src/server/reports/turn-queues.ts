@@ -87,8 +87,14 @@ export class TurnQueues {
       (one) => one.presence === 'reporting' && one.reads.join() === reads.join(),
     )
     const own = named.find(({ signer, person }) => signer === person || signer === question.relay)
+    const isUnannounced = own?.problem?.kind === 'failing' && turnOf(own)?.state !== 'waiting'
     // Until its latest report arrives, a unit has no place, or the one that it has just used.
-    if (own === undefined || own.revision < running || own.problem?.kind === 'silent') {
+    if (
+      own === undefined ||
+      own.revision < running ||
+      own.problem?.kind === 'silent' ||
+      isUnannounced
+    ) {
       return waitedMs < announcedMs ? soon : { state: 'unknown', askAgainMs: 1000 }
     }
     const isAlone = listed.byService.get(serviceOf(own))?.length === 1

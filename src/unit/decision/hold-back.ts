@@ -76,13 +76,18 @@ function selectionAfter({ newest, record }: Search, attempt: Attempt): Selection
 function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
   let attempt = all
   for (const one of all.held.length > 1 ? all.held : []) {
-    const others = attempt.held.filter((other) => other !== one)
+    const others = attempt.held.filter(({ write }) => write !== one.write)
     const fewer = yield* without(search, others)
     if (isSecondGuess(search, attempt, fewer)) continue
-    if ((yield* search.check(fewer.values)) === null) attempt = fewer
+    const fault = yield* search.check(fewer.values)
+    // The first fault may have been that of another change.
+    attempt =
+      fault === null
+        ? fewer
+        : { ...attempt, held: attempt.held.with(attempt.held.indexOf(one), { ...one, fault }) }
   }
   // A change that is taken again may correct an older one.
-  return attempt === all ? attempt : yield* withoutHarmless(search, attempt)
+  return attempt.held.length === all.held.length ? attempt : yield* withoutHarmless(search, attempt)
 }
 
 /** Only the program can tell what it rejects. It gets one new change at a time, or it would have to try each combination. */

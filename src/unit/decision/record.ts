@@ -189,7 +189,7 @@ function withRefusal(record: UnitRecord, refusal: Refusal): UnitRecord {
 /** A failure for which no value was to blame lasts for one attempt. With `isRetry`, the other rejections end too. */
 export function forAttempt(record: UnitRecord, isRetry: boolean): UnitRecord {
   const blamed = record.refused.filter(({ paths }) => paths.length > 0)
-  // A search that began anew after each pause would never get further.
+  // A search that started over after each pause would never get further.
   const goesOn = blamed.length < record.refused.length && rejectionsIn(record) < refusalsKeptMax
   const refused = blamed.map((one) =>
     isRetry && !goesOn && one.kind === 'refused' ? { ...one, retryAt: 0 } : one,

@@ -173,6 +173,20 @@ await t.test('an open watch ends with its key, and shows nothing more before', a
   await again.return?.()
 })
 
+await t.test('an open watch ends when its prefix has become restricted', async (t) => {
+  const { harness, cluster, clientOf, readAs } = await setup(t)
+  const events = clientOf(readAs('alice')).watch({ prefix: '/prod/shop/' })
+  t.match(await events.next(), { value: { kind: 'started' } })
+  const set = { '/sys/readers/shop': { paths: ['/prod/shop/**'], people: ['bob'], groups: [] } }
+  harness.carry({ by: 'bob', set, kind: 'policy' }, ['carol', 'dan'])
+  harness.carry({ by: 'bob', set: { '/prod/shop/a': 'after it' } }, ['carol', 'dan'])
+  cluster.deliver()
+  const readAll = async (): Promise<void> => {
+    for await (const { kind } of events) t.equal(kind, 'progress')
+  }
+  await t.rejects(readAll(), { code: 'NOT_A_READER' })
+})
+
 await t.test('an open stream over HTTP ends in the same way', async (t) => {
   const { change, http, readAs } = await setup(t)
   const url = await http.listen({ host: '127.0.0.1', port: 0 })

@@ -199,6 +199,26 @@ await t.test('an end is not on trial as a rollback is, but harm stops it', async
   )
 })
 
+await t.test('units that were deployed after a failure take a rollback in turns', async (t) => {
+  const units = [0, 1, 2].map((at) =>
+    unit(`shop-${at}`, { ...kinds(10, 20)['waits'], isSettling: true }),
+  )
+  const turns = await Promise.all(units.map((one) => ask([undone], units, { unit: one.unit })))
+  t.same(
+    turns.map(({ state }) => state),
+    ['go', 'wait', 'wait'],
+  )
+})
+
+await t.test(
+  'a unit that has failed past a stop is not freed before its next report',
+  async (t) => {
+    const past = { ...trouble('failing', 30, 0), revision: 5, ...inTurn('taking', 30) }
+    const units = [unit('shop-0', past), unit('shop-1', kinds(5, 10)['harmed'])]
+    t.match(await ask([change], units, {}), { state: 'wait' })
+  },
+)
+
 await t.test('a unit that has given one change up takes turns with the next', async (t) => {
   const labels = [{ name: 'countersign/skipped', value: '10' }]
   const refusing = { ...trouble('refused', 10, 0), revision: 5, labels }
