@@ -55,6 +55,7 @@ export class FileInstaller implements Installer, Program {
   #secrets: readonly string[] = []
   /** The first failure, with which a single run ends. */
   #failure: CountersignError | undefined
+  #drifting: Promise<void> | undefined
   #recovered: Promise<void> | undefined
   #isMemoryFailing = false
   /** Aborted to call off the next attempt at a reload, or at writing the memory. */
@@ -121,7 +122,10 @@ export class FileInstaller implements Installer, Program {
     const { target, obstacle } = await this.#unit.start(this, { isCutOff: !isReached && !isOnce })
     await this.#recover()
     const hasFiles = target !== undefined || (await restoreMissing(memory, plan).catch(() => false))
-    if (!isOnce) return void this.#drift.run()
+    if (!isOnce) {
+      this.#drifting = this.#drift.run()
+      return
+    }
     const { error, tried } = obstacle?.fault ?? {}
     // A run before the start of the service must not keep it from starting with its last good files.
     const isRefusal = tried !== undefined || error?.code === 'VALUES_REFUSED'
@@ -146,7 +150,7 @@ export class FileInstaller implements Installer, Program {
     this.#drift.stop()
     this.#proof.stop()
     this.#watch.interrupt()
-    await this.#keep()
+    await Promise.all([this.#drifting, this.#keep()])
     // A single run that has only held a change back must leave, or later stages would wait for it.
     const hasFailed = this.#options.isOnce && this.#failure !== undefined
     const hasLeft = !hasFailed || (this.#unit.problem ?? this.#unloaded) === undefined
