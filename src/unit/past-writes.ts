@@ -106,7 +106,11 @@ export class PastWrites {
     let earlier: Found = write
     let ended: PastWrite | undefined
     // It also passes over the changes beneath it that were extended, or whose time is over.
-    for (let left = limits.temporaryDepthMax; left > 0 && typeof earlier === 'object'; left--) {
+    for (
+      let left: number = limits.temporaryDepthMax;
+      left > 0 && typeof earlier === 'object';
+      left--
+    ) {
       earlier = await this.before(earlier)
       if (
         earlier !== 'unknown' &&

@@ -38,13 +38,16 @@ export function isWaiting({ choice: { target, obstacle }, snapshot, running }: P
 const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
   held && { revision: held.deliveredAt, fault: held.fault }
 
+const blamedIn = (target: Choice['target']): readonly HeldChange[] =>
+  (target?.held ?? []).filter(({ fault }) => fault.isPutOff !== true)
+
 /** Returns what other units should not try, or cannot take either. A change that a check holds back harms nobody. */
 export const harmIn = ({ obstacle, target }: Choice): Obstacle | undefined =>
-  obstacle ?? obstacleOf(target?.held.findLast(({ fault }) => fault.tried !== undefined))
+  obstacle ?? obstacleOf(blamedIn(target).findLast(({ fault }) => fault.tried !== undefined))
 
 export function problemOf(position: Position): Problem | undefined {
   const { choice, snapshot, running } = position
-  const found = harmIn(choice) ?? obstacleOf(choice.target?.held.at(-1))
+  const found = harmIn(choice) ?? obstacleOf(blamedIn(choice.target).at(-1))
   if (found === undefined || isWaiting(position)) return undefined
   const { revision, fault } = found
   const isLeftOver = snapshot !== undefined && isUnset(snapshot) && !isUnset(running?.values ?? [])
@@ -60,7 +63,7 @@ export function stateOf(position: Position, restarts: boolean): UnitState {
   const held = revision === 0 ? [] : (target?.held ?? [])
   const deliveriesOf = (isTried: boolean): readonly number[] =>
     held
-      .filter(({ fault }) => isTried === (fault.tried !== undefined))
+      .filter(({ fault }) => isTried === (fault.tried !== undefined || fault.isPutOff === true))
       .map(({ deliveredAt }) => deliveredAt)
   const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
   return {
@@ -93,7 +96,7 @@ export function noticesOf(
   { target, obstacle, warning }: Choice,
   waits: boolean,
 ): readonly Notice[] {
-  const notices = (target?.held ?? []).map((held): Notice => ({
+  const notices = blamedIn(target).map((held): Notice => ({
     key: held.changeId,
     isTried: held.fault.tried !== undefined,
     tell: (program) => program.problem(heldError(held)),

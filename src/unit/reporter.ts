@@ -278,12 +278,13 @@ export class Reporter {
     const skipped = [...unverified, ...(this.#state.skipped ?? [])]
     const own = this.#dated(this.#state.problem)
     const unwell = this.#dated(this.#unwell)
-    // A change that is left out may stay so for long, and must not hide the harm of a later one.
-    const isLeftOut =
-      own !== undefined &&
-      own.kind !== 'failing' &&
-      (heldBack.includes(own.revision) || own.revision < (unwell?.revision ?? 0))
-    const problem = isLeftOut ? (unwell ?? own) : (own ?? unwell)
+    // A change that is left out may stay so for long, and must not hide that the service is down.
+    // Unless it is only held back, the failure names it, which keeps its turns stopped.
+    const isHeldBack = own?.kind === 'refused' && heldBack.includes(own.revision)
+    const problem =
+      own === undefined || unwell === undefined || own.kind === 'failing'
+        ? (own ?? unwell)
+        : { ...unwell, revision: Math.max(unwell.revision, isHeldBack ? 0 : own.revision) }
     const state: UnitReport = {
       unit: reader.unit,
       reads,

@@ -65,7 +65,7 @@ export class Unit {
   #snapshot: Snapshot | undefined
   #record: UnitRecord
   #isCutOff = false
-  /** True from a rejection or a cut-off until the unit has found other values. */
+  /** True from a rejection, a retry or a cut-off until the unit has found other values. */
   #isSearching = false
   /** This unit's share of a random delay. */
   #share: number
@@ -207,6 +207,8 @@ export class Unit {
     const isSame = last !== undefined && last.snapshot === this.#snapshot
     if (isSame && !(mayRetry && this.#retries.take(nowMs))) return last
     if (!isSame) this.#retries.restart(nowMs)
+    // What has come meanwhile needs a turn of its own.
+    if (!isSame && this.#snapshot !== undefined) this.#isSearching = false
     const isRetry = last === undefined || (isSame && this.#finished === this.#snapshot)
     // It is stored with the outcome, so that a crash in between forgets no rejection.
     this.#record = forAttempt(this.#record, isRetry && !isBlind)
@@ -253,6 +255,7 @@ export class Unit {
     const { random = Math.random } = this.#options
     const { reason, fallback } = action
     const { values } = action.target
+    this.#isSearching = situation.hasGivenUp
     const outcome = await program.apply({
       values,
       reason,

@@ -39,11 +39,11 @@ for (const ticks of [1, 4])
         trust: { genesis: encodeCanonical(json(harness.genesis)) },
         prefix: '/prod/shop/',
         startWithinMs: 60_000,
-        validate: (candidate) => seen.add([...candidate.list()].join()),
+        validate: (candidate) => seen.add(JSON.stringify(candidate.tree())),
       })
       t.teardown(() => config.close())
       config.on('stale', () => undefined)
       if (!config.status.isFresh) await new Promise((resolve) => config.on('fresh', resolve))
-      t.strictSame([...seen], ['port,80'])
+      t.strictSame([...seen], ['{"port":80}'])
     },
   )

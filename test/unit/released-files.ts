@@ -64,12 +64,10 @@ export const execWords = (options: readonly string[], exit = 0): string[] => [
     ' ',
   ),
   ...options,
-  ...[
-    '--',
-    'sh',
-    '-c',
-    `echo "pool=$pool size=$size token=$token$LD_BIND_NOW" > shop.conf; exit ${exit}`,
-  ],
+  '--',
+  'sh',
+  '-c',
+  `echo "pool=$pool size=$size token=$token$LD_BIND_NOW" > shop.conf; exit ${exit}`,
 ]
 
 type Pairs = readonly (readonly [string, string])[]

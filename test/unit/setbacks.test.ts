@@ -134,3 +134,15 @@ await t.test('each change that is held back has its own reason', async (t) => {
   await shop.list(30, { '/b': 'bad' })
   t.same(shop.unit.problem, { kind: 'refused', revision: 30, why: '/b' })
 })
+
+await t.test('one rejected change among many is found by one attempt for each', async (t) => {
+  const shop = await listingUnit()
+  shop.write(20, { '/a': 'rejected' })
+  const later = [30, 40, 50, 60, 70, 80]
+  for (const revision of later.slice(0, -1)) shop.write(revision, { [`/n${revision}`]: 'new' })
+  await shop.list(80, { '/n80': 'new' })
+  t.same(new Set(later.map((revision) => shop.valueAt(`/n${revision}`))), new Set(['new']))
+  t.equal(shop.used.filter((value) => value === 'rejected').length, 7)
+  const blamed = shop.reports.flatMap(({ problem }) => problem?.revision ?? [])
+  t.same(new Set(blamed), new Set([20]), 'and no other is blamed meanwhile')
+})

@@ -218,6 +218,16 @@ await t.test('a rollback ends the trials of its own paths only', async (t) => {
   t.same([shop.valueAt('/a'), shop.valueAt('/b')], ['good', undefined])
 })
 
+await t.test('a unit that has gone back still reports that it is down', async (t) => {
+  const shop = testUnit(good, { everyMs: 2_000 })
+  await shop.start()
+  await shop.change(3, '/a', 'cut')
+  await shop.clock.pass(2 * afterMs)
+  shop.world.health = () => Promise.reject(new Error('down'))
+  await shop.clock.pass(4_000)
+  t.same(shop.said(), [2, 'failing', 3])
+})
+
 await t.test('a later change passes one that has cut the unit off', async (t) => {
   const shop = testUnit(good)
   await shop.start()

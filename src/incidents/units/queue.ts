@@ -76,11 +76,12 @@ export function* queueOf(
     const explained = harmedByOthers(one, stops)
     const others: KnownUnit[] = []
     yield* eachInSteps(units, (unit) => {
-      if (unit.problem !== undefined && !isDown(unit) && offers(unit, one)) {
-        // It serves, and what it has refused is another change, so it needs a place here.
-        const { problem: _problem, trouble: _trouble, ...serving } = unit
-        others.push(serving)
-      } else if (!explained.has(queueKeyOf(unit))) others.push(unit)
+      const isExplained = explained.has(queueKeyOf(unit))
+      if (offers(unit, one) && (isExplained || !isDown(unit))) {
+        // Any problem of it is with another change, so it needs a place here.
+        const { problem: _problem, trouble: _trouble, ...waiting } = unit
+        others.push(waiting)
+      } else if (!isExplained) others.push(unit)
     })
     passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
   }

@@ -10,7 +10,7 @@ import { ask, hasEnded, type Asking, type PastWrite } from './questions.js'
 import type { Choice, Fault, Selection, Situation } from './types.js'
 import { isSame, isUnset, type Values } from './values.js'
 
-interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs'> {
+interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs' | 'hasGivenUp'> {
   readonly newest: Selection
   readonly check: Check
   /** True if the cluster has only added to the running values. A vague fault then lies in what it has added. */
@@ -78,8 +78,10 @@ function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
   for (const one of all.held.length > 1 ? all.held : []) {
     const others = attempt.held.filter(({ write }) => write !== one.write)
     const fewer = yield* without(search, others)
-    if (isSecondGuess(search, attempt, fewer)) continue
-    const fault = yield* search.check(fewer.values)
+    const isPutOff = search.hasGivenUp && isSecondGuess(search, attempt, fewer)
+    const fault: Fault | null = isPutOff
+      ? { ...one.fault, isPutOff }
+      : yield* search.check(fewer.values)
     // The first fault may have been that of another change.
     attempt =
       fault === null
@@ -128,8 +130,11 @@ function* newestSuspect(
 }
 
 function* blamedPaths(search: Search, fault: Fault, values: Values): Asking<readonly string[]> {
-  if (fault.tried !== undefined) return fault.paths
   const { values: running = values } = search.record.running ?? {}
+  // All that is new stays out until the cause is found, or each attempt would bring a newer change back in.
+  if (fault.tried === 'refused' && search.hasGivenUp && fault.paths.length > 0)
+    return [...new Set([...fault.paths, ...running.editsTo(values).keys()])]
+  if (fault.tried !== undefined) return fault.paths
   const isBlamed = (path: string): boolean => fault.paths.some((one) => isAtOrBelow(path, one))
   if (fault.isVague === true && search.isAdded && (yield* canRunOn(search)))
     return [...running.editsTo(values).keys()].filter(isBlamed)

@@ -1,5 +1,6 @@
 /** Says when a unit may take its target (docs/rollout-rules.md#turns). A node's answer can only delay verified values. */
 import { passingMax } from '../limits.js'
+import { acceptable } from './choose.js'
 import { checkOf } from './faults.js'
 import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
@@ -10,7 +11,7 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   const { record, health, turn, traits, nowMs } = situation
   const { running } = record
   const { answer, sinceMs = nowMs } = turn
-  const { values, upTo, held } = apply.target
+  const { values, upTo } = apply.target
   if (running === undefined) return apply
   if (values.equals(running.values)) {
     const isNews = values.revision !== running.values.revision || upTo !== running.upTo
@@ -18,6 +19,10 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   }
   const isFirstOrLast = isUnset(running.values) || (traits.mayStop && isUnset(values))
   if (isFirstOrLast || !(yield* ask('interrupts', values))) return apply
+  // A rollback can leave it with values that its program rejects. Holding those back takes nothing new, and needs no turn.
+  const own = health === 'idle' ? undefined : yield* acceptable(situation, running)
+  if (own && 'target' in own && own.target && !own.target.values.equals(running.values))
+    return { kind: 'apply', target: own.target, reason: 'change' }
   if (answer?.state === 'stopped') return yield* passStop(situation, running, apply, missed)
   // A unit that has given values up has had its turn with them, and the others wait for the outcome.
   if (health === 'idle' || situation.hasGivenUp) return apply
@@ -36,7 +41,10 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   if (!isFree && answer?.state !== 'unknown')
     return { kind: 'ask for turn', revision: values.revision, alone: [] }
   // The nodes know nothing of a stand-in that ends, which it does on all replicas at the same moment.
-  const isKnown = isFree && values.revision > running.values.revision && held.length === 0
+  const mayHaveEnded = [...running.values.editsTo(values).values()].some(
+    (held) => (held?.revision ?? 0) <= running.upTo,
+  )
+  const isKnown = isFree && (apply.target.isWhole || !mayHaveEnded)
   return (isKnown ? undefined : delayed(answer.atMs + traits.spreadMs)) ?? apply
 }
 

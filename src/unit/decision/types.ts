@@ -126,6 +126,8 @@ export interface Fault extends Blame {
   readonly doubt?: 'broken' | 'untested' | undefined
   /** Set if the fault is a refusal of the record. */
   readonly tried?: Refusal['kind']
+  /** True if the change is not known to be at fault, and only waits while the program tries another. */
+  readonly isPutOff?: boolean
 }
 
 /** A delivery that the unit cannot take, and for which it finds no earlier values. */

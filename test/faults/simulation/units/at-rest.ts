@@ -1,4 +1,4 @@
-/** Says what a replica must run once the faults have stopped. It judges a result, and knows no way to find one. */
+/** Says what a replica must run once the faults have stopped. It checks a result, and knows no way to find one. */
 import { stoppedLabel } from '../../../../src/approval/index.js'
 import { canTake, has, textOf } from './natures.js'
 import type { SimHost } from './sim-host.js'

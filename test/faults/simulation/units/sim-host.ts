@@ -138,7 +138,7 @@ export class SimHost {
       harms: (settings) => has(settings, 'harmful'),
       given: witness.given.bind(witness),
       interrupted: witness.interrupted.bind(witness),
-      judged: witness.judged.bind(witness),
+      gotVerdict: witness.gotVerdict.bind(witness),
       warned: witness.warned.bind(witness),
       loaded: (settings) => {
         this.#note(`loads ${textOf(settings)}`)

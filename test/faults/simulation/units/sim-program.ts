@@ -40,7 +40,7 @@ export interface Behaviour {
   given?(settings: Settings, reason: Step['reason']): void
   interrupted?(): void
   loaded?(settings: Settings): void
-  judged?(load: Load): void
+  gotVerdict?(load: Load): void
   warned?(text: string): void
 }
 
@@ -124,10 +124,10 @@ export class SimProgram implements Program {
   health(): Health {
     if (this.loading === undefined) return 'idle'
     const { kind } = this.#behaviour
-    const isWell = this.#problem === undefined
+    const isHealthyNow = this.#problem === undefined
     if (this.running === this.loading || (kind === 'library' && !this.#isInTurn))
-      return isWell ? 'healthy' : 'failing'
-    return this.#wasHealthy && (isWell || kind === 'exec') ? 'starting' : 'unready'
+      return isHealthyNow ? 'healthy' : 'failing'
+    return this.#wasHealthy && (isHealthyNow || kind === 'exec') ? 'starting' : 'unready'
   }
 
   delays(): { readonly delayMs: number; readonly spreadMs: number } {
@@ -168,7 +168,7 @@ export class SimProgram implements Program {
     this.running = loading
     this.#wasHealthy ||= !isDue
     if (isNew || before !== this.#problem) this.#report()
-    if (isNew) this.#behaviour.judged?.(loading)
+    if (isNew) this.#behaviour.gotVerdict?.(loading)
     if (isDue && symptom !== 'is unwell')
       this.#process.end(symptom === 'exits' ? 'leaves' : 'reports')
   }

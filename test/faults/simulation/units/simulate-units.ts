@@ -84,12 +84,13 @@ async function converge(
   hosts: readonly SimHost[],
 ): Promise<Objection | undefined> {
   const calmMs = log.standing.some(({ writes }) => has(writes, 'cutting')) ? 330_000 : 45_000
-  for (const endMs = time.nowMs + patienceMs; ; await time.pass(15_000)) {
+  for (const endMs = time.nowMs + patienceMs; ;) {
     const objection = hosts
       .map((host) => (isStranded(host, findings) ? undefined : objectionTo(host, log)))
       .find((one) => one !== undefined)
     if (objection === undefined && time.nowMs >= findings.lastLoadMs + calmMs) return undefined
     if (time.nowMs >= endMs) return objection ?? ['convergence', 'the values keep changing']
+    await time.pass(15_000)
   }
 }
 

@@ -7,7 +7,8 @@ import { simulateUnits } from './simulate-units.js'
 
 /** Each has shown a fault. They describe other histories once the generator changes. */
 const telling = [
-  203, 221, 361, 573, 606, 697, 992, 1001, 1868, 2915, 3586, 4081, 4985, 5151, 6155, 8007, 8297,
+  203, 221, 361, 573, 606, 613, 697, 992, 1001, 1868, 2915, 3586, 4081, 4985, 5151, 6155, 8007,
+  8297, 8730,
 ]
 
 const replay = process.env['FLEET_SEED']

@@ -160,7 +160,7 @@ export class Witness {
       findings.passed.add(passes)
     }
     if (!areSame(settings, this.#last)) findings.lastLoadMs = node.time.nowMs
-    if (!has(this.#last, 'cutting')) this.stranded = this.#whyNoWayBack(settings)
+    if (!has(this.#last, 'cutting')) this.stranded = this.#whyStranded(settings)
     if (!has(settings, 'cutting')) this.stranded = undefined
     findings.hasLostReports ||= has(settings, 'cutting')
     this.#current = this.#last = settings
@@ -168,7 +168,7 @@ export class Witness {
     this.turn = undefined
   }
 
-  judged({ settings, isBad }: Load): void {
+  gotVerdict({ settings, isBad }: Load): void {
     if (this.#warningDue !== undefined)
       this.#fail('nothing comes back', `${this.#warningDue} without a warning`)
     this.#isHealthy = !isBad
@@ -194,7 +194,7 @@ export class Witness {
       : undefined
   }
 
-  #whyNoWayBack(settings: Settings): string | undefined {
+  #whyStranded(settings: Settings): string | undefined {
     const { changes } = this.#parts.node.log
     const restored = [...settings].filter(([path, value]) =>
       changes
