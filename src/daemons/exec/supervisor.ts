@@ -79,7 +79,7 @@ export class Supervisor implements UnitProgram {
   #selection: { untilMs?: number; isOver?: boolean } = {}
   /** Why a program could not be started or stopped. It ends `exec`. */
   #fatal: CountersignError | undefined
-  /** The problems of the start. If it fails, its error says enough. */
+  /** The problems of the first decision, printed before the program starts. If there are no values, the error says enough. */
   #early: CountersignError[] | undefined = []
   /** It outlasts a restart, until the next program is healthy. */
   #problem: DatedProblem | undefined
@@ -109,6 +109,7 @@ export class Supervisor implements UnitProgram {
       workDone('start of a unit')
       for (const error of this.#early ?? []) problem(error)
       this.#early = undefined
+      await this.#source.unit.wake()
       if (isJob) await this.#source.close()
       for (;;) {
         const woken = new Promise<void>((resolve) => (this.#wake = resolve))
@@ -154,7 +155,8 @@ export class Supervisor implements UnitProgram {
     const { revision } = values
     const environment = isUnset(values) ? undefined : await this.#environments.of(values.plain())
     const run = this.#run
-    if ((this.#busy ?? this.#endedBy ?? this.#fatal ?? run?.ending) !== undefined) return 'later'
+    if ((this.#early ?? this.#busy ?? this.#endedBy ?? this.#fatal ?? run?.ending) !== undefined)
+      return 'later'
     if (environment === undefined) return this.#stopForGood(reason)
     if (run === undefined) {
       const mayBeStaged = reportsAs !== undefined && !isJob && this.#selection.isOver !== true
