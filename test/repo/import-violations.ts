@@ -28,6 +28,8 @@ const layers = [
   'storage',
   'formats',
   'client',
+  'unit',
+  'library',
   'node',
   'server',
   'provisioning',
@@ -46,6 +48,8 @@ const typeRules: Readonly<Record<string, string>> = {
   storage: 'raft',
   formats: 'storage',
   client: 'state-machine',
+  unit: 'state-machine',
+  library: 'state-machine',
   node: 'storage',
   web: 'server',
 }
@@ -66,6 +70,8 @@ const packageRules: Readonly<Record<string, string>> = {
   storage: 'protobufjs',
   formats: 'commander',
   client: 'commander',
+  unit: 'pino',
+  library: 'commander',
   node: 'level',
   server: 'level',
   provisioning: 'commander',
@@ -90,6 +96,7 @@ const builtinRules: Readonly<Record<string, string>> = {
   wire: 'node:fs',
   storage: 'node:net',
   formats: 'node:net',
+  unit: 'node:fs',
   web: 'node:fs',
 }
 
@@ -223,7 +230,6 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
   'src/client/gate/index.ts': 'export const used = 1\n',
-  'src/unit/index.ts': 'export const used = 1\n',
   'src/client/import/index.ts': 'export const used = 1\n',
   'src/daemons/edge/replica.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',
