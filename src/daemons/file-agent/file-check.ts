@@ -40,7 +40,7 @@ export class FileCheck {
   }
 
   async faultIn(values: Values): Promise<Fault | null> {
-    const { plan, memory } = this.#options
+    const { plan, memory, isOnce, key } = this.#options
     const faultOf = (error: CountersignError): Fault => ({
       ...blameOf(error, plan.prefix, readingOf(plan).reads),
       error,
@@ -60,7 +60,10 @@ export class FileCheck {
       this.#hasObjected = true
       return { ...faultOf(error), doubt }
     } catch (thrown) {
-      return faultOf(CountersignError.from(thrown))
+      const fault = faultOf(CountersignError.from(thrown))
+      // A single run that does not report has only its exit code to say that its identity is out of date.
+      const mustFail = fault.mayLackIdentity && isOnce && (key ?? plan.revertAfterMs) === undefined
+      return mustFail ? { ...fault, paths: [] } : fault
     }
   }
 
