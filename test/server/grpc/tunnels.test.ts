@@ -94,7 +94,12 @@ await t.test('a tunnel that ends at the wrong node is refused by the caller', as
       const onward = await openTunnel(first, {
         address: first,
         isForLog: head.join().includes('tlog'),
-      })
+      }).catch(() => undefined)
+      // A last attempt of the client can come when the node has stopped.
+      if (onward === undefined) {
+        socket.destroy()
+        return
+      }
       socket.write(headOf(tunnelOpened))
       socket.pipe(onward).pipe(socket)
     })
