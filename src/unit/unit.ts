@@ -212,7 +212,7 @@ export class Unit {
     const isRetry = last === undefined || (isSame && this.#finished === this.#snapshot)
     // It is stored with the outcome, so that a crash in between forgets no rejection.
     this.#record = forAttempt(this.#record, isRetry && !isBlind)
-    // Of the past, only a stage or the end of a temporary change can turn out otherwise.
+    // A retry reuses the fetched history, unless a look-up has failed, a stage may have begun or a stand-in may have ended.
     if (!isSame || this.#choice.standInEndsAt !== undefined || last.mayBeOutdated)
       return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
     last.forgetChecks()
