@@ -25,6 +25,7 @@ export {
   restartDueLabel,
   stoppedLabel,
   turnOf,
+  unwrittenEnd,
   unreadyLabel,
   waitingLabel,
   withGaps,

@@ -63,6 +63,9 @@ export interface ReportedTurn {
   readonly isStopped?: boolean
 }
 
+/** Stands in `alone` for the end of a temporary change whose paths were overwritten. No delivery has this revision. */
+export const unwrittenEnd = 1
+
 const turnLabel = 'countersign/turn'
 export const stoppedLabel = 'countersign/stopped'
 

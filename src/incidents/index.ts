@@ -105,6 +105,7 @@ export {
   type Queue,
   type QueuedChange,
 } from './units/queue.js'
+export { leftOutBy } from './units/left-out.js'
 export {
   declaredServiceOf,
   driftedSince,

@@ -13,6 +13,8 @@ import {
   Feed,
   forCache,
   ledgerOf,
+  replicasOf,
+  withReplicas,
   recordOf,
   Reporter,
   storedOf,
@@ -68,12 +70,13 @@ export class UnitSource {
     // Without a health check, a turn of the library would show nothing.
     const takesTurns = supervised?.takesTurns ?? options.health !== undefined
     const record = recordOf(kept ?? undefined, Date.now())
+    const ledger = trust && ledgerOf({ client, trust, reader, signal: this.#stop.signal })
     this.unit = new Unit({
       prefix,
       record: options.revertAfterMs === undefined ? withoutCutOffs(record) : record,
       keep: () => this.#writeCache(),
       reporter,
-      ledger: trust && ledgerOf({ client, trust, reader, signal: this.#stop.signal }),
+      ledger: withReplicas(ledger, replicasOf(reporter, client, ledger)),
       askTurn: takesTurns ? reporter?.turnsAt(client, supervised === undefined) : undefined,
       contact: contactOf(aside.client, options.revertAfterMs),
       restarts: supervised !== undefined,

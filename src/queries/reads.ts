@@ -41,6 +41,7 @@ import { trialSubjectOf, type TrialSubject } from './changes/trial-subject.js'
 import type { ServiceList, ServiceQuery } from './fleet/types.js'
 import { serviceDetail, serviceList, type FleetInput, type FoundService } from './fleet/view.js'
 import { listServices } from './services.js'
+import { changesDeliveredWith } from './values/catch-up.js'
 import { deliveredChange, deliveredChanges, type DeliveredChange } from './changes/deliveries.js'
 import { explainRefusal } from './changes/explain.js'
 import { firstWrites, type FirstWrites } from './changes/first-writes.js'
@@ -219,6 +220,8 @@ export interface MachineReads {
   delivered(changeId: Hex16): DeliveredChange | undefined
   /** Returns the running rollouts and the changes last activated or rolled back, in order of activation. */
   deliveries(): readonly DeliveredChange[]
+  /** Returns the changes that reached some readers with this revision, however old it is. */
+  deliveredWith(revision: Revision): readonly DeliveredChange[]
   services(): readonly ServiceRecord[]
   serviceList(input: FleetInput): Steps<ServiceList>
   serviceDetail(input: FleetInput, query: ServiceQuery): Steps<FoundService>
@@ -315,6 +318,10 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     live: () => liveChanges(current()),
     delivered: (changeId) => deliveredChange(current(), changeId),
     deliveries: () => deliveredChanges(current()),
+    deliveredWith: (revision) =>
+      changesDeliveredWith(current().state, revision).flatMap(
+        (changeId) => deliveredChange(current(), changeId) ?? [],
+      ),
     services: () => listServices(current().state),
     serviceList: (input) => serviceList(current, input),
     serviceDetail: (input, query) => serviceDetail(current, input, query),

@@ -1,4 +1,5 @@
 /** The loop of a unit: whenever something has changed, it asks for a decision, carries that out, and stores its record. */
+import { isAtOrBelow } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import { minOf } from '../base/lists.js'
 import type { Contact } from './contact.js'
@@ -7,6 +8,7 @@ import {
   afterContact,
   afterGoingBack,
   afterRejection,
+  afterRejectionElsewhere,
   afterTime,
   afterVerdict,
   covers,
@@ -30,6 +32,7 @@ import {
   type Problem,
 } from './problems.js'
 import type { Program } from './program.js'
+import type { AskReplicas } from './replicas.js'
 import type { DatedProblem, Reporter } from './reporter.js'
 import { Retries } from './retries.js'
 import { realClock, type Clock } from './time.js'
@@ -44,6 +47,8 @@ export interface UnitOptions {
   /** Without it, the unit knows no earlier values but its own. */
   readonly ledger: Ledger | undefined
   readonly askTurn: AskNode | undefined
+  /** Set if the program can reject values that have passed its check. */
+  readonly askReplicas?: AskReplicas | undefined
   readonly contact: Contact | undefined
   /** True if new values take a restart or a reload of another process. */
   readonly restarts: boolean
@@ -184,7 +189,9 @@ export class Unit {
 
   async #settle(program: Program): Promise<void> {
     for (let isFirst = true; !this.#isStopped(); isFirst = false) {
+      const last = this.#inquiry
       const inquiry = this.#inquire(program, isFirst)
+      if (inquiry.snapshot !== last?.snapshot) await this.#learnRejections(program)
       const situation = this.#situation(program)
       const decision = await inquiry.decide(situation)
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
@@ -217,6 +224,21 @@ export class Unit {
       return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
     last.forgetChecks()
     return last
+  }
+
+  /** A program that does not run cannot reject values. It would just fail to start with them. */
+  async #learnRejections(program: Program): Promise<void> {
+    const { askReplicas, prefix } = this.#options
+    const { values } = this.#snapshot ?? {}
+    const { running, verdict } = this.#record
+    if (askReplicas === undefined || values === undefined || program.health() === 'healthy') return
+    if (verdict === 'proven' && values.equals(running?.values)) return
+    for (const writes of await askReplicas('rejected')) {
+      const own = writes.filter(
+        ({ path, undoes }) => undoes === undefined && isAtOrBelow(path, prefix),
+      )
+      this.#record = afterRejectionElsewhere(this.#record, own, values)
+    }
   }
 
   #situation(program: Program): Situation {
@@ -264,6 +286,11 @@ export class Unit {
         (one) => one.kind === 'refused' && covers(one, values),
       ),
       isMakeshift: harmIn(decision) !== undefined,
+      alternative: async () => {
+        const record = afterRejection(this.#record, action, { why: '', isBlamed: true })
+        const other = await this.#inquiry?.decide({ ...situation, record, hasGivenUp: true })
+        return values.equals(other?.target?.values) ? undefined : other?.target?.values
+      },
     })
     if (typeof outcome === 'object') {
       const { error, isBlamed } = outcome
@@ -298,7 +325,7 @@ export class Unit {
 
     // No watch tells of the early end of a stand-in, so the unit keeps asking.
     const pauseMsMax = standInEndsAt === undefined ? retryMs.max : retryMs.standIn
-    if ((obstacle ?? target?.held[0]) !== undefined)
+    if ((obstacle ?? target?.held[0] ?? standInEndsAt) !== undefined)
       this.#retries.plan(this.#clock.now(), pauseMsMax)
     const untilMs = action.kind === 'wait' ? action.untilMs : undefined
     const retries = this.#record.refused.map(({ retryAt }) => retryAt)

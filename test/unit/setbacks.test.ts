@@ -1,5 +1,6 @@
 /** A unit that knows the cluster only from listings, while its disk, its check or the cluster's history fails. */
 import t from 'tap'
+import { unwrittenEnd } from '../../src/approval/index.js'
 import type { PastWrite } from '../../src/unit/decision/questions.js'
 import { refusalBy, Values, type Ledger, type VersionedValue } from '../../src/unit/index.js'
 import { lookUpMsMax, retryMs } from '../../src/unit/limits.js'
@@ -44,7 +45,10 @@ async function listingUnit(options: Partial<UnitOptions> = {}) {
   }
   await list(10, { '/a': 'old', '/b': 'old' })
   await shop.start(false)
-  return { ...shop, write, list, both: () => ['/a', '/b'].map(shop.valueAt) }
+  const endAt = (revision: number, endsAt: number): void => {
+    for (const one of writes) if (one.revision === revision) Object.assign(one, { endsAt })
+  }
+  return { ...shop, write, list, endAt, both: () => ['/a', '/b'].map(shop.valueAt) }
 }
 
 await t.test(
@@ -146,3 +150,27 @@ await t.test('one rejected change among many is found by one attempt for each', 
   const blamed = shop.reports.flatMap(({ problem }) => problem?.revision ?? [])
   t.same(new Set(blamed), new Set([20]), 'and no other is blamed meanwhile')
 })
+
+for (const how of ['on time', 'early'] as const) {
+  await t.test(
+    `a temporary value ends ${how} although a stopped change has overwritten it`,
+    async (t) => {
+      const shop = await listingUnit({
+        askTurn: ({ revision }) =>
+          Promise.resolve({
+            state: revision === 20 ? 'go' : 'stopped',
+            passes: unwrittenEnd,
+            askAgainMs: 1000,
+          }),
+      })
+      await shop.list(20, { '/a': 'temporary' })
+      shop.endAt(20, shop.clock.now() + (how === 'early' ? 3_600_000 : 60_000))
+      await shop.list(30, { '/a': 'harmful' })
+      await shop.clock.pass(59_000)
+      t.same(shop.used, ['old', 'temporary'])
+      if (how === 'early') shop.endAt(20, 0)
+      await shop.clock.pass(2 * retryMs.standIn)
+      t.same(shop.used, ['old', 'temporary', 'old'])
+    },
+  )
+}

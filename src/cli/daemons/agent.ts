@@ -78,7 +78,8 @@ export function define(command: Command, open: OpenSession): void {
       const live = async (): Promise<void> => {
         const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
         const opened = await withIdentity({ ...plan, memory }, joined)
-        await install(session, opened, { ...options, ...unit }, startWithinMs)
+        const skipsReload = !reload && planned !== undefined
+        await install(session, opened, { ...options, ...unit, skipsReload }, startWithinMs)
       }
       if (plan.trial === undefined || (options.once === true && !forTrials)) return live()
       const { programOfPlan, tryAlone, tryBeside } = await import('./trials.js')
@@ -100,7 +101,7 @@ const nodeFileOf = ({ memory }: Plan): string => `${memory}.nodes`
 async function install(
   session: Session,
   plan: Plan,
-  options: Options,
+  options: Options & { readonly skipsReload: boolean },
   startWithinMs: number,
 ): Promise<void> {
   const { output, environment } = session
@@ -128,6 +129,7 @@ async function install(
       aside,
       reader,
       isOnce,
+      skipsReload: options.skipsReload,
       startWithinMs,
       warn,
       createInstaller:

@@ -6,10 +6,12 @@ import type { CountersignClient } from '../../client/index.js'
 import { textsIn } from '../../formats/settings/deliver.js'
 import {
   contactOf,
+  replicasOf,
   retryMs,
   Unit,
   waitingText,
   withoutCutOffs,
+  withReplicas,
   type Fault,
   type Health,
   type Ledger,
@@ -34,6 +36,8 @@ import { ServiceWatch } from './service-watch.js'
 
 /** A service that is down loses nothing by a reload, and its report should soon say that it is up again. */
 const reloadAgainMs = 5_000
+/** A reload may fail once because the one before it has not finished. */
+const secondReloadMs = 1_000
 
 interface Cluster {
   /** The prefix that the agent follows. */
@@ -80,6 +84,7 @@ export class FileInstaller implements Installer, Program {
     this.#proof = new LoadProof(options, (is) => reporter?.setOnlyWritten(is))
     this.#check = new FileCheck(options)
     const record = memory.record(wallMs())
+    const askReplicas = replicasOf(reporter, client, ledger)
     const unit = (this.#unit = new Unit({
       prefix,
       record: plan.revertAfterMs === undefined ? withoutCutOffs(record) : record,
@@ -88,7 +93,9 @@ export class FileInstaller implements Installer, Program {
         return this.#keep()
       },
       reporter,
-      ledger,
+      ledger: withReplicas(ledger, askReplicas),
+      askReplicas:
+        plan.reload !== undefined || options.skipsReload === true ? askReplicas : undefined,
       // Files that nothing reloads or checks would show nothing in a turn.
       askTurn:
         !isOnce && (plan.reload ?? plan.health) ? reporter?.turnsAt(client, false) : undefined,
@@ -168,11 +175,13 @@ export class FileInstaller implements Installer, Program {
   async apply(step: Step): Promise<'taken' | Rejection> {
     await this.#endRetries()
     try {
+      const wasDown = this.#watch.isDown || this.#unloaded !== undefined
       await this.#install(step)
-      // The files of a rollback stay whatever the reload does. One failure is no reason to try still older values.
+      // The files of a rollback stay whatever the reload does, so the previous ones cannot show whether they are the cause.
       const { error, isTimeout } = this.#unloaded ?? {}
       const isRollback = isTimeout === false && step.values.equals(step.fallback)
-      if (error && isRollback && step.wasRejected) throw new Rejected(error)
+      if (error && isRollback && (step.wasRejected || (!wasDown && (await this.#rejects(step)))))
+        throw new Rejected(error)
       return 'taken'
     } catch (thrown) {
       const error = CountersignError.from(thrown)
@@ -208,6 +217,21 @@ export class FileInstaller implements Installer, Program {
 
   waiting(why: string): void {
     if (!this.#options.isOnce) this.warn(waitingText(why))
+  }
+
+  /** True if the reload fails again with these files, although the service is healthy or loads older ones. */
+  async #rejects({ values, alternative }: Step): Promise<boolean> {
+    const loads = async (some: Values): Promise<boolean> => {
+      await this.#install({ values: some, fallback: some })
+      return this.#unloaded === undefined
+    }
+    const older = await alternative()
+    if (older === undefined) return false
+    await delay(secondReloadMs)
+    if (await loads(values)) return false
+    if ((await this.#answers()) || (await loads(older))) return true
+    await loads(values)
+    return false
   }
 
   #follow(revision: number): void {

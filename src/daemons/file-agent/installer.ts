@@ -29,6 +29,8 @@ export interface InstallerOptions {
   /** Without a key the agent does not report. */
   readonly key: ReadAs<AsyncSigner> | undefined
   readonly isOnce: boolean
+  /** True if `--no-reload` has taken the reload out of the plan. */
+  readonly skipsReload?: boolean
   readonly variables: Readonly<NodeJS.ProcessEnv>
   readonly wallMs: () => number
   /** Returns the function that removes the listener. */

@@ -2,7 +2,7 @@
  * Says whose turn it is to take new values (docs/rollout-rules.md#turns). Every node derives the same order from the
  * reports, so the units need no lock, and the nodes no leader.
  */
-import { turnOf, type Revision } from '../../approval/index.js'
+import { turnOf, unwrittenEnd, type Revision } from '../../approval/index.js'
 import { eachInSteps, filterInSteps, sortInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -53,6 +53,8 @@ export interface Queue {
   readonly busy: ReadonlySet<string>
   /** The queues of the changes that stopped units offer to take alone. */
   readonly passing?: ReadonlyMap<Lacked, Queue>
+  /** The stopped unit that may next give up a temporary value whose end wrote nothing. */
+  readonly ending?: string | undefined
 }
 
 export const queueKeyOf = ({ person, unit }: Pick<KnownUnit, 'person' | 'unit'>): string =>
@@ -85,7 +87,27 @@ export function* queueOf(
     })
     passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
   }
-  return { ...queue, passing }
+  return { ...queue, passing, ending: yield* nextToEnd(units, queue) }
+}
+
+/** No report shows who has taken such an end, so it goes one by one, and stops at the first unit that it harms. */
+function* nextToEnd(
+  units: readonly KnownUnit[],
+  { places, busy }: Queue,
+): Steps<string | undefined> {
+  const [next] = yield* sortInSteps(
+    yield* filterInSteps(
+      places.values(),
+      ({ unit, isStopped }) => isStopped && turnOf(unit)?.alone?.includes(unwrittenEnd) === true,
+    ),
+    longestBehindFirst,
+  )
+  if (next === undefined || busy.size > 0) return undefined
+  const harmed = yield* filterInSteps(units, (unit) => {
+    const { state, alone } = troubleOf(unit)?.turn ?? {}
+    return state === 'taking' && alone?.includes(unwrittenEnd) === true
+  })
+  return harmed.length === 0 ? queueKeyOf(next.unit) : undefined
 }
 
 const dueOf = (unit: KnownUnit, { reach }: QueuedChange): Revision =>
@@ -218,7 +240,11 @@ function isSuperseded({ reach, harmed, undecided }: Lacked, lacks: readonly Lack
   })
 }
 
-export function turnAt({ places, busy, passing }: Queue, key: string, waitedMs: number): Turn {
+export function turnAt(
+  { places, busy, passing, ending }: Queue,
+  key: string,
+  waitedMs: number,
+): Turn {
   const place = places.get(key)
   if (place === undefined) return { state: 'free', askAgainMs: 0 }
   const paceMs = askAgainMsPerUnit * (place.isStopped ? places.size : place.ahead)
@@ -228,6 +254,7 @@ export function turnAt({ places, busy, passing }: Queue, key: string, waitedMs: 
       return queue !== undefined && turnAt(queue, key, waitedMs).state === 'go'
     }
     const passes = turnOf(place.unit)?.alone?.find((revision) => {
+      if (revision === unwrittenEnd) return key === ending && waitedMs >= announcedMs
       const its = place.lacks.filter((one) => dueOf(place.unit, one) === revision)
       return its.length > 0 && its.every(mayPass)
     })

@@ -130,7 +130,14 @@ export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
   readonly isInPlace: boolean
 }
 
-export interface Turn {
+/** The changes that the replicas of a unit leave out, and that none of them runs. A question for revision 0 gets them. */
+export interface LeftOut {
+  /** Their programs have got these, and rejected them. */
+  readonly rejected?: readonly Hex16[]
+  readonly heldBack?: readonly Hex16[]
+}
+
+export interface Turn extends LeftOut {
   /** `free`: it needs no turn. `stopped`: the values have harmed another unit. `unknown`: its reports do not arrive. */
   readonly state: 'go' | 'free' | 'wait' | 'stopped' | 'unknown'
   readonly askAgainMs: number

@@ -117,6 +117,13 @@ function collectWrites(
   return null
 }
 
+/** Returns the ids of the changes that were activated with this revision, or whose stage began with it. */
+export function changesDeliveredWith(state: State, revision: Revision): readonly string[] {
+  return [...activationsAt(state, revision), ...startsAt(state, revision)].map(
+    ({ changeId }) => changeId,
+  )
+}
+
 function activationsAt(state: State, revision: Revision): readonly Activation[] {
   const found: Activation[] = []
   for (const id of state.writeIndex.activationsFrom(activationRowId(revision, 0))) {

@@ -19,14 +19,14 @@ import { ReaderSurvey } from './reader-survey.js'
 import { ReportRelay } from './relay.js'
 import type { Sightings } from './sightings.js'
 import { standsInBy } from './stands-in.js'
-import { TurnQueues } from './turn-queues.js'
+import { TurnQueues, type DeliveryReads } from './turn-queues.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
   'deliveries' | 'doubts' | 'review' | 'signalProblems' | 'trials'
 > {
   readonly present: PresentState
-  readonly reads: SurveyReads & FirstValuesReads
+  readonly reads: SurveyReads & FirstValuesReads & DeliveryReads
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
@@ -101,7 +101,7 @@ export class NodeReports implements Fleet {
       },
     })
     const node = { signed: this.#keep.bind(this), missed: this.#missed.bind(this) }
-    const queues = new TurnQueues({ fleet: this, present, clock, turns })
+    const queues = new TurnQueues({ fleet: this, reads: options.reads, present, clock, turns })
     this.intake = new ReportIntake({
       present,
       clock,

@@ -11,19 +11,21 @@ import {
   countingReporters,
   distinctReporters,
   lastStepOf,
+  leftOutBy,
   queueKeyOf,
   queueOf,
   Reach,
   serviceOf,
   turnAt,
   type KnownUnit,
+  type LeftOut,
   type Queue,
   type QueuedChange,
   type Turn,
   type TurnQuestion,
 } from '../../incidents/index.js'
 import type { PresentState } from '../../node/ports/index.js'
-import type { DeliveredChange } from '../../queries/index.js'
+import type { DeliveredChange, MachineReads } from '../../queries/index.js'
 import { reachOf, type Fleet } from './adoptions.js'
 
 /** A list of units is used for this long, or for this many times as long as it took to make. */
@@ -33,7 +35,11 @@ const strangers = { eachMs: 30_000, countMax: 4 }
 /** A node that lacks the unit's values for longer than this sends it to another. */
 const laggingMs = 500
 
+export type DeliveryReads = Pick<MachineReads, 'deliveredWith'>
+
 interface TurnQueuesOptions {
+  /** Without it, no unit learns what its replicas leave out. */
+  readonly reads?: DeliveryReads
   readonly fleet: Pick<Fleet, 'units' | 'isComplete' | 'listensSince' | 'deliveries'>
   readonly present: Pick<PresentState, 'get' | 'revision'>
   readonly clock: { wallMs(): number }
@@ -46,6 +52,7 @@ interface Listed {
   readonly byName: ReadonlyMap<string, readonly KnownUnit[]>
   readonly byService: ReadonlyMap<string, readonly KnownUnit[]>
   readonly queues: Map<string, Promise<Queue & { readonly isOwn: boolean }>>
+  readonly leftOut: Map<string, Promise<LeftOut>>
   readonly atMs: number
   readonly tookMs: number
 }
@@ -65,6 +72,8 @@ export class TurnQueues {
   async turn(question: TurnQuestion): Promise<Turn> {
     const { fleet, present, turns } = this.#options
     const { reads, running, waitedMs } = question
+    if (question.revision === 0)
+      return { state: 'free', askAgainMs: 0, ...(await this.#leftOut(question)) }
     const revision = present.revision()
     if (revision < question.revision) {
       if (waitedMs < laggingMs) return soon
@@ -118,6 +127,30 @@ export class TurnQueues {
     return !queue.isOwn && turn.state === 'stopped' ? { ...turn, state: 'wait' } : turn
   }
 
+  async #leftOut({ person, relay, reads }: TurnQuestion): Promise<LeftOut> {
+    const { fleet, reads: past, turns } = this.#options
+    const { byService, leftOut } = await this.#list()
+    const paths = reads.join()
+    function* find(): Steps<LeftOut> {
+      const services = yield* filterInSteps(byService.values(), ([one]) => one?.person === person)
+      const replicas = yield* filterInSteps(
+        services.flat(),
+        (one) =>
+          one.presence === 'reporting' &&
+          [person, relay].includes(one.signer) &&
+          one.reads.join() === paths,
+      )
+      return yield* leftOutBy(replicas, function* (revision) {
+        const changes = yield* paced(() => past?.deliveredWith(revision) ?? [])
+        return changes.map((change) => reachOf(fleet, change))
+      })
+    }
+    const key = `${person} ${relay} ${paths}`
+    const finding = leftOut.get(key) ?? turns.run(find())
+    leftOut.set(key, finding)
+    return finding
+  }
+
   #changesAt(revision: Revision): Promise<readonly Change[]> {
     const { fleet, turns } = this.#options
     function* read(): Steps<readonly Change[]> {
@@ -149,7 +182,14 @@ export class TurnQueues {
       const byName = yield* groupInSteps(units, queueKeyOf)
       const byService = yield* groupInSteps(units, serviceOf)
       const atMs = clock.wallMs()
-      return { byName, byService, queues: new Map(), atMs, tookMs: atMs - beganMs }
+      return {
+        byName,
+        byService,
+        queues: new Map(),
+        leftOut: new Map(),
+        atMs,
+        tookMs: atMs - beganMs,
+      }
     }
     this.#listing ??= turns.run(list()).finally(() => (this.#listing = undefined))
     return (this.#listed = await this.#listing)

@@ -4,11 +4,11 @@ import { maxOf, minOf } from '../../base/lists.js'
 import { heldChangesMax } from '../limits.js'
 import { checkOf } from './faults.js'
 import { holdBack } from './hold-back.js'
-import { withWrites, type Delivery, type Missed } from './missed.js'
+import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import type { Asking } from './questions.js'
 import { selectionOf } from './record.js'
 import type { Choice, Fault, Obstacle, Selection, Situation } from './types.js'
-import { isUnset, type Values } from './values.js'
+import { isSame, isUnset, type Values } from './values.js'
 
 /**
  * Returns the first of these that the program can take:
@@ -50,17 +50,25 @@ function* advance(
   const { running } = record
   const check = checkOf(situation, true)
   if (running === undefined) return { target: undefined, obstacle: obstacleIn(snapshot, fault) }
-  let taken: Delivery['writes'] = []
   let refused: readonly (Delivery & Obstacle)[] = []
   const isDivisible = missed.isDivisible && !isUnset(running.values)
   // Without the history, a change that is held back may show only its harmless part, also through a later end.
   const held = situation.hasHistory ? [] : running.held
+  // Once a temporary value is overwritten, no watch tells of its early end.
+  const mayHaveEnded = ({ path, value, endsAt }: Delivery['writes'][number]): boolean =>
+    endsAt !== undefined && !isSame(value, snapshot.get(path))
   const lacked = missed.deliveries.filter(
-    ({ revision }) =>
+    ({ revision, writes }) =>
+      !writes.some(mayHaveEnded) &&
       !held.some(
         (one) => revision <= running.upTo || [one.revision, one.deliveredAt].includes(revision),
       ),
   )
+  // Rollbacks and ends go first, or a rejected attempt with an older delivery would bring back what is over.
+  const undoing = isDivisible ? lacked.flatMap(({ writes }) => writes.filter(isUndoing)) : []
+  const isUndone =
+    undoing.length > 0 && (yield* check(withWrites(running, missed, undoing).values)) === null
+  let taken = isUndone ? undoing : []
   for (const delivery of isDivisible ? lacked.slice(-heldChangesMax) : []) {
     const writes = [...taken, ...delivery.writes]
     const its = yield* check(withWrites(running, missed, writes).values)

@@ -5,6 +5,7 @@
 import { acceptable, choose } from './choose.js'
 import { missedBy, withWrites, type Missed } from './missed.js'
 import { goBack, withoutCluster } from './offline.js'
+import { overwrittenEnds } from './overwritten-ends.js'
 import { pace } from './pace.js'
 import type { Asking } from './questions.js'
 import { lastGood } from './record.js'
@@ -25,7 +26,13 @@ export function* decide(situation: Situation): Asking<Decision> {
 
   const reason = missed.undoing.some(({ kind }) => kind === 'rollback') ? 'rollback' : 'change'
   const apply: Apply = { kind: 'apply', target, reason, fallback, ends: missed.ends }
-  return { ...choice, over, action: yield* pace(situation, apply, missed) }
+  const { edits, nextAt = choice.standInEndsAt } = yield* overwrittenEnds(
+    situation,
+    snapshot,
+    missed,
+  )
+  const action = yield* pace(situation, apply, missed, edits)
+  return { ...choice, standInEndsAt: nextAt, over, action }
 }
 
 /** If running values were rolled back or have ended, nothing to which the unit might go back may keep them. */

@@ -1,13 +1,19 @@
 /** Says when a unit may take its target (docs/rollout-rules.md#turns). A node's answer can only delay verified values. */
+import { unwrittenEnd } from '../../approval/index.js'
 import { passingMax } from '../limits.js'
 import { acceptable } from './choose.js'
 import { checkOf } from './faults.js'
 import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
 import type { Action, Apply, Selection, Situation } from './types.js'
-import { isUnset } from './values.js'
+import { isUnset, type Edits } from './values.js'
 
-export function* pace(situation: Situation, apply: Apply, missed: Missed): Asking<Action> {
+export function* pace(
+  situation: Situation,
+  apply: Apply,
+  missed: Missed,
+  ended: Edits,
+): Asking<Action> {
   const { record, health, turn, traits, nowMs } = situation
   const { running } = record
   const { answer, sinceMs = nowMs } = turn
@@ -23,7 +29,7 @@ export function* pace(situation: Situation, apply: Apply, missed: Missed): Askin
   const own = health === 'idle' ? undefined : yield* acceptable(situation, running)
   if (own && 'target' in own && own.target && !own.target.values.equals(running.values))
     return { kind: 'apply', target: own.target, reason: 'change' }
-  if (answer?.state === 'stopped') return yield* passStop(situation, running, apply, missed)
+  if (answer?.state === 'stopped') return yield* passStop(situation, running, apply, missed, ended)
   // A unit that has given values up has had its turn with them, and the others wait for the outcome.
   if (health === 'idle' || situation.hasGivenUp) return apply
 
@@ -54,35 +60,55 @@ function* passStop(
   running: Selection,
   { target: { values }, ends = [] }: Apply,
   missed: Missed,
+  ended: Edits,
 ): Asking<Action> {
   const { health, turn } = situation
   if (health === 'starting' || health === 'unready') return { kind: 'wait' }
-  const alone: number[] = []
+  const offers = yield* offersOf(situation, running, missed, ended)
+  const passing = offers.find(({ alone }) => alone === turn.answer?.passes)
+  if (passing !== undefined)
+    return { ...passing, kind: 'apply', ends, reason: 'change', isTurn: true }
+  // The program was stopped for a delivery that is gone again.
+  if (health === 'idle') return { kind: 'apply', target: running, reason: 'start' }
+  return {
+    kind: 'ask for turn',
+    revision: values.revision,
+    alone: offers.map(({ alone }) => alone),
+  }
+}
+
+type Offer = Pick<Apply, 'target' | 'fallback'> & { readonly alone: number }
+
+function* offersOf(
+  situation: Situation,
+  running: Selection,
+  missed: Missed,
+  ended: Edits,
+): Asking<readonly Offer[]> {
+  const offers: Offer[] = []
   const written = new Set<string>()
+  const current = { ...running, values: running.values.with(ended), isWhole: false }
+  let hasEnd = false
   for (const { revision, writes } of missed.deliveries.filter(mayPass).reverse()) {
-    if (!missed.isDivisible || alone.length === passingMax) break
+    if (!missed.isDivisible || offers.length === passingMax) break
     if (writes.every(({ path }) => written.has(path))) continue
-    const target = withWrites(running, missed, writes)
+    // A temporary change ends as a whole, also if only some of its paths were overwritten.
+    const isEnd = writes.some(({ kind }) => kind === 'end')
+    const target = withWrites(isEnd ? current : running, missed, writes)
     if ((yield* checkOf(situation, true)(target.values)) !== null) continue
     for (const { path } of writes) written.add(path)
     if (target.values.equals(running.values)) continue
-    if (revision === turn.answer?.passes) {
-      const fallback = writes.every(isUndoing) ? target : undefined
-      return {
-        kind: 'apply',
-        target,
-        fallback,
-        ends,
-        reason: 'change',
-        isTurn: true,
-        alone: revision,
-      }
-    }
-    alone.unshift(revision)
+    hasEnd ||= isEnd
+    offers.unshift({
+      target,
+      fallback: writes.every(isUndoing) ? target : undefined,
+      alone: revision,
+    })
   }
-  // The program was stopped for a delivery that is gone again.
-  if (health === 'idle') return { kind: 'apply', target: running, reason: 'start' }
-  return { kind: 'ask for turn', revision: values.revision, alone }
+  if (hasEnd || current.values.equals(running.values)) return offers
+  const found = yield* acceptable(situation, current)
+  if (!('target' in found) || found.target === undefined) return offers
+  return [...offers, { target: found.target, fallback: found.target, alone: unwrittenEnd }]
 }
 
 const mayPass = ({ writes }: Delivery): boolean => writes.some(({ kind }) => kind !== 'change')

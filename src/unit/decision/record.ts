@@ -7,8 +7,9 @@ import {
   refusalsMax,
   retryRevertedMs,
 } from '../limits.js'
+import type { PastWrite } from './questions.js'
 import type { Apply, Decision, Refusal, Selection, Situation, UnitRecord } from './types.js'
-import { isUnset, Values } from './values.js'
+import { isSame, isUnset, Values } from './values.js'
 
 export const emptyRecord: UnitRecord = {
   verdict: 'none',
@@ -73,13 +74,13 @@ export function afterApply(situation: Situation, action: Apply): UnitRecord {
   const { target, reason } = action
   const { values } = target
   if (reason === 'cut-off') return afterCutOff(record, target, nowMs)
-  const isSame = values.equals(record.running?.values)
+  const isRunning = values.equals(record.running?.values)
   const untried = { running: target, verdict: 'none', healthySinceMs: undefined } as const
   if (reason === 'start')
-    return isSame ? record : { ...withoutGood(record), ...untried, isOver: false }
+    return isRunning ? record : { ...withoutGood(record), ...untried, isOver: false }
 
   const taken = { ...record, ...refusalsAfter(situation, target), running: target, isOver: false }
-  if (isSame) return record.isOver ? withoutGood(taken) : taken
+  if (isRunning) return record.isOver ? withoutGood(taken) : taken
   const good = record.isOver ? record.good : lastGood(situation)
   const ends = [...record.ends, ...(action.ends ?? [])]
   const inUse = ends.filter(({ path, revision }) =>
@@ -136,6 +137,29 @@ export function afterRejection(
   // The program may have rejected another fallback too, which only a step of its own can show.
   if (!values.equals(fallback?.values) || !isBlamed) return next
   return { ...next, running: fallback, verdict: 'none', healthySinceMs: undefined, isOver: false }
+}
+
+/** Other replicas have rejected these writes of one change. That counts as a rejection by the unit's own program. */
+export function afterRejectionElsewhere(
+  record: UnitRecord,
+  writes: readonly PastWrite[],
+  snapshot: Values,
+): UnitRecord {
+  const current = writes.filter(({ path, value }) => isSame(value, snapshot.get(path)))
+  // A change that was overwritten as a whole could still come back as a stand-in.
+  const suspects = current.length > 0 ? current : writes
+  const [first] = suspects
+  if (first === undefined) return record
+  const paths = suspects.map(({ path }) => path)
+  const values = new Values().with(new Map(suspects.map(({ path, value }) => [path, value])))
+  return withRefusal(record, {
+    kind: 'refused',
+    revision: first.deliveredAt ?? first.revision,
+    why: 'the reload of another replica failed with it',
+    paths,
+    digest: digestOf(values, paths),
+    retryAt: null,
+  })
 }
 
 /** The cause lies in what differs from the running values, unless a rollback has left the program with rejected ones. */

@@ -141,7 +141,7 @@ export interface Choice {
   /** Undefined if it has nothing that the program can take. */
   readonly target: Selection | undefined
   readonly obstacle?: Obstacle | undefined
-  /** When the first temporary value ends that stands in for a held one. */
+  /** When the first temporary value ends that stands in for one that is held back or stopped. */
   readonly standInEndsAt?: number | undefined
   /** Says that the target is over, and that there is nothing better. */
   readonly warning?: string | undefined

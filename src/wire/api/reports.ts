@@ -129,6 +129,8 @@ export const reportMethods = {
       state: word('go', 'free', 'wait', 'stopped', 'unknown'),
       askAgainMs: uint64,
       passes: optional(uint64),
+      rejected: optional(texts),
+      heldBack: optional(texts),
     }),
   ),
   adoption: unary(

@@ -1,5 +1,6 @@
 /** Whose turn it is. The change is delivered at revision 10, and its rollback at 20. */
 import t from 'tap'
+import { unwrittenEnd } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit, Turn, TurnQuestion } from '../../../src/incidents/index.js'
 import type { DeliveredChange } from '../../../src/queries/index.js'
@@ -63,6 +64,7 @@ function ask(
       listensSince: () => 0,
       deliveries: () => changes,
     },
+    reads: { deliveredWith: (revision) => [changeAt(revision)] },
     present: { get: () => undefined, revision: () => 100 },
     clock: { wallMs: () => 0 },
     turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
@@ -269,5 +271,45 @@ await t.test('a delivery that units offer to take alone has turns of its own', a
       expected,
       what,
     )
+  }
+})
+
+await t.test('an end that wrote nothing passes a stop on one unit at a time', async (t) => {
+  const labels = [{ name: 'countersign/turn', value: `waiting 10 ${unwrittenEnd}` }]
+  const passing = async (other: Partial<KnownUnit>, waitedMs = hour): Promise<string[]> => {
+    const fields = [{ labels }, { labels }, trouble('failing', 10, 0), other]
+    const units = fields.map((one, at) => unit(`shop-${at}`, one))
+    const names = ['shop-0', 'shop-1']
+    const turns = await Promise.all(
+      names.map((name) => ask([change], units, { unit: name, waitedMs })),
+    )
+    return names.filter((_name, at) => turns[at]?.passes === unwrittenEnd)
+  }
+  t.same(await passing({}), ['shop-0'])
+  t.same(await passing({}, 0), [], 'not before the others have had time to speak')
+  t.same(await passing(inTurn('taking', unwrittenEnd)), [], 'not while another takes it')
+  const failed = trouble('failing', 5, 0)
+  const turn = { state: 'taking', revision: unwrittenEnd, alone: [unwrittenEnd] } as const
+  t.same(await passing({ ...failed, trouble: { ...failed.trouble, turn } }), [], 'not after harm')
+})
+
+await t.test('a new unit learns what its replicas leave out, however old that is', async (t) => {
+  const leaving = (gap: string): Partial<KnownUnit> => ({
+    revision: 12,
+    problem: { kind: 'refused', revision: 10, since: 0 },
+    labels: [{ name: `countersign/${gap}`, value: '10' }],
+  })
+  const rejects = leaving('skipped')
+  for (const [what, fleet, expected] of [
+    ['a rejection', [rejects, {}], [[change.changeId], []]],
+    ['what a check refuses', [leaving('held-back')], [[], [change.changeId]]],
+    ['not what one of them runs', [rejects, { revision: 12 }], [[], []]],
+    ['not from another key', [{ ...rejects, person: 'liar' }], [[], []]],
+    ['not from a false relay', [{ ...rejects, signer: 'liar' }], [[], []]],
+    ['not from a reader of other paths', [{ ...rejects, reads: ['/'] }], [[], []]],
+  ] as const) {
+    const units = fleet.map((fields, at) => unit(`shop-${at}`, fields))
+    const { rejected, heldBack } = await ask([], units, { unit: 'new', running: 0, revision: 0 })
+    t.same([rejected, heldBack], expected, what)
   }
 })
