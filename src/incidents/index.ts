@@ -83,16 +83,8 @@ export {
   type ClockSample,
   type OwnClocks,
 } from './clocks.js'
-export {
-  failsAlike,
-  firstHarmOf,
-  hasRunWell,
-  isControl,
-  isFailing,
-  isIsolatedLoss,
-  isLost,
-  recoveredWithinMs,
-} from './units/accidents.js'
+export { firstHarmOf, isFailing, isLost, recoveredWithinMs } from './units/accidents.js'
+export { findingOf, type Finding } from './units/evidence.js'
 export { namesForServices } from './units/coverage.js'
 export { curedAfterMs, isCure, isCured } from './units/cure.js'
 export { findOutsideCauses, reportedServiceOf, type OutsideCause } from './units/outside-causes.js'

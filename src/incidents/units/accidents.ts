@@ -1,7 +1,5 @@
 /** Tells the harm of a change from an accident that came during it, by comparing the units of one service. */
 import type { Ms, Revision } from '../../approval/index.js'
-import { filterInSteps } from '../../base/lists-in-steps.js'
-import type { Steps } from '../../base/steps.js'
 import { isAwaitingTurn } from './own-labels.js'
 import { settleMsOf } from './services.js'
 import { keepsOldValues, type Standing } from './standing.js'
@@ -68,23 +66,6 @@ export function isLost(unit: KnownUnit): boolean {
 export function isControl({ at, state, unit, hasOlderProblem }: Standing): boolean {
   if (state === 'elsewhere') return false
   return at === undefined || hasOlderProblem === true || isAwaitingTurn(unit, at)
-}
-
-/** True if failing is at least half as common among the units without the change, since about the same time. */
-export function* failsAlike(
-  service: readonly Standing[],
-  failed: readonly Standing[],
-): Steps<boolean> {
-  if (!failed.every(({ unit }) => isDown(unit))) return false
-  const from = firstHarmOf(failed) - togetherMs
-  const without = yield* filterInSteps(service, isControl)
-  // A unit that is still starting has shown nothing yet.
-  const controls = without.filter(({ unit }) =>
-    isFailing(unit) ? harmedAtOf(unit) >= from : unit.revision > 0,
-  )
-  const { length: alike } = controls.filter(({ unit }) => isFailing(unit))
-  const having = service.length - without.length
-  return alike > 0 && 2 * alike * having >= failed.length * controls.length
 }
 
 /**

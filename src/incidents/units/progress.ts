@@ -7,11 +7,13 @@ import {
   hasOutlived,
   hasRunWell,
   isDown,
+  isFailing,
   isIsolatedLoss,
   isLost,
   failedWithOf,
   loopOf,
   provenMs,
+  troubleOf,
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { unitForgottenAfterMs } from './limits.js'
@@ -38,6 +40,8 @@ export interface Progress {
   readonly undecided: readonly Standing[]
   /** True if so many are harmed that no other healthy unit may take it. */
   readonly isStopped: boolean
+  /** True if it is stopped only because the nodes' own rollback has helped none of the units that failed. */
+  readonly isInVain: boolean
   /** True while units try a rollback that has not helped, and that nobody has run well yet. */
   readonly isOnTrial: boolean
   /** How many units may be without a verdict at one time. */
@@ -50,7 +54,7 @@ export function* progressOf(
   service: readonly Standing[],
   applied: number,
 ): Steps<Progress> {
-  const { delivery, rolledBackAt, isEnd } = reach.change
+  const { delivery, rolledBackAt, isEnd, isByReports = false } = reach.change
   const reached = yield* filterInSteps(service, ({ at }) => at !== undefined)
   const dueOf = ({ at = 0 }: Standing): Revision => rolledBackAt ?? at
   const isAnyUnsettled = service.some(({ unit }) => unit.isSettling)
@@ -86,7 +90,18 @@ export function* progressOf(
       state !== 'elsewhere' && unit.presence === 'reporting' && unit.problem?.kind !== 'silent',
   )
   const budget = Math.min(size * share.most, Math.max(size * share.first, 2 * proven))
+  // Nobody has chosen to risk a healthy unit for the nodes' own rollback, so that must first help one that failed.
+  const isUnproven = isByReports && !healthy.some(({ unit }) => hasComeBack(unit))
+  const awaited = yield* filterInSteps(
+    isUnproven ? reached : [],
+    ({ unit, at = 0 }) =>
+      isPresent(unit) && isFailing(unit) && triedRevisionsOf(unit).some((one) => one >= at),
+  )
+  const isInVain = awaited.some(
+    (one) => !isLost(one.unit) && triedRevisionsOf(one.unit).some((tried) => tried >= dueOf(one)),
+  )
   return {
+    isInVain: isInVain && harmed.length === 0,
     // A unit that never took the change has nothing to roll back.
     lacking: reached.filter(
       (one) =>
@@ -98,10 +113,19 @@ export function* progressOf(
     undecided: yield* filterInSteps(reached, (one) =>
       isUndecided(reach, one.unit, dueOf(one), nowMs),
     ),
-    isStopped: !isEnough(healthy.length, healthy.length + harmed.length, applied),
-    isOnTrial: rolledBackAt !== undefined && !isEnd && isOnTrial(reached, healthy, rolledBackAt),
+    isStopped: isInVain || !isEnough(healthy.length, healthy.length + harmed.length, applied),
+    isOnTrial:
+      awaited.some(({ unit }) => nowMs - unit.heardAt < comesBackMs) ||
+      (rolledBackAt !== undefined && !isEnd && isOnTrial(reached, healthy, rolledBackAt)),
     budget: Math.max(1, Math.floor(budget)),
   }
+}
+
+function triedRevisionsOf(unit: KnownUnit): readonly Revision[] {
+  return [unit, ...endedRunsOf(unit)].flatMap((run) => {
+    const trouble = troubleOf(run)
+    return trouble ? [triedRevisionOf(trouble), ...trouble.revisions] : []
+  })
 }
 
 function isHarmed(unit: KnownUnit, due: Revision): boolean {

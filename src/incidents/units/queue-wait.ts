@@ -9,7 +9,10 @@ import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 
-function stoppedTexts({ change: { delivery, rolledBackAt, isEnd } }: Reach): readonly string[] {
+function stoppedTexts(
+  { change: { delivery, rolledBackAt, isEnd } }: Reach,
+  isInVain: boolean,
+): readonly string[] {
   if (isEnd) {
     return [
       'The earlier values have harmed a unit that was healthy, so the others keep the temporary ones. A unit that starts now gets the earlier values.',
@@ -22,7 +25,7 @@ function stoppedTexts({ change: { delivery, rolledBackAt, isEnd } }: Reach): rea
     ]
   }
   return [
-    'The rollback has harmed a unit that was healthy, so the others keep the values of the change. A unit that starts now gets the old values.',
+    `The rollback has ${isInVain ? 'not helped the unit that failed' : 'harmed a unit that was healthy'}, so the others keep the values of the change. A unit that starts now gets the old values.`,
     `If those have stopped working, bring the change back: countersign rollback ${shortId(delivery.changeId)} --undo`,
     'If that unit fails for another reason, restart the others to give them the old values.',
   ]
@@ -40,7 +43,8 @@ export function* explainQueues(
   for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
     const queued = service.filter(isQueued)
     if (queued.length === 0) continue
-    if ((yield* progressOf(reach, service, applied)).isStopped) return stoppedTexts(reach)
+    const { isStopped, isInVain } = yield* progressOf(reach, service, applied)
+    if (isStopped) return stoppedTexts(reach, isInVain)
     const isBehindAnother = queued.some(
       ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),
     )

@@ -26,6 +26,8 @@ export interface DeliveredChange {
   readonly rolledBackAt?: Revision | undefined
   /** True if that was the planned end of a temporary change. */
   readonly isEnd?: boolean | undefined
+  /** True if the nodes rolled it back because of the reports of units. */
+  readonly isByReports?: boolean | undefined
 }
 
 interface Remembered {

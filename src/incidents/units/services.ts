@@ -88,7 +88,8 @@ export class Service {
     if (state === 'left' || state === 'unreporting') return
     if (isNew) run.stops = this.#takePlace(entry)
     else if (before.report.revision !== report.revision) {
-      run.hasTakenChange ||= before.report.revision > 0 && report.revision > 0
+      // Behind a relay, revision 0 may be the only sign of a new run.
+      run.hasTakenChange = before.report.revision > 0 && report.revision > 0
     }
     this.#noteRevision(entry)
     this.#noteHealth(entry, before)
@@ -145,6 +146,7 @@ export class Service {
     // A unit that fails while it waits takes the new values at once, and one report may tell of both.
     const turn =
       first.kind === 'failing' && revision < (reported?.revision ?? 0) ? undefined : reported
+    const isTaking = turn?.state === 'taking' || revision > entry.report.revision
     return {
       first,
       revisions: [revision],
@@ -152,7 +154,8 @@ export class Service {
       lifeMs,
       wellRevision,
       isRepeated: false,
-      healthyMs: turn?.state === 'taking' || revision === 0 ? 0 : lifeMs,
+      healthyMs: isTaking || revision === 0 ? 0 : lifeMs,
+      hasTakenChange: entry.run.hasTakenChange || (isTaking && entry.report.revision > 0),
       earliestRevision: this.#ran[0]?.revision ?? 0,
       turn,
     }

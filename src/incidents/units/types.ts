@@ -26,6 +26,8 @@ export interface Trouble {
   readonly wellRevision: Revision
   /** How long the unit had been healthy with its values before the first failure. It is 0 if that came in its turn. */
   readonly healthyMs: number
+  /** True if the unit had run other values before those of the first failure. */
+  readonly hasTakenChange?: boolean
   /** The first revision with which the service was heard. */
   readonly earliestRevision: Revision
   /** Where the unit stood with its turn at the first failure. */
@@ -105,9 +107,10 @@ export interface Adoption extends UnitCounts {
 export interface Doubt {
   readonly kind:
     | 'alike'
-    | 'lost'
+    | 'few'
+    | 'brief'
     | 'new'
-    | 'secret'
+    | 'trusted'
     | 'later-change'
     | 'callee'
     | 'callers'

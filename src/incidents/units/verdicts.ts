@@ -115,8 +115,6 @@ export interface Failure {
   readonly reached: number
   /** True if it would be no failure without the silent units. */
   readonly restsOnSilence: boolean
-  /** Set if the units do not read the change, and call a service that does. */
-  readonly isOfCallers?: true
 }
 
 /** Returns null unless more of some reporter's reached units have failed than the rule allows. */

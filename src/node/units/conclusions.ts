@@ -35,13 +35,7 @@ import {
   type Standing,
 } from '../../incidents/index.js'
 import type { MachineReads } from '../../queries/index.js'
-import {
-  callersHarmedBy,
-  Doubts,
-  failureOfCallers,
-  isHeldBy,
-  type Circumstances,
-} from './doubts.js'
+import { callersHarmedBy, Doubts, isHeldBy, type Circumstances } from './doubts.js'
 import type { RecentChange } from './recent-changes.js'
 
 export type Tally = Pick<
@@ -54,6 +48,7 @@ export type Conclusion =
   | { readonly kind: 'tally'; readonly tally: Tally }
 
 export interface Situation extends Circumstances {
+  readonly listensSince: Ms
   readonly units: readonly KnownUnit[]
   /** The units that have a problem, or have been stopped more than once. */
   readonly troubled: readonly KnownUnit[]
@@ -158,15 +153,10 @@ export class Conclusions {
     }
     if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
     const suspected = yield* failureOf(reporters, criteria)
-    const failures = [
-      yield* doubts.weigh(reach, suspected, reporters, situation),
-      failureOfCallers(callers, reporters, nowMs),
-    ].filter((one) => one !== null)
-    const [failure] = failures
-    if (failure !== undefined) {
+    const failure = yield* doubts.weigh(change, suspected, reporters, situation)
+    if (failure !== null) {
       this.#good.delete(changeId)
-      const witnesses = allOf(failures.map(({ failed }) => failed))
-      if (!(yield* isOutweighed(witnesses, reach, reporters, situation.reads)))
+      if (!(yield* isOutweighed(failure.failed, reach, reporters, situation.reads)))
         return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
       // The stage cannot pass, but it still selects units of the other services, which may fail too.
       doubts.add('outweighed')
@@ -178,7 +168,7 @@ export class Conclusions {
       return null
     }
     // A unit that an accident has ended, and that has been replaced, will never come back.
-    if (failure === undefined && doubts.current.length > 0)
+    if (failure === null && doubts.current.length > 0)
       reporters = yield* filterEach(reporters, ({ unit }) => !unit.isReplaced)
     if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null

@@ -258,8 +258,7 @@ export class UnitResponder {
     const nowMs = clock.wallMs()
     if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
     if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
-    const which = failure.isOfCallers ? 'that call the changed service' : 'with the change'
-    const why = `${failure.failed.length} of ${failure.reached} units ${which} failed`
+    const why = `${failure.failed.length} of ${failure.reached} units with the change failed`
     const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
     if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {
       log.warn({ changeId, why, mode }, 'units have failed, and this node cannot act on it')

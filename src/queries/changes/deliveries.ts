@@ -22,6 +22,7 @@ import { holdForReports, isWaivable } from '../../state-machine/stages/waiver.js
 import { tallyViews } from './rollout-view.js'
 import { isRollingOut, hasEnded } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, TallyRow } from '../../state-machine/state/records.js'
+import { entryOfChangeRowId } from '../../state-machine/state/records.js'
 import type { TallyView } from '../views.js'
 import { actingTriggers } from './acting-triggers.js'
 import { watchedActivations } from './latest-activations.js'
@@ -37,6 +38,8 @@ export interface DeliveredChange {
   readonly delivery: Delivery
   /** Set if it has stages, and gives some path its first value. */
   readonly addsValues?: boolean
+  /** Set for an emergency, and for a choice of a standing approval. */
+  readonly isUrgent?: boolean
   /** Whose reports count, as the rules said at the activation. Absent if the rules do not ask for reports. */
   readonly reports?: ReportTerms
   /** The triggers for which detectors may roll it back now. */
@@ -64,6 +67,8 @@ export interface DeliveredChange {
     readonly paths: readonly Path[]
     /** Set if that was the planned end of a temporary change. */
     readonly isEnd?: true
+    /** Set if the nodes did that because of the reports of units. */
+    readonly isByReports?: true
   }
 }
 
@@ -95,6 +100,7 @@ export function deliveredChange(
     at,
     delivery: deliveryAt(activation, change),
     ...(reports && { reports }),
+    ...((change.kind === 'emergency' || change.standing !== undefined) && { isUrgent: true }),
     ...(stages !== undefined && addsValues(activation) && { addsValues: true }),
     ...overwrittenOf(context, change, activation),
     triggers,
@@ -111,9 +117,14 @@ export function deliveredChange(
         at: back.at,
         paths: back.written.map(({ path }) => path),
         ...(hasEnded(change) && { isEnd: true }),
+        ...(isByReports(context, back) && { isByReports: true }),
       },
     }),
   }
+}
+
+function isByReports({ state }: ReadContext, { changeId, index }: Activation): boolean {
+  return state.detections.get(entryOfChangeRowId(changeId, index))?.trigger === unitReportsTrigger
 }
 
 function mayPassEarly(context: ReadContext, change: ChangeRow): boolean {

@@ -76,7 +76,13 @@ export function reachOf(
   const change =
     rollback === undefined
       ? { delivery, paths, overwritten }
-      : { delivery, paths: rollback.paths, rolledBackAt: rollback.index, isEnd: rollback.isEnd }
+      : {
+          delivery,
+          paths: rollback.paths,
+          rolledBackAt: rollback.index,
+          isEnd: rollback.isEnd,
+          isByReports: rollback.isByReports,
+        }
   const known = kept.get(changeId)
   if (known?.isCurrent(change) === true) return known
   const reach = new Reach(change)
@@ -116,8 +122,9 @@ export function* adoptionsOf(
     const adoption = yield* adoptionOf(reach, units, options)
     const isUnwell = adoption.of === 'rollback' && !adoption.isComplete
     const readers = isUnwell ? yield* filterInSteps(units, (one) => reach.isReadBy(one)) : []
+    const doubts = adoption.of === 'change' ? (port.doubts?.(changeId) ?? []) : []
     const nextSteps = [
-      ...explainDoubts(adoption.of === 'change' ? (port.doubts?.(changeId) ?? []) : [], now()),
+      ...(yield* paced(() => explainDoubts(changeId, doubts, now()))),
       ...(adoption.nextSteps ?? []),
       ...(yield* explainSuspects(now, port.deliveries, readers)),
     ]
@@ -125,7 +132,7 @@ export function* adoptionsOf(
       changeIds.includes(changeId) && (yield* isRollbackOverwritten(now, change))
     adoptions.push({
       ...adoption,
-      ...(nextSteps.length > 0 && { nextSteps }),
+      ...(nextSteps.length > 0 && { nextSteps: [...new Set(nextSteps)] }),
       ...(isOverwritten && { isOverwritten }),
     })
     yield 0

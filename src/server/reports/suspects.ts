@@ -58,19 +58,23 @@ export function* explainSuspects(
 const troubleOf = (unit: KnownUnit): KnownUnit['trouble'] =>
   unit.trouble ?? (unit.isSettling && unit.follows)
 
-function suspectText(reads: ConfigReads, changeId: Hex16): string {
+/** Returns undefined if the asker may not see the change. */
+export function howToUndo(reads: ConfigReads, changeId: Hex16): string | undefined {
   const isVisible = reads.pathsOf(changeId).length > 0
   const change = isVisible ? reads.change(changeId, undefined, 'latest') : undefined
-  if (change === undefined)
-    return 'A restricted change is still a suspect. Its readers can see which.'
-  const how = undoingText(change, reads.status().logTime)
+  return change && undoingText(change, reads.status().logTime)
+}
+
+function suspectText(reads: ConfigReads, changeId: Hex16): string {
+  const how = howToUndo(reads, changeId)
+  if (how === undefined) return 'A restricted change is still a suspect. Its readers can see which.'
   return `Change ${shortId(changeId)} is still a suspect: the units have never run it well. ${how}`
 }
 
 function undoingText({ changeId, wayBack: rollbackPlan }: ChangeView, logTime: number): string {
   const id = shortId(changeId)
   const { state, why, by = [], forMs, until = Infinity } = rollbackPlan ?? {}
-  if (state === 'open') return `To undo it: countersign rollback ${id}`
+  if (state === 'open') return `To undo the change: countersign rollback ${id}`
   if (why === machineText.frozen) {
     return `A freeze stops its rollback. Lift that (countersign freeze list), then: countersign rollback ${id}`
   }

@@ -60,6 +60,7 @@ export function trouble(
       isRepeated: false,
       lifeMs: healthyMs,
       healthyMs,
+      hasTakenChange: true,
       wellRevision: 5,
       earliestRevision: 5,
     },

@@ -6,25 +6,39 @@ import {
   findOutsideCauses,
   type KnownUnit,
   type Reach,
+  type Trouble,
 } from '../../../src/incidents/index.js'
 import { Doubts } from '../../../src/node/units/doubts.js'
 import {
   evaluated,
   naming,
   plainChange,
+  problem,
   rollout,
   trouble,
   unit,
 } from '../../incidents/units/fleet.js'
 
 const cache = { person: 'cache', reads: ['/cache/'] }
+const altered = (known: ReturnType<typeof trouble>, fields: Partial<Trouble>) => ({
+  ...known,
+  trouble: { ...known.trouble, ...fields },
+})
 const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
   well: { revision: 11 },
   'fails-at-once': trouble('failing', 11, 0),
   'fails-late': trouble('failing', 11, 20_000),
   'dies-early': trouble('silent', 11, 2000),
   crashes: trouble('died', 11, 20_000),
-  'has-crashed': { revision: 11, follows: trouble('died', 11, 20_000).trouble },
+  'keeps-crashing': altered(trouble('died', 11, 20_000), { isRepeated: true, lastAt: 110_000 }),
+  'just-well': { revision: 11, revisionSince: 49_000 },
+  'starts-badly': altered(trouble('failing', 11, 0), { hasTakenChange: false }),
+  'fails-with-first-values': altered(trouble('failing', 11, 20_000), {
+    hasTakenChange: false,
+    earliestRevision: 11,
+  }),
+  refuses: problem('refused', 11),
+  'starts-refusing': { ...problem('refused', 11, 50_000), revision: 0, startedAt: 50_000 },
   lost: trouble('silent', 11, 20_000),
   without: {},
   'fails-without': trouble('failing', 5, 20_000),
@@ -39,10 +53,11 @@ interface Setting {
   readonly calls?: string
   readonly nowMs?: number
   readonly doubts?: Doubts
+  readonly isUrgent?: boolean
 }
 
 function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
-  const { others = [], calls, nowMs = 60_000, doubts = new Doubts() } = setting
+  const { others = [], calls, nowMs = 60_000, doubts = new Doubts(), isUrgent = false } = setting
   const units = fleet
     .split(' ')
     .map((kind, at) => unit(`shop-${at}`, { ...kinds[kind], heardAt: nowMs }))
@@ -60,9 +75,14 @@ function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
   const outsideCauses = atOnce(
     findOutsideCauses({ units, troubled: units, nowMs }, history, { get }),
   )
-  const circumstances = { nowMs, listensSince: 0, history, outsideCauses, reads: { get } }
+  const circumstances = { nowMs, history, outsideCauses, reads: { get } }
   const failure = atOnce(
-    doubts.weigh(reach, atOnce(failureOf(reporters, criteria)), reporters, circumstances),
+    doubts.weigh(
+      { reach, isUrgent },
+      atOnce(failureOf(reporters, criteria)),
+      reporters,
+      circumstances,
+    ),
   )
   return failure === null ? (doubts.current[0]?.kind ?? 'undecided') : 'blamed'
 }
@@ -70,46 +90,64 @@ function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
 const staged = rollout(naming('shop-0'))
 const everywhere = plainChange(11)
 const justBefore = [plainChange(45, '/cache/port')]
+const secret = plainChange(11, '/prod/password')
+const later = { nowMs: 111_000 }
 
 const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [staged, 'fails-late without without', 'blamed'],
   [staged, 'lost without without', 'blamed'],
   [staged, 'fails-late fails-without without', 'alike'],
-  [staged, 'fails-late fails-without without without', 'blamed'],
+  [staged, 'fails-late fails-without without without', 'alike'],
   [staged, 'fails-late long-broken without', 'blamed'],
   [staged, 'fails-late without', 'undecided', { nowMs: 52_000 }],
   [staged, 'fails-at-once without', 'blamed', { nowMs: 50_000 }],
   [staged, 'fails-late without cache', 'blamed', { others: justBefore }],
-  [everywhere, 'lost well well well', 'lost'],
-  [everywhere, 'dies-early well well well', 'lost'],
-  [everywhere, 'fails-late well well well', 'lost'],
-  [everywhere, 'lost lost well well', 'lost'],
-  [everywhere, 'lost', 'lost'],
-  [everywhere, 'crashes well well well', 'lost'],
-  [everywhere, 'crashes crashes well well', 'blamed'],
-  [everywhere, 'crashes has-crashed well well', 'blamed'],
+  [staged, 'refuses fails-without', 'blamed'],
+  [everywhere, 'fails-at-once', 'blamed', { nowMs: 50_000 }],
   [everywhere, 'fails-at-once well well well', 'blamed'],
-  [everywhere, 'fails-late fails-late well well', 'blamed'],
-  [everywhere, 'dies-early dies-early well well', 'lost'],
-  [everywhere, 'dies-early well without', 'blamed'],
-  [everywhere, 'lost lost lost well', 'blamed'],
-  [everywhere, 'fails-late', 'blamed'],
-  [plainChange(11, '/prod/password'), 'fails-late fails-late', 'secret'],
-  [plainChange(11, '/prod/password'), 'fails-at-once well', 'blamed'],
-  [everywhere, 'fails-late cache', 'blamed', { others: justBefore, nowMs: 111_000 }],
+  [everywhere, 'fails-at-once well well well', 'undecided', { nowMs: 52_000 }],
+  [everywhere, 'fails-at-once fails-late fails-late', 'brief'],
+  [everywhere, 'fails-at-once cache', 'blamed', { others: justBefore }],
+  [everywhere, 'dies-early dies-early', 'blamed'],
+  [everywhere, 'starts-badly', 'blamed'],
+  [everywhere, 'refuses well', 'blamed'],
+
+  [everywhere, 'lost', 'few', later],
+  [everywhere, 'lost lost lost well', 'few', later],
+  [everywhere, 'dies-early dies-early well', 'few', later],
+  [everywhere, 'crashes crashes crashes well', 'few', later],
+  [everywhere, 'starts-badly starts-badly well', 'few', later],
+  [everywhere, 'starts-refusing well', 'few', later],
+  [everywhere, 'fails-late fails-late well well', 'few', later],
+  [everywhere, 'fails-late fails-late well', 'brief'],
+  [everywhere, 'fails-late fails-late well', 'blamed', later],
+  [everywhere, 'keeps-crashing keeps-crashing well', 'blamed', later],
+  [everywhere, 'fails-with-first-values', 'new', later],
+  [everywhere, 'fails-late cache', 'later-change', { ...later, others: justBefore }],
   [
     everywhere,
     'fails-late cache',
     'later-change',
-    { others: justBefore, nowMs: 111_000, calls: 'cache' },
+    { ...later, others: justBefore, calls: 'cache' },
   ],
-  [everywhere, 'fails-late cache', 'later-change', { others: justBefore }],
-  [everywhere, 'fails-at-once cache', 'blamed', { others: justBefore }],
-  [everywhere, 'fails-late', 'blamed', { others: justBefore }],
-  [everywhere, 'fails-late cache', 'blamed', { others: [plainChange(15, '/cache/port')] }],
-  [everywhere, 'fails-late cache', 'blamed', { others: justBefore, calls: 'mail' }],
-  [everywhere, 'fails-late cache-fails', 'callee', { calls: 'cache' }],
-  [everywhere, 'fails-late cache-fails', 'blamed'],
+  [everywhere, 'fails-late', 'blamed', { ...later, others: justBefore }],
+  [
+    everywhere,
+    'fails-late cache',
+    'blamed',
+    { ...later, others: [plainChange(15, '/cache/port')] },
+  ],
+  [everywhere, 'fails-late cache', 'blamed', { ...later, others: justBefore, calls: 'mail' }],
+  [everywhere, 'fails-late cache-fails', 'callee', { ...later, calls: 'cache' }],
+  [everywhere, 'fails-late cache-fails', 'blamed', later],
+
+  [secret, 'fails-at-once just-well', 'blamed'],
+  [secret, 'fails-at-once well', 'trusted'],
+  [secret, 'fails-late fails-late', 'trusted', later],
+  [secret, 'starts-badly well well well well', 'trusted', later],
+  [staged, 'fails-at-once without', 'blamed', { isUrgent: true }],
+  [staged, 'lost without', 'trusted', { isUrgent: true }],
+  [everywhere, 'fails-late fails-late', 'trusted', { ...later, isUrgent: true }],
 ]
 for (const [reach, fleet, expected, setting] of rows) {
   t.equal(
@@ -124,5 +162,20 @@ await t.test('a unit gets a minute longer than the others to recover', (t) => {
   t.equal(verdictOn(staged, 'fails-late fails-without', { doubts }), 'alike')
   t.equal(verdictOn(staged, 'fails-late without', { doubts, nowMs: 119_000 }), 'alike')
   t.equal(verdictOn(staged, 'fails-late without', { doubts, nowMs: 121_000 }), 'blamed')
+  t.end()
+})
+
+await t.test('a unit that recovers last is no evidence, but failures that go on are', (t) => {
+  const doubts = new Doubts()
+  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { doubts }), 'brief')
+  t.equal(verdictOn(everywhere, 'fails-at-once just-well', { doubts }), 'brief')
+  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { doubts, ...later }), 'blamed')
+  t.end()
+})
+
+await t.test('a secret stays trusted when the unit that ran it well is gone', (t) => {
+  const doubts = new Doubts()
+  t.equal(verdictOn(secret, 'fails-at-once well', { doubts }), 'trusted')
+  t.equal(verdictOn(secret, 'fails-at-once', { doubts, nowMs: 300_000 }), 'trusted')
   t.end()
 })

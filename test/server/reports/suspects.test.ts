@@ -57,7 +57,10 @@ function afterRollback(secondPath = 'b') {
 
 await t.test('a suspect is named with the way to undo it', async (t) => {
   const { scene, steps } = afterRollback()
-  t.match(await steps(), /^Change ID is still a suspect.*To undo it: countersign rollback ID$/)
+  t.match(
+    await steps(),
+    /^Change ID is still a suspect.*To undo the change: countersign rollback ID$/,
+  )
   scene.freeze('**', 'rollback')
   t.match(await steps(), /A freeze stops its rollback/)
   scene.harness.tick(hour)

@@ -49,6 +49,17 @@ class ObservedHarness extends StateMachineHarness {
 /** The prefix of each reporter that has a scope. */
 type Scopes = Readonly<Record<string, string>>
 
+export const watched = {
+  bake: { for: '15m', reports: { from: ['reporters'], relays: ['edges'], applied: 90 } },
+  rollback: {
+    plan: 'inverse',
+    by: [
+      { count: 2, group: 'detectors' },
+      { count: 1, group: 'operators' },
+    ],
+  },
+} as const
+
 function found(scopes: Scopes): ObservedHarness {
   const unscoped = reporters.filter((id) => !(id in scopes))
   const harness = new ObservedHarness({
@@ -63,16 +74,7 @@ function found(scopes: Scopes): ObservedHarness {
       group('reporters', unscoped),
       group('edges', ['edge']),
     ],
-    prod: {
-      bake: { for: '15m', reports: { from: ['reporters'], relays: ['edges'], applied: 90 } },
-      rollback: {
-        plan: 'inverse',
-        by: [
-          { count: 2, group: 'detectors' },
-          { count: 1, group: 'operators' },
-        ],
-      },
-    },
+    prod: watched,
   })
   for (const [id, prefix] of Object.entries(scopes)) {
     const service = json(person(id, { kind: 'service', scope: [`${prefix}**`] }))
@@ -114,7 +116,12 @@ export class SimCluster {
     // The index of the proposal goes into the positions of the units, which must vary between scenarios.
     for (let left = Number.parseInt(sha256OfText(changeId).slice(0, 2), 16); left > 0; left--)
       this.harness.skip()
-    this.harness.carry({ by: 'alice', changeId, ...fields }, ['bob', 'carol'])
+    const approvers = fields.standing
+      ? []
+      : fields.kind === 'emergency'
+        ? ['bob']
+        : ['bob', 'carol']
+    this.harness.carry({ by: 'alice', changeId, ...fields }, approvers)
   }
 
   rollBack(changeId: string): void {

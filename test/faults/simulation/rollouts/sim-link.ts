@@ -34,7 +34,9 @@ export class SimLink {
     const { paths, delivery } = reach.change
     this.log.activate({
       changeId,
-      kind: 'change',
+      kind: this.#cluster.harness.machine.reads.delivered(changeId)?.isUrgent
+        ? 'emergency'
+        : 'change',
       index: delivery.moves[0]?.index ?? 0,
       writes: new Map(paths.map((path) => [path, changeId])),
       deliveredAt: (unit) => (this.#reaches.get(changeId) ?? reach).deliveredAt({ unit }),

@@ -2,6 +2,7 @@
 import type { Stage } from '../../../../src/approval/index.js'
 import type { Reach } from '../../../../src/incidents/index.js'
 import { SeededRandom } from '../../../support/random.js'
+import type { ProposeFields } from '../../../support/state-machine/harness.js'
 import { SimCluster } from './sim-cluster.js'
 import { hasChange, SimFleet, type Habits, type Replica } from './sim-fleet.js'
 import { SimLink } from './sim-link.js'
@@ -79,12 +80,17 @@ export class SimShop {
   }
 
   /** Activates a change of these paths, and returns its id. */
-  write(paths: readonly string[], stages?: readonly Stage[]): string {
+  write(
+    paths: readonly string[],
+    stages?: readonly Stage[],
+    fields: Partial<ProposeFields> = {},
+  ): string {
     const number = this.#changes.size
     const changeId = `${this.scenario.seed}c${number}`.padStart(32, 'c')
     this.cluster.activate(changeId, {
       set: Object.fromEntries(paths.map((path) => [path, number])),
       ...(stages && { stages }),
+      ...fields,
     })
     this.#changes.set(changeId, this.cluster.reachOf(changeId))
     this.#link.publish(changeId)

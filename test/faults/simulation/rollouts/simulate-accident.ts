@@ -41,8 +41,7 @@ async function moveCache(shop: SimShop): Promise<string> {
   const id = shop.change('cache', '1m')
   await shop.pass(minute, () => shop.fleets.cache.replicas.some((one) => shop.runs(one, id)))
   shop.setDependency('down')
-  // Without a document, people have two minutes before the shop's own change is tried as the cause.
-  await shop.pass(100_000, () => shop.undone.includes(id))
+  await shop.pass(3 * minute)
   return id
 }
 
@@ -72,7 +71,7 @@ const stories = {
 
   async 'a server moves away from its clients'(shop) {
     const id = await moveCache(shop)
-    expectNoBlame(shop, id)
+    expectNoBlame(shop)
     shop.expect(shop.stageOf(id) === 1, 'evidence: a stage passed while the callers failed')
   },
 
@@ -84,7 +83,9 @@ const stories = {
     }
     shop.cluster.activate('d'.repeat(32), { set, kind: 'policy' })
     const id = await moveCache(shop)
-    shop.expect(shop.undone.includes(id), 'evidence: the change of the server stayed')
+    await expectDoubt(shop, id)
+    expectNoBlame(shop)
+    shop.cluster.rollBack(id)
     shop.setDependency('up')
     await shop.pass(2 * minute)
     expectNoBlame(shop, id)

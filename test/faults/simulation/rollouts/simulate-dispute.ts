@@ -90,7 +90,7 @@ export const disputes: Readonly<Record<string, (shop: SimShop) => Promise<void>>
       '/sys/services/cache': { name: 'cache', reads: [], calls: [] },
     }
     shop.cluster.activate('d'.repeat(32), { set, kind: 'policy' })
-    await expectHeld(shop, await failAfterCache(shop), 'outweighed')
+    await expectHeld(shop, await failAfterCache(shop), 'callers')
   },
 
   async 'an unrelated service fails after the change of a server'(shop) {

@@ -1,0 +1,147 @@
+/**
+ * Says whether the failures of one service are evidence against a change (docs/unit-reports.md). There are two kinds of
+ * evidence. Anything else is a doubt, about which people decide.
+ */
+import type { Ms } from '../../approval/index.js'
+import { minOf } from '../../base/lists.js'
+import {
+  endedRunsOf,
+  failedWithOf,
+  firstHarmOf,
+  harmedAtOf,
+  hasRunWell,
+  isControl,
+  isDown,
+  isFailing,
+  isLost,
+  provenMs,
+  togetherMs,
+  troubleOf,
+} from './accidents.js'
+import type { History } from './blame.js'
+import { isTakingTurn } from './own-labels.js'
+import type { Standing } from './standing.js'
+import type { Doubt, KnownUnit } from './types.js'
+
+/** Units that fail for one reason have all said so within this time: a check, its repeats, and a report. */
+const reportedWithinMs = 4000
+/** A failure this soon after a unit took the change is no coincidence. */
+const atOnceMs = 500
+/** A restart or a failover of something that the units call is usually over by then. */
+const lastingMs = 60_000
+/** In a large fleet, some unit is always failing. */
+const unwellShareMax = 1 / 10
+
+export interface Observation {
+  /** The readers of the change in one service. */
+  readonly service: readonly Standing[]
+  /** Those of them whose problem came after it. */
+  readonly failed: readonly Standing[]
+  readonly isLastStage: boolean
+  /** True for a secret, a choice or an emergency. People may know that the old values no longer work. */
+  readonly isTrusted: boolean
+  /** Another suspect, if the nodes know of one. */
+  readonly otherCause: 'later-change' | 'callee' | undefined
+  readonly history: History
+  readonly nowMs: Ms
+}
+
+/**
+ * `sudden` is the evidence while a change goes out, and `lasting` that after it has run well. `early` means that the
+ * other units have not had the time to say how they do.
+ */
+export type Finding = 'sudden' | 'lasting' | 'early' | Doubt['kind']
+
+export function findingOf(seen: Observation): Finding {
+  const { service, failed, isTrusted, nowMs } = seen
+  const harmedAt = firstHarmOf(failed)
+  const isProven = hadRunWell(service, harmedAt)
+  if (isTrusted && isProven) return 'trusted'
+  const found = whileItGoesOut(seen, isProven) ?? afterItRanWell(seen)
+  if (found !== 'sudden' || failed.length === service.length) return found
+  const isAtOnce = failed.some(({ unit }) => (unit.trouble?.healthyMs ?? 0) < atOnceMs)
+  const mayBeShared =
+    failed.every(({ unit }) => isDown(unit)) && (!isAtOnce || isProven || isTrusted)
+  return mayBeShared && nowMs < harmedAt + reportedWithinMs ? 'early' : found
+}
+
+/** Units with it fail or refuse it, and those without it are well. If there are none, a unit fails as it takes it. */
+function whileItGoesOut(seen: Observation, isProven: boolean): Finding | undefined {
+  const { service, failed, isLastStage, history } = seen
+  const from = firstHarmOf(failed) - togetherMs
+  // A unit that is still starting, or that has long been broken, shows nothing.
+  const controls = service
+    .filter(isControl)
+    .filter(({ unit }) => (isFailing(unit) ? harmedAtOf(unit) >= from : unit.revision > 0))
+  const isGoingOut = controls.length > 0 || !isProven
+  // A unit that refuses it is itself well without it.
+  const refuses = ({ at = 0, unit }: Standing): boolean =>
+    !isDown(unit) && (isGoingOut || history.revisionAt(unit.startedAt) < at)
+  if (failed.some(refuses)) return 'sudden'
+  const { length: unwell } = controls.filter(({ unit }) => isFailing(unit))
+  if (unwell > controls.length * unwellShareMax) return 'alike'
+
+  // In the last stage, the units that are well with it outweigh one that vanishes or is new, and fewer that fail late.
+  const { length: well } = service.filter(
+    (one) => isLastStage && (isWell(one) || (isTakingTurn(one.unit) && !isFailing(one.unit))),
+  )
+  const witnesses = failed.filter(
+    (one) =>
+      well === 0 || (!isLost(one.unit) && (failsLate(one) ? failed.length > well : wasWell(one))),
+  )
+  if (controls.length > 0) return witnesses.length > 0 ? 'sudden' : undefined
+  // Some programs take a change by a restart, so the first ones to run it need not have run before.
+  const takesIt = (one: Standing): boolean => wasWell(one) || (!isProven && ranWithout(one))
+  return witnesses.some(takesIt) && !failed.some(failsLate) ? 'sudden' : undefined
+}
+
+/** Most of the units that ran it well fail, and go on failing. One that has only vanished says nothing. */
+function afterItRanWell({ service, failed, otherCause, nowMs }: Observation): Finding {
+  const having = service.filter((one) => !isControl(one) && !one.unit.isReplaced)
+  const failing = having.filter(
+    (one) => isFailing(one.unit) && !isLost(one.unit) && (failsLate(one) || wasWell(one)),
+  )
+  const { length: well } = having.filter(isWell)
+  if (!failed.some(ranWithout)) return 'new'
+  if (failing.length <= well) return 'few'
+  if (otherCause !== undefined) return otherCause
+  const lasting = failing.filter(({ unit }) => failingMsOf(unit, nowMs) >= lastingMs)
+  return 2 * lasting.length > failing.length + well ? 'lasting' : 'brief'
+}
+
+const isWell = ({ state, unit }: Standing): boolean => state === 'applied' && !isFailing(unit)
+
+const failsLate = ({ at = Infinity, unit }: Standing): boolean =>
+  hasRunWell(unit) && failedWithOf(unit) >= at
+
+/** Without its first values, a service could not even start. */
+const ranWithout = ({ at = 0, unit }: Standing): boolean =>
+  (troubleOf(unit)?.earliestRevision ?? 0) < at
+
+/** True if the unit had run other values before. One that dies of a change may never say that it got it. */
+function wasWell({ at = 0, unit }: Standing): boolean {
+  const revision = failedWithOf(unit)
+  return troubleOf(unit)?.hasTakenChange === true || (revision > 0 && revision < at)
+}
+
+/** True if some unit of the service, also one that is gone, had run the change well by that time. */
+function hadRunWell(service: readonly Standing[], atMs: Ms): boolean {
+  const firstAt = minOf(service.map(({ at = Infinity }) => at))
+  return service.some((one) => {
+    const { at = Infinity, unit } = one
+    if (isWell(one) && unit.revisionSince + provenMs <= atMs) return true
+    return [unit, ...endedRunsOf(unit)].some(
+      (run) =>
+        failsLate({ ...one, unit: run }) ||
+        (failedWithOf(run) >= at && (troubleOf(run)?.wellRevision ?? 0) >= firstAt),
+    )
+  })
+}
+
+/** A unit that has been started again may be well, so only the time up to its last crash counts. */
+function failingMsOf(unit: KnownUnit, nowMs: Ms): number {
+  const last = unit.trouble ?? unit.follows ?? endedRunsOf(unit).at(-1)?.trouble
+  const isStillDown = isDown(unit) && unit.problem?.kind !== 'died'
+  const lastMs = Math.max(last?.lastAt ?? 0, unit.problem?.since ?? 0)
+  return (isStillDown ? nowMs : lastMs) - harmedAtOf(unit)
+}
