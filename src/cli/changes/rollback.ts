@@ -17,6 +17,8 @@ import {
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
+import { nextStepTexts } from '../../client/review/index.js'
+import { afterFirstVerdict } from './first-verdict.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'
 import { shortId } from '../../base/short-id.js'
@@ -62,11 +64,13 @@ async function rollBack(
   const { output, environment } = session
   const [only] = awaited
   if (only === undefined || options.wait !== undefined || output.json) return awaited
-  const adoption = await adoptionIfKnown(await session.client(), only.changeId)
-  if (adoption?.of !== 'rollback' || adoption.units === 0) return awaited
+  const known = await adoptionIfKnown(await session.client(), only.changeId)
+  if (known?.of !== 'rollback' || known.units === 0) return awaited
+  const adoption = await afterFirstVerdict(session, known)
   const wait = `countersign incident show ${shortId(only.changeId)} --wait 2m${session.dirOption}`
   output.note(
     `Units: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
+    nextStepTexts(adoption),
     adoption.isComplete ? [] : [`To wait until the rollback is finished: ${wait}`],
   )
   return awaited

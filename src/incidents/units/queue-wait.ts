@@ -1,4 +1,4 @@
-/** Says why healthy units do not take a change or a rollback that has reached them. */
+/** Says why healthy units do not take a change or a rollback that has reached them, and when a rollback has harmed. */
 import { appliedByDefault, turnOf } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
@@ -9,10 +9,11 @@ import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 
-function stoppedTexts(
-  { change: { delivery, rolledBackAt, isEnd } }: Reach,
-  isInVain: boolean,
-): readonly string[] {
+const undoText = ({ change }: Reach): string =>
+  `If those have stopped working, bring the change back: countersign rollback ${shortId(change.delivery.changeId)} --undo`
+
+function stoppedTexts(reach: Reach, isInVain: boolean): readonly string[] {
+  const { rolledBackAt, isEnd } = reach.change
   if (isEnd) {
     return [
       'The earlier values have harmed a unit that was healthy, so the others keep the temporary ones. A unit that starts now gets the earlier values.',
@@ -26,7 +27,7 @@ function stoppedTexts(
   }
   return [
     `The rollback has ${isInVain ? 'not helped the unit that failed' : 'harmed a unit that was healthy'}, so the others keep the values of the change. A unit that starts now gets the old values.`,
-    `If those have stopped working, bring the change back: countersign rollback ${shortId(delivery.changeId)} --undo`,
+    undoText(reach),
     'If that unit fails for another reason, restart the others to give them the old values.',
   ]
 }
@@ -39,12 +40,16 @@ export function* explainQueues(
   const { rolledBackAt } = reach.change
   const isQueued = ({ state, unit, at = 0 }: Standing): boolean =>
     (state === 'pending' || state === 'failing') && isAwaitingTurn(unit, rolledBackAt ?? at)
-  if ((yield* filterInSteps(readers, isQueued)).length === 0) return []
+  const isRollback = rolledBackAt !== undefined && reach.change.isEnd !== true
+  const isOfNote = (one: Standing): boolean => isQueued(one) || (isRollback && isFailing(one.unit))
+  if ((yield* filterInSteps(readers, isOfNote)).length === 0) return []
   for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
     const queued = service.filter(isQueued)
-    if (queued.length === 0) continue
+    if (!service.some(isOfNote)) continue
     const { isStopped, isInVain } = yield* progressOf(reach, service, applied)
-    if (isStopped) return stoppedTexts(reach, isInVain)
+    if (isStopped && queued.length > 0) return stoppedTexts(reach, isInVain)
+    if (isStopped && !isInVain)
+      return ['A unit that was healthy has failed with the old values.', undoText(reach)]
     const isBehindAnother = queued.some(
       ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),
     )

@@ -112,7 +112,9 @@ for (const [kind, startReplica] of Object.entries(readers)) {
     const rotation = await set('new')
     await shown(rotation, '"applied":3')
     writeFileSync(at(`${kind}.accepted`), 'new\n')
-    await countersign('rollback', rotation, '--as=bob', '--yes')
+    const rollback = ['rollback', rotation, '--as=bob', '--yes', ...dir]
+    const { stderr } = await run(rollback, { workingDirectory, isTerminal: true })
+    t.match(stderr, /rollback\s+\w+\s+--undo/, 'the person hears of it from the command itself')
     const said = await shown(rotation, 'The rollback has harmed a unit')
     t.same(units.map(read), ['old', 'new', 'new'])
 
