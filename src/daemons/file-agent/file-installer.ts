@@ -219,7 +219,7 @@ export class FileInstaller implements Installer, Program {
     if (!this.#options.isOnce) this.warn(waitingText(why))
   }
 
-  /** True if the reload fails again with these files, although the service is healthy or loads older ones. */
+  /** True if the reload fails again with these files, although the service loads older ones. */
   async #rejects({ values, alternative }: Step): Promise<boolean> {
     const loads = async (some: Values): Promise<boolean> => {
       await this.#install({ values: some, fallback: some })
@@ -229,7 +229,7 @@ export class FileInstaller implements Installer, Program {
     if (older === undefined) return false
     await delay(secondReloadMs)
     if (await loads(values)) return false
-    if ((await this.#answers()) || (await loads(older))) return true
+    if (await loads(older)) return true
     await loads(values)
     return false
   }

@@ -1,12 +1,10 @@
 /** Tells the harm of a change from an accident that came during it, by comparing the units of one service. */
 import type { Ms, Revision } from '../../approval/index.js'
 import { isAwaitingTurn } from './own-labels.js'
-import { settleMsOf } from './services.js'
+import { provenMs, settleMsOf } from './services.js'
 import { keepsOldValues, type Standing } from './standing.js'
 import type { KnownUnit, Trouble } from './types.js'
 
-/** A unit has run its values well once it has been healthy with them for this long. */
-export const provenMs = 10_000
 /** Failures that begin further apart than this have different causes. */
 export const togetherMs = 30_000
 /** When a cause is gone, some units take this much longer to recover than others. */

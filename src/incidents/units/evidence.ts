@@ -14,12 +14,12 @@ import {
   isDown,
   isFailing,
   isLost,
-  provenMs,
   togetherMs,
   troubleOf,
 } from './accidents.js'
 import type { History } from './blame.js'
 import { isTakingTurn } from './own-labels.js'
+import { provenMs } from './services.js'
 import type { Standing } from './standing.js'
 import type { Doubt, KnownUnit } from './types.js'
 
@@ -29,6 +29,8 @@ const reportedWithinMs = 4000
 const atOnceMs = 500
 /** A restart or a failover of something that the units call is usually over by then. */
 const lastingMs = 60_000
+/** Two crashes may be two accidents. */
+const relapsesMin = 2
 /** In a large fleet, some unit is always failing. */
 const unwellShareMax = 1 / 10
 
@@ -37,8 +39,10 @@ export interface Observation {
   readonly service: readonly Standing[]
   /** Those of them whose problem came after it. */
   readonly failed: readonly Standing[]
+  /** The units of all services that are well with it. */
+  readonly wellAnywhere: number
   readonly isLastStage: boolean
-  /** True for a secret, a choice or an emergency. People may know that the old values no longer work. */
+  /** True for a secret, a choice or an emergency. One that has run well needs no finding. */
   readonly isTrusted: boolean
   /** Another suspect, if the nodes know of one. */
   readonly otherCause: 'later-change' | 'callee' | undefined
@@ -56,7 +60,6 @@ export function findingOf(seen: Observation): Finding {
   const { service, failed, isTrusted, nowMs } = seen
   const harmedAt = firstHarmOf(failed)
   const isProven = hadRunWell(service, harmedAt)
-  if (isTrusted && isProven) return 'trusted'
   const found = whileItGoesOut(seen, isProven) ?? afterItRanWell(seen)
   if (found !== 'sudden' || failed.length === service.length) return found
   const isAtOnce = failed.some(({ unit }) => (unit.trouble?.healthyMs ?? 0) < atOnceMs)
@@ -96,20 +99,42 @@ function whileItGoesOut(seen: Observation, isProven: boolean): Finding | undefin
 }
 
 /** Most of the units that ran it well fail, and go on failing. One that has only vanished says nothing. */
-function afterItRanWell({ service, failed, otherCause, nowMs }: Observation): Finding {
-  const having = service.filter((one) => !isControl(one) && !one.unit.isReplaced)
+function afterItRanWell({
+  service,
+  failed,
+  wellAnywhere: well,
+  otherCause,
+  nowMs,
+}: Observation): Finding {
+  const present = service.filter((one) => !isControl(one) && !one.unit.isReplaced)
+  // A run that has crashed stands for its successor with a new name, until that one has lasted.
+  const heirs = present.filter(({ unit }) => unit.isSettling === true && !isFailing(unit))
+  const replaced = failed
+    .filter(({ unit }) => unit.isReplaced)
+    .sort((a, b) => b.unit.heardAt - a.unit.heardAt)
+  const having = [...present, ...replaced.slice(0, heirs.length)]
   const failing = having.filter(
-    (one) => isFailing(one.unit) && !isLost(one.unit) && (failsLate(one) || wasWell(one)),
+    (one) =>
+      keepsCrashing(one) ||
+      (isFailing(one.unit) && !isLost(one.unit) && (failsLate(one) || wasWell(one))),
   )
-  const { length: well } = having.filter(isWell)
   if (!failed.some(ranWithout)) return 'new'
   if (failing.length <= well) return 'few'
   if (otherCause !== undefined) return otherCause
-  const lasting = failing.filter(({ unit }) => failingMsOf(unit, nowMs) >= lastingMs)
+  const lasting = failing.filter(
+    (one) => keepsCrashing(one) || failingMsOf(one.unit, nowMs) >= lastingMs,
+  )
   return 2 * lasting.length > failing.length + well ? 'lasting' : 'brief'
 }
 
-const isWell = ({ state, unit }: Standing): boolean => state === 'applied' && !isFailing(unit)
+export const isWell = (one: Standing): boolean =>
+  one.state === 'applied' && !one.unit.isSettling && !isFailing(one.unit) && !keepsCrashing(one)
+
+/** A unit with a leak looks well for minutes between its crashes. */
+function keepsCrashing({ at = Infinity, unit }: Standing): boolean {
+  const { first, relapses = 0 } = unit.follows ?? {}
+  return relapses >= relapsesMin && (first?.revision ?? 0) >= at
+}
 
 const failsLate = ({ at = Infinity, unit }: Standing): boolean =>
   hasRunWell(unit) && failedWithOf(unit) >= at
@@ -124,8 +149,8 @@ function wasWell({ at = 0, unit }: Standing): boolean {
   return troubleOf(unit)?.hasTakenChange === true || (revision > 0 && revision < at)
 }
 
-/** True if some unit of the service, also one that is gone, had run the change well by that time. */
-function hadRunWell(service: readonly Standing[], atMs: Ms): boolean {
+/** True if one of these units, also one that is gone, had run the change well by that time. */
+export function hadRunWell(service: readonly Standing[], atMs: Ms): boolean {
   const firstAt = minOf(service.map(({ at = Infinity }) => at))
   return service.some((one) => {
     const { at = Infinity, unit } = one
@@ -133,15 +158,21 @@ function hadRunWell(service: readonly Standing[], atMs: Ms): boolean {
     return [unit, ...endedRunsOf(unit)].some(
       (run) =>
         failsLate({ ...one, unit: run }) ||
-        (failedWithOf(run) >= at && (troubleOf(run)?.wellRevision ?? 0) >= firstAt),
+        (failedWithOf(run) >= at && provenRevisionOf(run) >= firstAt),
     )
   })
+}
+
+/** A node that has not listened for long knows only `wellRevision`. */
+function provenRevisionOf(unit: KnownUnit): number {
+  const { provenRevision = 0, wellRevision = 0 } = troubleOf(unit) ?? {}
+  return Math.max(provenRevision, wellRevision)
 }
 
 /** A unit that has been started again may be well, so only the time up to its last crash counts. */
 function failingMsOf(unit: KnownUnit, nowMs: Ms): number {
   const last = unit.trouble ?? unit.follows ?? endedRunsOf(unit).at(-1)?.trouble
-  const isStillDown = isDown(unit) && unit.problem?.kind !== 'died'
+  const isStillDown = isDown(unit) && !unit.isReplaced && unit.problem?.kind !== 'died'
   const lastMs = Math.max(last?.lastAt ?? 0, unit.problem?.since ?? 0)
   return (isStillDown ? nowMs : lastMs) - harmedAtOf(unit)
 }

@@ -12,14 +12,13 @@ import {
   isLost,
   failedWithOf,
   loopOf,
-  provenMs,
   troubleOf,
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { unitForgottenAfterMs } from './limits.js'
 import { isAwaitingTurn, isTakingTurn } from './own-labels.js'
 import type { Reach } from './reach.js'
-import { triedRevisionOf } from './services.js'
+import { provenMs, triedRevisionOf } from './services.js'
 import type { Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
 import { isEnough } from './verdicts.js'

@@ -7,6 +7,8 @@ import { withFields } from '../../base/with-fields.js'
 import { knownOf, personOf, type Entry, type Run } from './entries.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
 
+/** A unit has run its values well once it has been healthy with them for this long. */
+export const provenMs = 10_000
 /** Supervisors wait up to five minutes before they start a failed unit again. */
 const backOffMsMax = 6 * 60 * 1000
 /** A new name takes the place of a unit that has left within this time. */
@@ -57,6 +59,7 @@ export class Service {
   readonly #ran: { readonly revision: Revision; readonly at: Ms }[] = []
   readonly #isOlderThanRegistry: boolean
   #latestTrouble: Trouble | undefined
+  #provenRevision = 0
 
   constructor({
     key,
@@ -105,11 +108,18 @@ export class Service {
       run.trouble !== undefined && run.trouble !== run.follows
         ? alsoWith(run.trouble, problem.revision, problem.since)
         : this.#troubleOf(entry, problem)
-    if (!hasNeverRun(entry)) this.#latestTrouble = run.trouble
+    if (!hasNeverRun(entry) && !this.#joinsLatest(run.trouble)) this.#latestTrouble = run.trouble
     // Behind a relay, the runs of a name share one entry.
     if (problem.kind === 'died') {
       Object.assign(run, { follows: run.trouble, wellMs: 0, hasTakenChange: false })
     }
+  }
+
+  /** Replicas fail one after another, and the successor of the first may have started before the last one fails. */
+  #joinsLatest({ first, isRepeated }: Trouble): boolean {
+    const { revision, since = Infinity } = this.#latestTrouble?.first ?? {}
+    const gapMs = first.since - since
+    return !isRepeated && first.revision === revision && gapMs > 0 && gapMs <= patienceMs
   }
 
   #troubleOf(entry: Entry, problem: Problem): Trouble {
@@ -147,6 +157,9 @@ export class Service {
     const turn =
       first.kind === 'failing' && revision < (reported?.revision ?? 0) ? undefined : reported
     const isTaking = turn?.state === 'taking' || revision > entry.report.revision
+    // Silence is dated from the first missing report, and says nothing of the time since the last one.
+    const heardMs = first.kind === 'silent' ? entry.heardAt - entry.revisionSince : lifeMs
+    const { follows } = entry.run
     return {
       first,
       revisions: [revision],
@@ -154,7 +167,9 @@ export class Service {
       lifeMs,
       wellRevision,
       isRepeated: false,
-      healthyMs: isTaking || revision === 0 ? 0 : lifeMs,
+      healthyMs: isTaking || revision === 0 ? 0 : Math.min(lifeMs, heardMs),
+      provenRevision: this.#provenRevision,
+      relapses: follows?.first.revision === revision ? (follows.relapses ?? 0) + 1 : 0,
       hasTakenChange: entry.run.hasTakenChange || (isTaking && entry.report.revision > 0),
       earliestRevision: this.#ran[0]?.revision ?? 0,
       turn,
@@ -182,6 +197,8 @@ export class Service {
         run.cure = { failedWith: triedRevisionOf(ended), revision: report.revision }
       }
       run.trouble = undefined
+      if (problem === undefined && heardAt - revisionSince >= provenMs)
+        this.#provenRevision = Math.max(this.#provenRevision, report.revision)
       if (report.revision > 0) run.wellMs = Math.max(run.wellMs, heardAt - revisionSince)
     } else if (problem.since !== before?.problem?.since) {
       // A relay tells of a death with the news of the next run.

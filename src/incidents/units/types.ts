@@ -26,6 +26,10 @@ export interface Trouble {
   readonly wellRevision: Revision
   /** How long the unit had been healthy with its values before the first failure. It is 0 if that came in its turn. */
   readonly healthyMs: number
+  /** The latest revision with which any unit of the service had been healthy for `provenMs`. */
+  readonly provenRevision?: Revision
+  /** How many runs before this one had failed with the same revision, each after it had looked well again. */
+  readonly relapses?: number
   /** True if the unit had run other values before those of the first failure. */
   readonly hasTakenChange?: boolean
   /** The first revision with which the service was heard. */

@@ -1,6 +1,7 @@
 /** Applies the rules of evidence to each service of a change, and remembers why failures did not count. */
 import type { Ms } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { maxOf } from '../../base/lists.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -8,7 +9,9 @@ import {
   countsAgainst,
   findingOf,
   firstHarmOf,
+  hadRunWell,
   isLost,
+  isWell,
   isOutweighed,
   recoveredWithinMs,
   unitForgottenAfterMs,
@@ -43,6 +46,8 @@ export class Doubts {
   current: readonly Doubt[] = []
   /** For each service, the last doubt that outlasts the reports on which it rests. */
   readonly #earlier = new Map<string, { readonly doubt: Doubt; readonly atMs: Ms }>()
+  /** True for a secret, a choice or an emergency that has run well. People may know that the old values are worse. */
+  #isBeyondReports = false
 
   add(kind: Doubt['kind']): void {
     this.current = [...this.current, { kind, changeIds: [] }]
@@ -61,15 +66,24 @@ export class Doubts {
     const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
     // Units that are too few for a rollback are looked at too, because people want to know of them.
     const suspected = yield* filterInSteps(readers, (one) => countsAgainst(one, history))
+    this.current = []
+    if (suspected.length === 0) return null
     const keyOf = ({ unit }: Standing): string => serviceOf(unit)
-    const services = yield* groupInSteps(suspected.length === 0 ? [] : readers, keyOf)
+    const services = yield* groupInSteps(readers, keyOf)
     const doubts: Doubt[] = []
     const certain = new Set<string>()
     const { moves, stages } = reach.change.delivery
     const isLastStage = moves.length >= (stages?.length ?? 1)
-    const isTrusted =
-      isUrgent || (suspected.length > 0 && (yield* setsSecret(reach, circumstances)))
-    for (const [key, failed] of yield* groupInSteps(suspected, keyOf)) {
+    const isTrusted = isUrgent || (yield* setsSecret(reach, circumstances))
+    const failures = yield* groupInSteps(suspected, keyOf)
+    this.#isBeyondReports ||=
+      isTrusted && hadRunWell(readers, maxOf(Array.from(failures.values(), firstHarmOf)))
+    if (this.#isBeyondReports) {
+      this.add('trusted')
+      return null
+    }
+    const { length: wellAnywhere } = yield* filterInSteps(readers, isWell)
+    for (const [key, failed] of failures) {
       const cause = failed[0] && outsideCauses.get(reportedServiceOf(failed[0].unit))
       const others = (cause?.changes ?? []).filter((one) => one !== reach)
       const changeIds = others.map(({ change }) => change.delivery.changeId)
@@ -79,6 +93,7 @@ export class Doubts {
       const kind = findingOf({
         service,
         failed,
+        wellAnywhere,
         isLastStage,
         isTrusted,
         otherCause,
@@ -86,12 +101,7 @@ export class Doubts {
         nowMs,
       })
       const isDoubt = kind !== 'sudden' && kind !== 'lasting' && kind !== 'early'
-      if (
-        isDoubt &&
-        kind !== 'few' &&
-        kind !== 'new' &&
-        this.#earlier.get(key)?.doubt.kind !== 'trusted'
-      )
+      if (isDoubt && kind !== 'few' && kind !== 'new')
         this.#earlier.set(key, { doubt: { kind, changeIds }, atMs: nowMs })
       const doubt = isDoubt ? { kind, changeIds } : this.#remainingDoubt(key, kind, failed)
       if (doubt !== undefined) doubts.push(doubt)
@@ -106,7 +116,6 @@ export class Doubts {
   /** When a shared cause is gone, only a unit that fails much longer than the others does worse than they. */
   #remainingDoubt(key: string, finding: Finding, failed: readonly Standing[]): Doubt | undefined {
     const { doubt, atMs = -Infinity } = this.#earlier.get(key) ?? {}
-    if (doubt?.kind === 'trusted') return doubt
     if (doubt?.kind === 'brief' && finding === 'lasting') return undefined
     const isRecovering = failed.every(({ unit }) => unit.heardAt <= atMs + recoveredWithinMs)
     return firstHarmOf(failed) <= atMs && isRecovering ? doubt : undefined

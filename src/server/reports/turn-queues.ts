@@ -35,7 +35,9 @@ const strangers = { eachMs: 30_000, countMax: 4 }
 /** A node that lacks the unit's values for longer than this sends it to another. */
 const laggingMs = 500
 
-export type DeliveryReads = Pick<MachineReads, 'deliveredWith'>
+export interface DeliveryReads extends Pick<MachineReads, 'deliveredWith'> {
+  filterFor(person: string): { readonly sees: (path: string) => boolean }
+}
 
 interface TurnQueuesOptions {
   /** Without it, no unit learns what its replicas leave out. */
@@ -128,7 +130,7 @@ export class TurnQueues {
   }
 
   async #leftOut({ person, relay, reads }: TurnQuestion): Promise<LeftOut> {
-    const { fleet, reads: past, turns } = this.#options
+    const { reads: past, turns } = this.#options
     const { byService, leftOut } = await this.#list()
     const paths = reads.join()
     function* find(): Steps<LeftOut> {
@@ -142,7 +144,11 @@ export class TurnQueues {
       )
       return yield* leftOutBy(replicas, function* (revision) {
         const changes = yield* paced(() => past?.deliveredWith(revision) ?? [])
-        return changes.map((change) => reachOf(fleet, change))
+        const filter = past?.filterFor(person)
+        return changes.map(
+          ({ delivery, paths: all }) =>
+            new Reach({ delivery, paths: all.filter((path) => filter?.sees(path)) }),
+        )
       })
     }
     const key = `${person} ${relay} ${paths}`

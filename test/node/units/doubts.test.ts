@@ -41,6 +41,7 @@ const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
   'starts-refusing': { ...problem('refused', 11, 50_000), revision: 0, startedAt: 50_000 },
   lost: trouble('silent', 11, 20_000),
   without: {},
+  'cart-is-well': { revision: 11, person: 'cart' },
   'fails-without': trouble('failing', 5, 20_000),
   'long-broken': trouble('failing', 5, 20_000, 6000),
   cache,
@@ -142,6 +143,8 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'fails-late cache-fails', 'blamed', later],
 
   [secret, 'fails-at-once just-well', 'blamed'],
+  [everywhere, 'fails-late cart-is-well cart-is-well', 'few', later],
+  [secret, 'starts-badly cart-is-well', 'trusted'],
   [secret, 'fails-at-once well', 'trusted'],
   [secret, 'fails-late fails-late', 'trusted', later],
   [secret, 'starts-badly well well well well', 'trusted', later],

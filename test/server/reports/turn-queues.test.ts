@@ -64,7 +64,10 @@ function ask(
       listensSince: () => 0,
       deliveries: () => changes,
     },
-    reads: { deliveredWith: (revision) => [changeAt(revision)] },
+    reads: {
+      deliveredWith: (revision) => [changeAt(revision)],
+      filterFor: (person) => ({ sees: () => person === 'shop' }),
+    },
     present: { get: () => undefined, revision: () => 100 },
     clock: { wallMs: () => 0 },
     turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
@@ -312,4 +315,7 @@ await t.test('a new unit learns what its replicas leave out, however old that is
     const { rejected, heldBack } = await ask([], units, { unit: 'new', running: 0, revision: 0 })
     t.same([rejected, heldBack], expected, what)
   }
+  const outsider = unit('guess', { ...rejects, person: 'outsider' })
+  const told = await ask([], [outsider], { person: 'outsider', running: 0, revision: 0 })
+  t.same(told.rejected, [], 'a guess shows no change of restricted paths')
 })
