@@ -1,8 +1,5 @@
 /** The families of histories, as `npm run model` plays them. Each has seeds of its own. */
 import { Coverage, ofStanding, ofTrials } from './coverage.js'
-import * as delivery from './delivery/explore.js'
-import { levelMin as deliveryLevelMin } from './delivery/generate.js'
-import { tookEffect } from './delivery/run.js'
 import { entriesByDefault, explore, faultsAt, levelMin } from './explore.js'
 import type { Variant } from './generator/dice.js'
 import { shrink, tell } from './story.js'
@@ -12,8 +9,6 @@ interface Played {
   readonly entries: number
   readonly refused: number
   readonly deeds: number
-  /** True if it has passed only by an exception that the manual states. */
-  readonly wasExcused?: boolean
   readonly faultKinds: Iterable<string>
   storyOf(kind: string): Promise<string>
 }
@@ -51,23 +46,6 @@ const approvalHistories = historiesOfModel(new Coverage())
 const standingHistories = historiesOfModel(new Coverage(ofStanding), 'standing')
 const trialHistories = { ...historiesOfModel(new Coverage(ofTrials), 'trials'), levelMin: 16 }
 
-const deliveryHistories: Family = {
-  levelMin: deliveryLevelMin,
-  historiesByDefault: 200,
-  entriesByDefault: delivery.stepsByDefault,
-  async play(seed, level, entries) {
-    const run = await delivery.explore(seed, level, entries)
-    return {
-      entries: run.results.length,
-      refused: run.results.filter((result) => !tookEffect(result) && result !== 'OPEN').length,
-      deeds: run.results.filter(tookEffect).length,
-      wasExcused: run.wasExcused,
-      faultKinds: run.faults.keys(),
-      storyOf: async (kind) => delivery.tell(await delivery.shrink(run, kind), kind),
-    }
-  },
-}
-
 const twinHistories: Family = {
   levelMin: twins.levelMin,
   historiesByDefault: 200,
@@ -86,7 +64,6 @@ const twinHistories: Family = {
 
 /** Returns the family that one of the words names, or else the ordinary one. */
 export function familyNamedIn(words: readonly string[]): Family {
-  if (words.includes('--delivery')) return deliveryHistories
   if (words.includes('--twins')) return twinHistories
   if (words.includes('--trials')) return trialHistories
   return words.includes('--standing') ? standingHistories : approvalHistories

@@ -16,7 +16,7 @@ const {
 
 function failWithUsage(): never {
   console.error(
-    `Usage: npm run model -- [--standing | --trials | --delivery | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
+    `Usage: npm run model -- [--standing | --trials | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
   )
   process.exit(2)
 }
@@ -28,7 +28,6 @@ function readOptions(): Readonly<Record<string, string | boolean | undefined>> {
       options: {
         standing: { type: 'boolean' },
         trials: { type: 'boolean' },
-        delivery: { type: 'boolean' },
         twins: { type: 'boolean' },
         histories: text,
         from: text,
@@ -76,7 +75,6 @@ if (options['from'] === 'commit')
   )
 
 const seedsByKind = new Map<string, number[]>()
-const excusedSeeds: number[] = []
 const totals = { entries: 0, refused: 0, deeds: 0 }
 
 for (let seed = from; seed < from + histories; seed++) {
@@ -84,7 +82,6 @@ for (let seed = from; seed < from + histories; seed++) {
   totals.entries += played.entries
   totals.refused += played.refused
   totals.deeds += played.deeds
-  if (played.wasExcused === true) excusedSeeds.push(seed)
   for (const kind of played.faultKinds) {
     const seeds = seedsByKind.get(kind) ?? []
     seedsByKind.set(kind, seeds)
@@ -105,10 +102,6 @@ console.log(
 if (missing.size > 0 && histories >= 500) console.log(`Never accepted: ${[...missing].join(', ')}`)
 if (unneeded.size > 0 && histories >= 500)
   console.log(`Exceptions never needed: ${[...unneeded].join('; ')}`)
-if (excusedSeeds.length > 0)
-  console.log(
-    `A restriction hid an earlier value from a new replica: in ${excusedSeeds.length}, first with seeds ${excusedSeeds.slice(0, 3).join(', ')}`,
-  )
 for (const [kind, seeds] of seedsByKind)
   console.log(`${kind}: in ${seeds.length}, first with seeds ${seeds.slice(0, 3).join(', ')}`)
 if (seedsByKind.size === 0) console.log('No fault.')

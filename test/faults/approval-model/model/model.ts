@@ -11,7 +11,7 @@
  * 7. a use of a standing approval sets only what its quorum signed, and enables no other (standing.ts, suspension.ts);
  * 8. no temporary value outlasts its end, and no end undoes a later write (temporary.ts).
  *
- * That approved values reach their readers has histories of its own (delivery.ts).
+ * That approved values reach their readers is checked in test/faults/simulation/units.
  *
  * Only exceptions.ts excuses a broken promise. The model never says that something must be accepted, so the product may
  * be stricter.

@@ -1,47 +1,138 @@
-/** What people do to the values in a generated history. */
+/** What people do in a generated history. It knows which values are awkward, and no order of steps that does harm. */
+import { groupedBy } from '../../../../src/base/grouped-by.js'
 import type { SeededRandom } from '../../../support/random.js'
 import { paths, type Nature } from './natures.js'
-import type { Edit } from './scenario.js'
-import { settingsAfter } from './sim-log.js'
-import type { SimNode } from './sim-node.js'
+import { awkwardNames, firstName, folderOf, isLayout, usualNames } from './real/readers.js'
+import type { Scenario } from './scenario.js'
+import { settingsAfter, type Standing } from './sim-log.js'
+import type { Action, Edit } from './vocabulary.js'
 
-export function edit(
-  node: SimNode,
-  word: Edit,
-  natures: readonly Nature[],
-  random: SeededRandom,
-): void {
-  if (word === 'last stage') node.finishStages(paths)
-  else if (word === 'rollback' || word === 'early end') undo(node, word === 'early end', random)
-  else write(node, word, natures, random)
+/** What people see of the cluster. */
+export interface Past {
+  readonly standing: readonly Standing[]
+  /** It makes each value new, so that a value tells from which change a replica has it. */
+  readonly proposals: number
+  readonly awaitsUpgrade?: boolean
+  readonly hasDraft?: boolean
+  readonly wasRefused?: boolean
+  /** The first values stay, so that there is always something that a program can run. */
+  undoable(isEnd: boolean): readonly Standing[]
 }
 
-/** The first values stay, so that there is always something that a program can run. */
-function undo(node: SimNode, isEnd: boolean, random: SeededRandom): void {
-  const { log } = node
-  const possible = log.standing
-    .slice(1)
-    .filter((one) =>
-      isEnd ? one.endsAt !== undefined : log.pathsOn(one).length === one.writes.size,
-    )
-  if (possible.length > 0) node.undo(random.pick(possible), isEnd)
+interface Draw {
+  readonly scenario: Scenario
+  readonly past: Past
+  readonly dice: SeededRandom
 }
 
-function write(node: SimNode, word: Edit, natures: readonly Nature[], random: SeededRandom): void {
+const durationsMs = { virtual: [10_000, 40_000, 120_000], real: [300_000, 600_000] }
+
+/** Each action must be played before the next is drawn. */
+export function* actionsOf(word: Edit, draw: Draw): Iterable<Action> {
+  const { past, dice } = draw
+  if (word === 'first values') yield* firstValues(draw)
+  else if (word === 'wait' || word === 'upgrade') yield { word }
+  else if (word === 'restriction') yield* changeAccess(restriction(draw), draw)
+  else if (word === 'scope') yield* changeAccess(scope(draw), draw)
+  else if (word === 'last stage')
+    yield { word, paths: past.standing.flatMap(({ writes }) => [...writes.keys()]) }
+  else if (word === 'rollback' || word === 'inverse' || word === 'early end') {
+    const possible = past.undoable(word === 'early end')
+    // The real cluster mostly refuses to undo what was overwritten.
+    const recent = possible.findLast(() => draw.scenario.level === 'real' && dice.chance(0.5))
+    if (possible.length > 0) yield { word, index: (recent ?? dice.pick(possible)).index }
+  } else if (word === 'draft') {
+    if (past.hasDraft !== true) yield* write(word, draw)
+    if (dice.chance(0.7)) yield* write(word, draw)
+    if (dice.chance(0.6)) yield { word: 'approval' }
+  } else yield* write(past.awaitsUpgrade === true ? 'change' : word, draw)
+}
+
+function* firstValues({ scenario: { services }, dice }: Draw): Iterable<Action> {
+  const folders = services.map((service) =>
+    usualNames
+      .filter((name) => name === firstName || dice.chance(0.5))
+      .map((name) => [folderOf(service) + name, 'first'] as const),
+  )
+  for (const writes of dice.chance(0.5) ? [folders.flat()] : folders)
+    yield { word: 'write', kind: 'change', writes: new Map(writes) }
+}
+
+function* write(word: Edit, draw: Draw): Iterable<Action> {
+  const { scenario, past, dice } = draw
+  const isReal = scenario.level === 'real'
   const kind = word === 'emergency' || word === 'choice' ? word : 'change'
-  const chosen = random.sample(paths, kind === 'choice' ? 1 : random.pick([1, 1, 1, 2, 3]))
+  const count = kind === 'choice' && !isReal ? 1 : dice.pick([1, 1, 1, 2, 3])
+  const chosen = isReal ? pathsOfServices(count, draw) : dice.sample(paths, count)
   // Only an emergency may write over a change that is in its stages.
-  if (kind !== 'emergency') node.finishStages(chosen)
-  const now = settingsAfter(node.log.standing)
+  if (kind !== 'emergency') yield { word: 'last stage', paths: chosen }
+  const now = settingsAfter(past.standing)
   const valueAt = (path: string): string | null => {
-    // These are the only values that are written more than once.
-    if (kind === 'choice') return now.get(path) === 'on' ? 'off' : 'on'
-    if (random.chance(0.1) && now.has(path)) return null
-    return `${random.chance(0.3) ? random.pick(natures) : 'fine'}-${node.log.changes.length}`
+    if (isLayout(path)) return dice.shuffled([firstName, 'limit', 'vault']).join()
+    // A switch comes back to a value that it has had.
+    if (kind === 'choice' && (!isReal || dice.chance(0.5)))
+      return now.get(path) === 'on' ? 'off' : 'on'
+    if (dice.chance(isReal ? chanceOfDeleting(path) : 0.1) && now.has(path)) return null
+    const nature = dice.chance(0.3) ? dice.pick(scenario.natures) : undefined
+    if (nature === undefined || !mayHave(path, nature, draw)) return `fine-${past.proposals}`
+    return nature === 'null' ? nature : `${nature}-${past.proposals}`
   }
-  const isTemporary = word === 'temporary change' || (kind !== 'change' && random.chance(0.2))
-  node.activate(kind, new Map(chosen.map((path) => [path, valueAt(path)])), {
+  const isTemporary = word === 'temporary change' || (kind !== 'change' && dice.chance(0.2))
+  yield {
+    word: 'write',
+    kind,
+    writes: new Map(chosen.map((path) => [path, valueAt(path)])),
     isStaged: word === 'staged change',
-    lastsMs: isTemporary ? random.pick([10_000, 40_000, 120_000]) : 0,
+    isDraft: word === 'draft',
+    lastsMs: isTemporary ? dice.pick(durationsMs[scenario.level]) : 0,
+  }
+}
+
+function pathsOfServices(count: number, { scenario, past, dice }: Draw): readonly string[] {
+  const mayBeAwkward = scenario.hasAwkwardNames && past.awaitsUpgrade !== true
+  return dice.sample(scenario.services, dice.pick([1, 1, 2])).flatMap((service) => {
+    const names = Array.from({ length: count }, () =>
+      dice.pick(mayBeAwkward && dice.chance(0.3) ? awkwardNames(service) : usualNames),
+    )
+    if (scenario.hasLayouts && dice.chance(0.4)) names.push('~layout')
+    return names.map((name) => folderOf(service) + name)
   })
+}
+
+function chanceOfDeleting(path: string): number {
+  if (path.endsWith(firstName)) return 0
+  return usualNames.some((name) => path.endsWith(name)) ? 0.2 : 0.6
+}
+
+function mayHave(path: string, nature: Nature, { scenario, past }: Draw): boolean {
+  // A reader without an identity refuses to start beside a secret, because it may have been started wrongly.
+  const lacksIdentity = scenario.readers.some(
+    ({ service, prefix }) => service === undefined && path.startsWith(prefix),
+  )
+  return past.awaitsUpgrade !== true && (nature === 'null' || !lacksIdentity)
+}
+
+function restriction({ scenario: { services }, dice }: Draw): Action {
+  const folder = folderOf(dice.pick(services))
+  const globs = [`${folder}**`, `${folder}**`, `${folder}vault/**`, '/prod/*/vault/**', '/prod/**']
+  const people = dice.sample(services, dice.pick([0, 0, 1, 2])).sort()
+  const to = dice.chance(0.2) ? null : { paths: [dice.pick(globs)], people }
+  return { word: 'restriction', name: dice.pick(['a', 'a', 'b']), to }
+}
+
+/** A service keeps its own folder, and gains or loses another. */
+function scope({ scenario: { services }, dice }: Draw): Action {
+  const service = dice.pick(services)
+  const names = new Set([service, dice.pick(services)])
+  return { word: 'scope', service, to: [...names].map((name) => `${folderOf(name)}**`).sort() }
+}
+
+/** After a refusal, the author mostly writes the values again in changes that each have one set of readers. */
+function* changeAccess(action: Action, { past, dice }: Draw): Iterable<Action> {
+  yield action
+  if (past.wasRefused !== true || dice.chance(0.3)) return
+  const partOf = (path: string): string => /^\/prod\/\w+\/(vault)?/.exec(path)?.[0] ?? ''
+  for (const part of groupedBy([...settingsAfter(past.standing).keys()], partOf).values())
+    yield { word: 'rewrite', paths: part }
+  yield action
 }

@@ -1,12 +1,17 @@
-/** What values do to a simulated program. Each begins with the name of its nature, as `harmful-7` does. */
+/** What values do to a program. Each begins with the name of its nature, as `harmful-7` does. */
 import type { Settings, Writes } from './sim-log.js'
+import type { Level, Write } from './vocabulary.js'
 
 /**
  * A check refuses `named` by its path, `vague` without saying why, and `clashing` if there are two. A reload fails with
  * `rejected`, the program fails with `harmful`, and with `cutting` its host no longer reaches the cluster.
+ * At the real level, a `secret` is sealed for its service and a `foreign` one for another. A `binary` one is not UTF-8.
  */
-export const natures = ['named', 'vague', 'clashing', 'rejected', 'harmful', 'cutting'] as const
-export type Nature = (typeof natures)[number]
+export const natures = {
+  virtual: ['named', 'vague', 'clashing', 'rejected', 'harmful', 'cutting'],
+  real: ['null', 'secret', 'foreign', 'binary'],
+} as const
+export type Nature = (typeof natures)[Level][number]
 
 export const prefix = '/shop/'
 /** The check refuses its deletion. */
@@ -32,6 +37,18 @@ export const canTake = (settings: Settings): boolean =>
   refuses(settings) === null && !has(settings, 'rejected', 'cutting')
 
 export const textOf = (writes: Writes | undefined): string =>
-  Array.from(writes ?? [], ([path, value]) => `${path.slice(prefix.length)}=${value ?? ''}`)
+  Array.from(writes ?? [], ([path, value]) => `${path.replace(/^\/\w+\//, '')}=${value ?? ''}`)
     .sort()
     .join(' ')
+
+export const textOfWrite = ({ kind, writes, isStaged, isDraft, lastsMs = 0 }: Write): string =>
+  `${isStaged ? 'staged ' : ''}${lastsMs > 0 ? 'temporary ' : ''}${isDraft ? 'draft' : kind}: ${textOf(writes)}`
+
+/** Reads what `textOf` writes at the real level, so that a story can become a fixed history. */
+export const writesOf = (text: string): Writes =>
+  new Map(
+    text
+      .split(' ')
+      .map((one) => one.split('='))
+      .map(([name = '', value = '']) => [`/prod/${name}`, value === '' ? null : value]),
+  )

@@ -1,29 +1,14 @@
 /** The history that a seed describes. Each seed uses only some kinds of steps and values, so that those meet often. */
+import { featureLevelMax } from '../../../../src/approval/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { natures, type Nature } from './natures.js'
+import { folderOf, readers, services, type Reader } from './real/readers.js'
 import { kinds, type Behaviour } from './sim-program.js'
+import { edits, faults, type Edit, type Fault, type Level } from './vocabulary.js'
+import type { Findings } from './witness.js'
 
-const edits = [
-  'emergency',
-  'choice',
-  'temporary change',
-  'staged change',
-  'last stage',
-  'rollback',
-  'early end',
-] as const
-const faults = [
-  'crash',
-  'crash between steps',
-  'stall',
-  'partition',
-  'outage',
-  'restart in an outage',
-  'lost cache',
-  'lost look-ups',
-] as const
-export type Edit = 'change' | (typeof edits)[number]
-export type Fault = (typeof faults)[number]
+/** Lower feature levels have no services with a scope. */
+const featureLevelMin = 15
 
 export interface Step {
   readonly word: Edit | Fault
@@ -31,31 +16,54 @@ export interface Step {
   readonly seed: number
 }
 
-export interface Scenario extends Pick<Behaviour, 'kind' | 'symptom'> {
-  readonly seed: number
+/** What only the virtual level reads. */
+interface Hosts extends Pick<Behaviour, 'kind' | 'symptom'> {
   readonly size: number
   readonly takesTurns: boolean
   readonly goesBack: boolean
-  readonly natures: readonly Nature[]
   /** How often a watch gets a listing instead of what it has missed. */
   readonly listings: number
-  readonly steps: readonly Step[]
   /** The fault of the first replica that is never healed. */
   readonly frozen: 'none' | 'stall' | 'partition'
 }
 
-export const isFault = (word: Step['word']): word is Fault => faults.some((one) => one === word)
+/** What only the real level reads. */
+interface Founding {
+  readonly foundedAt: number
+  /** Readers are checked once the cluster has this feature level. */
+  readonly featureLevel: number
+  readonly readers: readonly Reader[]
+  /** Those whose values people write. */
+  readonly services: readonly string[]
+  readonly hasAwkwardNames: boolean
+  readonly hasLayouts: boolean
+}
 
-export function scenarioOf(seed: number): Scenario {
+export interface Scenario extends Hosts, Founding {
+  readonly level: Level
+  readonly seed: number
+  readonly natures: readonly Nature[]
+  readonly steps: readonly Step[]
+}
+
+export interface Outcome {
+  readonly findings: Findings
+  readonly story: readonly string[]
+}
+
+export function scenarioOf(seed: number, level: Level = 'virtual'): Scenario {
   const random = new SeededRandom(seed)
   const kind = random.pick(kinds)
   const goesBack = random.chance(0.25)
-  const possible = natures.filter(
+  const possible = natures[level].filter(
     (one) => (one !== 'rejected' || kind === 'agent') && (one !== 'cutting' || goesBack),
   )
-  const writing: readonly Edit[] = ['change', ...edits.filter(() => random.chance(0.6))]
-  const words = [...writing, ...writing, ...random.sample(faults, random.int(0, 5))]
+  const writing: readonly Edit[] = ['change', ...edits[level].filter(() => random.chance(0.6))]
+  const words = [...writing, ...writing, ...random.sample(faults[level], random.int(0, 5))]
+  // Most words of the real level write nothing.
+  if (level === 'real') words.push(...writing.map(() => 'change' as const))
   const scenario: Scenario = {
+    level,
     seed,
     kind,
     goesBack,
@@ -68,11 +76,37 @@ export function scenarioOf(seed: number): Scenario {
     natures: random.sample(possible, random.int(1, 3)),
     listings: random.pick([0, 0.3, 1]),
     frozen: random.pick(['none', 'none', 'none', 'stall', 'partition']),
-    steps: Array.from({ length: random.int(4, 14) }, () => ({
+    steps: Array.from({ length: level === 'real' ? 16 : random.int(4, 14) }, () => ({
       word: random.pick(words),
       seed: random.int(0, 2 ** 30),
     })),
+    ...foundingOf(random),
   }
+  if (level === 'real') return { ...scenario, steps: framed(scenario, random) }
   // A process that crashes on its values does not live long enough to find that they also cut it off.
   return scenario.natures.includes('cutting') ? { ...scenario, symptom: 'is unwell' } : scenario
+}
+
+function foundingOf(random: SeededRandom): Founding {
+  const chosen = random.sample(Object.values(readers), 2)
+  const read = chosen.map(({ prefix }) => prefix)
+  return {
+    foundedAt: random.chance(0.2) ? featureLevelMin : featureLevelMax,
+    featureLevel: featureLevelMax,
+    readers: chosen.map((one) => ({ ...one, isCanary: random.chance(0.5) })),
+    services: services.filter((name) => read.includes(folderOf(name)) || random.chance(0.15)),
+    hasAwkwardNames: random.chance(0.5),
+    hasLayouts: random.chance(0.25),
+  }
+}
+
+/** The first crash leaves a cache, which is old when the last one starts from it. */
+function framed(
+  { steps, foundedAt, featureLevel }: Scenario,
+  random: SeededRandom,
+): readonly Step[] {
+  const step = (word: Step['word']): Step => ({ word, seed: random.int(0, 2 ** 30) })
+  const middle =
+    foundedAt < featureLevel ? steps.toSpliced(random.int(1, 6), 0, step('upgrade')) : steps
+  return [step('first values'), step('crash'), ...middle, step('crash')]
 }

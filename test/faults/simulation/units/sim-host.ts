@@ -1,7 +1,9 @@
 /** The machine of one replica in a generated history: its disk, its network, its supervisor, and their faults. */
+import { stoppedLabel } from '../../../../src/approval/index.js'
 import type { Turn, TurnQuestion } from '../../../../src/incidents/index.js'
 import type { SeededRandom } from '../../../support/random.js'
-import { has, prefix, refuses, textOf } from './natures.js'
+import type { AtRest } from './at-rest.js'
+import { canTake, has, prefix, refuses, textOf } from './natures.js'
 import type { Scenario } from './scenario.js'
 import type { Settings } from './sim-log.js'
 import { everyMs, service, type SimNode } from './sim-node.js'
@@ -14,6 +16,11 @@ export interface World {
   readonly node: SimNode
   readonly findings: Findings
 }
+
+/** The report is what `status` shows. */
+export const isBehindStop = ({ witness, process }: SimHost): boolean =>
+  witness.turn?.state === 'stopped' &&
+  process?.lastReport?.labels?.some(({ name }) => name === stoppedLabel) === true
 
 export class SimHost {
   readonly name: string
@@ -43,6 +50,24 @@ export class SimHost {
 
   get isConnected(): boolean {
     return this.#world.node.time.nowMs >= this.untilMs.partition && !has(this.settings, 'cutting')
+  }
+
+  get atRest(): AtRest {
+    const { name, settings, process } = this
+    const { standing, changes } = this.#world.node.log
+    const hasCause = standing.some(({ writes }) => has(writes, 'harmful', 'rejected', 'cutting'))
+    return {
+      name,
+      settings,
+      complaint: process?.lastReport?.problem?.why,
+      due: standing.filter(({ deliveredAt }) => deliveredAt(name) !== undefined),
+      undoneAt: Math.max(...changes.map(({ over }) => over?.index ?? 0)),
+      unprovable: [],
+      canTake,
+      bug: process?.program.bugs[0]?.message,
+      isDown: process?.program.health() !== 'healthy',
+      ...(isBehindStop(this) && { stop: { hasCause } }),
+    }
   }
 
   /** A new machine takes its name. */

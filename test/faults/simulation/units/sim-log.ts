@@ -18,6 +18,9 @@ export interface Change {
   over?: { readonly index: number; readonly isEnd: boolean; readonly paths: readonly string[] }
 }
 
+/** What the generator and the oracle know of a change, at both levels. */
+export type Standing = Pick<Change, 'index' | 'kind' | 'writes'>
+
 export interface Entry {
   readonly change: Change
   readonly path: string

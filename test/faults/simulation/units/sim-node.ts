@@ -5,9 +5,11 @@ import type { Turn, TurnQuestion } from '../../../../src/incidents/index.js'
 import { UnitRegistry } from '../../../../src/incidents/units/registry.js'
 import type { DeliveredChange } from '../../../../src/queries/index.js'
 import { TurnQueues } from '../../../../src/server/reports/turn-queues.js'
-import { textOf } from './natures.js'
-import { SimLog, type Change, type Writes } from './sim-log.js'
+import type { Past } from './edits.js'
+import { textOfWrite } from './natures.js'
+import { SimLog, type Change } from './sim-log.js'
 import { VirtualTime } from './virtual-time.js'
+import type { Action, Write } from './vocabulary.js'
 
 /** Heartbeats take most of the time of a run, and every change of a unit is reported at once anyway. */
 export const everyMs = 20_000
@@ -16,7 +18,7 @@ export const service = 'shop'
 const canaries = ['shop-1', 'new-shop-1']
 const stages = [10, 100].map((share) => ({ share, bake: '1m' }))
 
-export class SimNode {
+export class SimNode implements Past {
   readonly time = new VirtualTime()
   readonly log = new SimLog()
   /** What has happened, for the report of a failure. */
@@ -42,7 +44,29 @@ export class SimNode {
     this.story.push(`${(this.time.nowMs / 1000).toFixed(2)} ${text}`)
   }
 
-  activate(kind: Change['kind'], writes: Writes, { lastsMs = 0, isStaged = false } = {}): void {
+  get standing(): readonly Change[] {
+    return this.log.standing
+  }
+
+  get proposals(): number {
+    return this.log.changes.length
+  }
+
+  undoable(isEnd: boolean): readonly Change[] {
+    const isOnTop = (one: Change): boolean => this.log.pathsOn(one).length === one.writes.size
+    return this.standing.slice(1).filter((one) => (isEnd ? one.endsAt !== undefined : isOnTop(one)))
+  }
+
+  act(action: Action): void {
+    const undone = 'index' in action && this.standing.find(({ index }) => index === action.index)
+    if (undone) this.undo(undone, action.word === 'early end')
+    else if (action.word === 'write') this.#activate(action)
+    else if (action.word === 'last stage') this.finishStages(action.paths)
+    else throw new Error(`The virtual level cannot play this ${action.word}.`)
+  }
+
+  #activate(write: Write): void {
+    const { kind, writes, lastsMs = 0, isStaged = false } = write
     const step = this.#append()
     const { index } = step
     const changeId = String(index).padStart(32, 'c')
@@ -64,9 +88,7 @@ export class SimNode {
       ...(isStaged && { stages, selections }),
     })
     this.log.activate(change)
-    this.note(
-      `#${index} ${isStaged ? 'staged ' : ''}${lastsMs > 0 ? 'temporary ' : ''}${kind}: ${textOf(writes)}`,
-    )
+    this.note(`#${index} ${textOfWrite(write)}`)
     if (isStaged) this.staged.add(change)
     if (lastsMs === 0) return
     this.time.after(lastsMs, () => {

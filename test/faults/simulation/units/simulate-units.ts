@@ -1,12 +1,12 @@
-/** Plays a generated history on real units, freezes one fault and heals the rest, and then demands that they converge. */
+/** The virtual level: plays a history on real units, freezes one fault and heals the rest, and demands that they converge. */
 import { SeededRandom } from '../../../support/random.js'
-import { hasOver, isBehindStop, objectionTo, type Objection } from './at-rest.js'
-import { edit } from './edits.js'
-import { has, paths, textOf } from './natures.js'
-import { isFault, type Fault, type Scenario } from './scenario.js'
-import { SimHost, type World } from './sim-host.js'
+import { differenceOf, hasOver, objectionTo, type Objection } from './at-rest.js'
+import { actionsOf } from './edits.js'
+import { has, paths } from './natures.js'
+import type { Outcome, Scenario } from './scenario.js'
+import { isBehindStop, SimHost, type World } from './sim-host.js'
 import { SimNode } from './sim-node.js'
-import { areSame } from './sim-program.js'
+import { isFault, type Fault } from './vocabulary.js'
 import { Findings } from './witness.js'
 
 /** A harmed replica that is gone stops the turns for 15 minutes, and a unit tries refused values again within 10. */
@@ -14,12 +14,13 @@ const patienceMs = 40 * 60_000
 /** All faults and temporary changes have ended by then. */
 const healedMs = 120_000
 
-export async function simulateUnits(scenario: Scenario): Promise<World> {
+export async function simulateUnits(scenario: Scenario): Promise<Outcome> {
   const world = { scenario, node: new SimNode(), findings: new Findings() }
   const { node, findings } = world
-  const { size, natures, frozen } = scenario
+  const { size, frozen } = scenario
   const random = new SeededRandom(scenario.seed).fork()
-  node.activate('change', new Map(paths.slice(0, -1).map((path) => [path, 'first'])))
+  const writes = new Map(paths.slice(0, -1).map((path) => [path, 'first']))
+  node.act({ word: 'write', kind: 'change', writes })
   // Even shares, so that no two random delays meet by chance.
   const hosts = Array.from(
     { length: size },
@@ -30,7 +31,7 @@ export async function simulateUnits(scenario: Scenario): Promise<World> {
     const dice = new SeededRandom(seed)
     const pauseMs = dice.pick([0, 150, 700, 3000, 10_000, 10_000, 40_000, 70_000])
     if (isFault(word)) inject(world, hosts, word, dice)
-    else edit(node, word, natures, dice)
+    else for (const action of actionsOf(word, { scenario, past: node, dice })) node.act(action)
     await node.time.pass(pauseMs)
   }
   const lost = frozen === 'none' || size === 1 ? undefined : hosts.shift()
@@ -49,7 +50,7 @@ export async function simulateUnits(scenario: Scenario): Promise<World> {
   }
   if (objection !== undefined && !findings.broken.has(objection[0]))
     findings.broken.set(...objection)
-  return world
+  return { findings, story: node.story }
 }
 
 function inject(
@@ -86,7 +87,7 @@ async function converge(
   const calmMs = log.standing.some(({ writes }) => has(writes, 'cutting')) ? 330_000 : 45_000
   for (const endMs = time.nowMs + patienceMs; ;) {
     const objection = hosts
-      .map((host) => (isStranded(host, findings) ? undefined : objectionTo(host, log)))
+      .map((host) => (isStranded(host, findings) ? undefined : objectionTo(host.atRest)))
       .find((one) => one !== undefined)
     if (objection === undefined && time.nowMs >= findings.lastLoadMs + calmMs) return undefined
     if (time.nowMs >= endMs) return objection ?? ['convergence', 'the values keep changing']
@@ -106,9 +107,5 @@ async function compareWithNew(
     [old, fresh].some((one) => isBehindStop(one) || isStranded(one, world.findings))
   )
     return objection
-  if (old.settings && areSame(old.settings, fresh.settings)) return undefined
-  return [
-    'no history',
-    `${old.name} runs ${textOf(old.settings)}, and a new one ${textOf(fresh.settings)}`,
-  ]
+  return differenceOf(old.atRest, fresh.atRest)
 }

@@ -2,20 +2,26 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parseEnv } from 'node:util'
-import { CountersignError } from '../../../../src/base/errors.js'
-import type { Config } from '../../../../src/library/config.js'
-import { openConfig, openUnit, type ConfigOptions } from '../../../../src/library/open-config.js'
-import { Upstreams } from '../../../../src/client/follow/index.js'
-import { connect } from '../../../../src/client/index.js'
-import { Environments } from '../../../../src/daemons/exec/environments.js'
-import { openMemory, readPlan, runAgent } from '../../../../src/daemons/file-agent/index.js'
-import { refusalBy } from '../../../../src/unit/index.js'
-import { signerOf } from '../../../support/state-machine/harness.js'
-import { unopened, type Reader } from '../model/deliverable.js'
-import type { Delivered } from '../model/delivery.js'
+import { CountersignError } from '../../../../../src/base/errors.js'
+import type { Config } from '../../../../../src/library/config.js'
+import { openConfig, openUnit, type ConfigOptions } from '../../../../../src/library/open-config.js'
+import { Upstreams } from '../../../../../src/client/follow/index.js'
+import { connect } from '../../../../../src/client/index.js'
+import { Environments } from '../../../../../src/daemons/exec/environments.js'
+import { openMemory, readPlan, runAgent } from '../../../../../src/daemons/file-agent/index.js'
+import { refusalBy } from '../../../../../src/unit/index.js'
+import { signerOf } from '../../../../support/state-machine/harness.js'
 import { identities, type Cluster } from './cluster.js'
+import { unopened, type Reader } from './readers.js'
 
 export const canary = [{ name: 'canary', value: 'yes' }]
+
+/** What a replica gives its program. */
+interface Delivered {
+  /** By name. Null if it has not started. */
+  readonly settings: Readonly<Record<string, string>> | null
+  readonly complaint: string | undefined
+}
 
 export interface Replica {
   delivered(): Promise<Delivered>

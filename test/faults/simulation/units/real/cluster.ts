@@ -1,10 +1,14 @@
 /** A real state machine with real signatures and receipts, behind the real gRPC server and its read filter. */
-import type { Op } from '../../../../src/approval/index.js'
-import { generateIdentity, sealValue, type ClusterDirectory } from '../../../../src/client/index.js'
-import { startApi, type Api } from '../../../../src/server/grpc/index.js'
-import { encodeCanonical } from '../../../../src/signing/index.js'
-import type { Applied } from '../../../../src/state-machine/index.js'
-import { FakeCluster } from '../../../support/fake-cluster.js'
+import type { Op } from '../../../../../src/approval/index.js'
+import {
+  generateIdentity,
+  sealValue,
+  type ClusterDirectory,
+} from '../../../../../src/client/index.js'
+import { startApi, type Api } from '../../../../../src/server/grpc/index.js'
+import { encodeCanonical } from '../../../../../src/signing/index.js'
+import { FakeCluster } from '../../../../support/fake-cluster.js'
+import { withEmergencies } from '../../../../support/state-machine/emergencies.js'
 import {
   day,
   json,
@@ -12,11 +16,10 @@ import {
   outcome,
   person,
   type ProposeFields,
-} from '../../../support/state-machine/harness.js'
-import { quorum, ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
-import type { Value } from '../model/deliverable.js'
-import type { Writes } from '../model/delivery.js'
-import { folderOf, services } from './world.js'
+} from '../../../../support/state-machine/harness.js'
+import { quorum, ReceiptHarness } from '../../../../support/state-machine/receipt-harness.js'
+import type { Writes } from '../sim-log.js'
+import { folderOf, isLayout, services, storedText } from './readers.js'
 
 export const identities = new Map(
   await Promise.all(services.map(async (name) => [name, await generateIdentity()] as const)),
@@ -38,7 +41,7 @@ export class Cluster {
   readonly genesis: Uint8Array
   readonly #nodes: FakeCluster
   /** An inverse must have the same ciphertext. */
-  readonly #sealed = new Map<Value, Op>()
+  readonly #sealed = new Map<string, Op>()
   #api: Api | undefined
   #queue: Promise<unknown> = Promise.resolve()
 
@@ -47,7 +50,7 @@ export class Cluster {
       bake: { for: '1d', overlap: 'allow' },
       rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
     } as const
-    const harness = (this.harness = new ReceiptHarness({ prod }, level))
+    const harness = (this.harness = new ReceiptHarness({ ...withEmergencies, prod }, level))
     this.genesis = encodeCanonical(json(harness.genesis))
     // A unit also ends a temporary value by its own clock, which must not be ahead of the log's.
     harness.tickTo(Date.now() + 60 * minute)
@@ -108,9 +111,10 @@ export class Cluster {
   /** A change that cannot take effect now is withdrawn, so that it does not do so during a later step. */
   approve(changeId: string): string {
     const { harness } = this
-    const states = quorum.map((by) => outcome(harness.approve(by, changeId)))
+    let state = 'OPEN'
+    for (const by of quorum) if (state === 'OPEN') state = outcome(harness.approve(by, changeId))
     if (harness.state(changeId) === 'APPROVED') harness.withdraw('alice', changeId)
-    return states.at(-1) ?? ''
+    return state
   }
 
   /** Proposes a standing approval whose one choice is these values. Returns its name. */
@@ -125,10 +129,6 @@ export class Cluster {
     }
     this.propose({ kind: 'policy', set: { '/sys/standing/it': { ...terms, choices: [choice] } } })
     return 'it'
-  }
-
-  rollBack(changeId: string): Applied {
-    return this.harness.askRollback('bob', changeId)
   }
 
   /** Runs `apply`, certifies the log, and tells the watches. */
@@ -148,22 +148,29 @@ export class Cluster {
     return done
   }
 
-  opsOf(set: Writes): Promise<readonly Op[]> {
-    const paths = Object.keys(set).sort()
-    return Promise.all(paths.map((path) => this.#opOf(path, set[path] ?? null)))
+  opsOf(writes: Writes): Promise<readonly Op[]> {
+    const paths = [...writes.keys()].sort()
+    return Promise.all(paths.map((path) => this.#opOf(path, writes.get(path) ?? null)))
   }
 
-  async #opOf(path: string, value: Value | null): Promise<Op> {
+  async #opOf(path: string, value: string | null): Promise<Op> {
     if (value === null) return { action: 'delete', path }
-    if ('plain' in value) return { action: 'put', path, value: value.plain }
-    const { secret, sealedFor: name, isBinary } = value
-    const bytes = Buffer.from(isBinary ? `\xff${secret}` : secret, 'latin1')
-    const op = this.#sealed.get(value) ?? {
+    if (isLayout(path)) {
+      const order = { '': value.split(','), ...(value.includes('vault') && { '/vault': ['key'] }) }
+      return { action: 'put', path, value: { order } }
+    }
+    const text = storedText(path, value)
+    if (!/^(secret|foreign|binary)/.test(value))
+      return { action: 'put', path, value: value === 'null' ? null : text }
+    const isForeign = value.startsWith('foreign')
+    const name = services.find((one) => path.startsWith(folderOf(one)) !== isForeign) ?? ''
+    const bytes = Buffer.from(value.startsWith('binary') ? `\xff${text}` : text, 'latin1')
+    const op = this.#sealed.get(text) ?? {
       action: 'put',
       path,
       sealed: await sealValue(path, bytes, [{ name, recipient: recipientOf(name) }]),
     }
-    this.#sealed.set(value, op)
+    this.#sealed.set(text, op)
     return op
   }
 }

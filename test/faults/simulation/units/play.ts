@@ -1,0 +1,8 @@
+/** Plays a history at its level. */
+import { simulateReaders } from './real/simulate-readers.js'
+import type { Outcome, Scenario } from './scenario.js'
+import { simulateUnits } from './simulate-units.js'
+
+/** `patienceMs` is how long a real reader may lag. */
+export const play = (scenario: Scenario, patienceMs?: number): Promise<Outcome> =>
+  scenario.level === 'real' ? simulateReaders(scenario, patienceMs) : simulateUnits(scenario)
