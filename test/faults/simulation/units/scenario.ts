@@ -60,8 +60,7 @@ export function scenarioOf(seed: number, level: Level = 'virtual'): Scenario {
   )
   const writing: readonly Edit[] = ['change', ...edits[level].filter(() => random.chance(0.6))]
   const words = [...writing, ...writing, ...random.sample(faults[level], random.int(0, 5))]
-  // Most words of the real level write nothing.
-  if (level === 'real') words.push(...writing.map(() => 'change' as const))
+  if (level === 'real') words.push(...writing.flatMap(companionsOf))
   const scenario: Scenario = {
     level,
     seed,
@@ -86,6 +85,12 @@ export function scenarioOf(seed: number, level: Level = 'virtual'): Scenario {
   // A process that crashes on its values does not live long enough to find that they also cut it off.
   return scenario.natures.includes('cutting') ? { ...scenario, symptom: 'is unwell' } : scenario
 }
+
+/** Most words of the real level write nothing, and its time passes only in a step. */
+const companionsOf = (word: Edit): readonly Edit[] =>
+  word === 'temporary change'
+    ? [word, word, word, word, 'early end', 'early end', 'wait', 'wait']
+    : ['change']
 
 function foundingOf(random: SeededRandom): Founding {
   const chosen = random.sample(Object.values(readers), 2)

@@ -81,6 +81,11 @@ export class Fleet {
     fresh: AtRest,
     slowness = 1,
   ): Promise<Objection | undefined> {
+    // Where a hidden value stays unset, another path with the same name may take its place.
+    const name = (at: string): string => nameOf(this.#options.reader, at)
+    const mayDiffer = fresh.due
+      .flatMap(({ writes }) => [...writes.keys()])
+      .filter((at) => fresh.unprovable.map(name).includes(name(at)))
     const had = this.#had.get(replica)
     const began = performance.eventLoopUtilization()
     for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 100)) {
@@ -88,7 +93,9 @@ export class Fleet {
       // A replica needs no receipt for a value that it has, so nothing excuses its loss.
       const unprovable = seen.unprovable.filter((one) => !had?.has(one) || seen.settings?.has(one))
       this.#had.set(replica, seen.settings)
-      const objection = objectionTo({ ...seen, unprovable }) ?? differenceOf(seen, fresh)
+      const objection =
+        objectionTo({ ...seen, unprovable }) ??
+        differenceOf(seen, { ...fresh, unprovable: mayDiffer })
       const { idle } = performance.eventLoopUtilization(began)
       if (objection === undefined || idle > slowness * this.#options.patienceMs) return objection
       await delay(pauseMs)
