@@ -153,4 +153,9 @@ export {
   withExampleRollouts,
   withReporter,
 } from './default-rollouts.js'
-export { emergencyPolicy, withExampleEmergencies } from './default-emergencies.js'
+export {
+  emergencyPolicy,
+  hotfixPolicy,
+  hotfixPolicyName,
+  withExampleEmergencies,
+} from './default-emergencies.js'

@@ -74,7 +74,7 @@ export function addChoices(command: Command): Command {
     .option('--pipelines', 'add the rule that `countersign gate` needs, for /deployments/**')
     .option(
       '--emergencies',
-      'add a rule with which two people change a value at once, to be ratified later (the default)',
+      'add a rule with which two people change a value or deploy at once, to be ratified later (the default)',
     )
     .option('--no-emergencies', 'leave that rule out')
     .option('--draft <file>', 'only write the answers to a genesis file that you can edit')

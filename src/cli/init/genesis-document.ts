@@ -5,6 +5,8 @@ import {
   deploymentsRule,
   emergencyPolicy,
   hasDefaultRollouts,
+  hotfixPolicy,
+  hotfixPolicyName,
   noRollbackFields,
   rolloutFields,
   secretsFields,
@@ -13,6 +15,7 @@ import { copyKeyDescription, type Json } from '../../signing/index.js'
 import {
   approvalsMin,
   hasEmergencies,
+  hasHotfixes,
   hasLowRiskPipelines,
   lowRiskGlobs,
   mayReach,
@@ -57,11 +60,13 @@ export function policiesOf(settings: Rules, nodes: number): Record<string, objec
     ...secrets,
   }
   const emergencies = emergencyPolicy(ordinaryPaths(settings), approvals, featureLevel)
+  const hotfixes = hasHotfixes(settings) && hotfixPolicy([deployments])
   return {
     config: { format: 1, rules: configRules(settings, nodes) },
     ...(pipelines && { deployments: { format: 1, rules: [deployments] } }),
     ...(hasEmergencies(settings) && { emergencies }),
     governance: { format: 1, rules: [rule('governance', ['/sys/**'], approvals)] },
+    ...(hotfixes && { [hotfixPolicyName]: hotfixes }),
   }
 }
 

@@ -56,6 +56,8 @@ export interface Rules {
   readonly pipelines: boolean
   /** Two people may change `paths` at once, and others ratify it later. If absent, see {@link hasEmergencies}. */
   readonly emergencies?: boolean
+  /** False for a genesis from before release 0.5, whose emergencies do not cover deployments. */
+  readonly hotfixes?: boolean
   readonly featureLevel: number
 }
 
@@ -178,6 +180,10 @@ export function hasEmergencies(rules: Rules): boolean {
     rules.emergencies ??
     (hasFeature(rules.featureLevel, 'emergencies') && ordinaryPaths(rules).length > 0)
   )
+}
+
+export function hasHotfixes(rules: Rules): boolean {
+  return rules.hotfixes !== false && rules.pipelines && hasEmergencies(rules)
 }
 
 /** Reports whether a standing approval may let a pipeline's changes to the low-risk paths through with one human. */

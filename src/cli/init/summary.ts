@@ -14,6 +14,7 @@ import { escapeLine, flatLines, shellWord } from '../terminal-text.js'
 import {
   approvalsMin,
   hasEmergencies,
+  hasHotfixes,
   hasLowRiskPipelines,
   lowRiskGlobs,
   ordinaryPaths,
@@ -95,16 +96,17 @@ function ruleLines(rules: Rules): string[] {
   const { approvals, lowRisk, stages, pipelines } = rules
   const paths = ordinaryPaths(rules).join(' ')
   const others = `${approvals} approvals, not counting the author`
+  const emergency = `  in an emergency 1 approval; it is rolled back unless ${approvals} ratify it within 24h`
   return [
     paths !== '' && `${paths}  ${others}`,
     stages && '  it reaches 10 % of the units for 5m, and then all of them',
-    hasEmergencies(rules) &&
-      `  in an emergency 1 approval; it is rolled back unless ${approvals} ratify it within 24h`,
+    hasEmergencies(rules) && emergency,
     lowRisk.length > 0 && `${lowRisk.join(' ')}  1 approval, not counting the author`,
     hasDefaultRollouts(rules.featureLevel) &&
       'for 15m, one person or a majority of the nodes can roll such a change back',
     pipelines &&
       `/deployments/**  pipelines may propose; ${approvals} approvals; one person can reject, or revoke for 1h`,
+    hasHotfixes(rules) && emergency,
     proposesSettings(rules) &&
       `pipelines may propose settings too, within their scope; at least ${approvalsMin} approvals`,
     `/sys/** (people, keys, policies, nodes)  ${others}`,
@@ -135,7 +137,7 @@ export function permanentLines(rules: Rules): string[] {
 export function emergencyLines(rules: Rules): string[] {
   if (rules.emergencies !== undefined || !hasEmergencies(rules)) return []
   return [
-    'In an emergency, an author and 1 approver can change a value at once (--no-emergencies leaves that rule out).',
+    `In an emergency, an author and 1 approver can change a value${hasHotfixes(rules) ? ' or deploy' : ''} at once (--no-emergencies leaves that rule out).`,
   ]
 }
 

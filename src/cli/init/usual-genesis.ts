@@ -42,6 +42,7 @@ function guessRules({ name, coolOff, featureLevel, floor: minimum, policies }: G
     stages: rules.get('config')?.stages !== undefined,
     pipelines: rules.has('deployments'),
     emergencies: rules.has('emergency'),
+    hotfixes: rules.has('hotfix'),
   }
 }
 

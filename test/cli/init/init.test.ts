@@ -77,6 +77,7 @@ await t.test('genesis is the example, and passes its own judgement', async (t) =
       ['deployments', [[{ count: 2, group: 'operators' }], [{ count: 2, group: 'operators' }]]],
       ['emergencies', [[{ count: 1, group: 'operators' }]]],
       ['governance', [[{ count: 2, group: 'operators' }]]],
+      ['hotfixes', [[{ count: 1, group: 'operators' }]]],
       ['prod', [[{ count: 2, group: 'operators' }]]],
     ],
   )

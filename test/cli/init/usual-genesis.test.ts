@@ -56,6 +56,13 @@ await t.test('founders see that a pipeline may need one human, and can decline t
   }
 })
 
+await t.test('the summary promises hotfixes only if genesis has their rule', (t) => {
+  const older = { ...usual, policies: usual.policies.filter(({ name }) => name !== 'hotfixes') }
+  t.match(briefGenesisLines(usual).join('\n'), /revoke for 1h\n +in an emergency/)
+  t.match(briefGenesisLines(older).join('\n'), /revoke for 1h\n +pipelines may/)
+  t.end()
+})
+
 await t.test('anything else is shown whole', (t) => {
   const replacing = (old: string, text: string) =>
     JSON.parse(JSON.stringify(usual).replace(old, text)) as Genesis
