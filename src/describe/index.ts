@@ -3,7 +3,7 @@ export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './appr
 export { describeDocuments, type DocumentEdit } from './describe.js'
 export { Environments, type Location } from './environments.js'
 export { keyKindText } from './identities.js'
-export { keepsRunningText } from './keeps-running.js'
+export { keepsRunningText, lapseTexts } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'
 export { layoutsIn, withSide } from './layouts/delivery.js'
 export { layoutEffects, type LayoutEffect } from './layouts/effects.js'

@@ -12,6 +12,7 @@ import {
 } from '../../approval/index.js'
 import type { Op, ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
+import { lapseTexts } from '../../describe/index.js'
 import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
@@ -75,7 +76,16 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
   notAfter: exempt('It has done its work once the proposal is in the log.'),
   previousDigest: exempt('The nodes take only that of the revision before.'),
   changeId: { shown: inHeading, compared: neverChanges },
-  kind: { shown: inHeading, compared: neverChanges },
+  kind: {
+    // The heading names the kind.
+    shown: (kind, { body }) => {
+      const texts = kind === 'emergency' ? lapseTexts(body.base) : []
+      return texts.length === 0
+        ? []
+        : [{ name: 'lapse', lines: ['If it is not ratified in time:', ...texts] }]
+    },
+    compared: neverChanges,
+  },
   revision: { shown: inHeading, compared: inRevisionSentence },
   base: { shown: 'It gives the old values of the diff.', compared: inRevisionSentence },
   person: {

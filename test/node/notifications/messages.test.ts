@@ -10,6 +10,8 @@ import type { NodeConfig } from '../../../src/node/config/index.js'
 import { configuredWebhooks } from '../../../src/node/notifications/configured-webhooks.js'
 import { commentNoticesOfChangeMax } from '../../../src/node/notifications/limits.js'
 import type { Notice, NoticeType } from '../../../src/node/notifications/notice.js'
+import { plainText } from '../../../src/node/notifications/phrase.js'
+import { deploymentsRule, hotfixPolicy } from '../../../src/provisioning/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
 import { chatMock, chats, readChat, type Chat } from '../../support/chat-mock.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
@@ -235,6 +237,26 @@ await t.test('those who can ratify are asked, and reminded before the rollback',
   harness.tick(hour)
   const [reminder] = noticesOf(harness, 'ratification.expiring')
   t.same(reminder?.to, ['alice', 'carol', 'dave', 'erin'])
+  t.end()
+})
+
+await t.test('the notices of a hotfix say what its lapse does to pods', (t) => {
+  const usual = deploymentsRule(2)
+  const document = { format: 1, rules: [usual, ...(hotfixPolicy([usual])?.rules ?? [])] } as const
+  const harness = new AuditHarness({ policies: [{ name: 'deployments', document }] }, 16)
+  const said = (type: NoticeType): string =>
+    plainText(noticesOf(harness, type).at(-1)?.sentence ?? [])
+  const set = { [`/deployments/prod/shop/sha256-${'a'.repeat(64)}`]: {} }
+  harness.tick(minute)
+  harness.propose({ by: 'carol', set })
+  activeEmergency(harness, set)
+  harness.tick()
+  t.match(said('change.closed'), /because the emergency \w{8} took effect first/)
+  t.match(said('ratification.wanted'), 'refuse to replace its pods')
+  harness.tick(18 * hour)
+  t.match(said('ratification.expiring'), 'refuse to replace its pods')
+  harness.tick(7 * hour)
+  t.match(said('incident.rolled-back'), /not ratified.*refuse to replace its pods/)
   t.end()
 })
 

@@ -1,6 +1,7 @@
 /** The steps in the life of a change: approved, active, rejected, closed, and the reminders before its deadlines. */
 import { durationText, trialName, type ChangeState, type Id } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
+import { lapseTexts } from '../../../describe/index.js'
 import type { Json } from '../../../signing/index.js'
 import {
   restrictedText,
@@ -43,7 +44,7 @@ export function ofChange(scan: NoticeScan, change: ChangeSummary): readonly Noti
   const { changeId, revision, openedIndex: index } = change
   const times = { ...scan.reads.milestones(changeId), nowMs: scan.nowMs }
   const steps = [
-    ...outcomesOf(change, times),
+    ...outcomesOf(scan, change, times),
     expiryOf(change, times),
     endOf(change),
     ...checkStepsOf(change, times),
@@ -72,6 +73,7 @@ export function withOrigin(word: Word): Word {
 }
 
 function outcomesOf(
+  scan: NoticeScan,
   { changeId, state, activatedIndex = 0 }: ChangeSummary,
   { approvedAt, activatedAt, closedAt }: Times,
 ): readonly Step[] {
@@ -121,10 +123,10 @@ function outcomesOf(
     {
       type: 'change.closed',
       at: ending === undefined ? undefined : closedAt,
-      word: (name, { authors }) => ({
-        sentence: say`${name} ${ending ?? ''}`,
+      word: (name, subject) => ({
+        sentence: say`${name} ${overtakenText(scan, subject) ?? ending ?? ''}`,
         data: { state },
-        to: authors,
+        to: subject.authors,
       }),
     },
   ]
@@ -238,7 +240,7 @@ function ratificationStepsOf(
       // The deadline is known from the first Tick after the activation.
       at: until === undefined ? undefined : activatedAt,
       word: (name, subject) => ({
-        sentence: say`${name} was activated in an emergency. Ratify it by ${timeOf(until)}, or it is rolled back.`,
+        sentence: say`${name} was activated in an emergency. Ratify it by ${timeOf(until)}, or it is rolled back.${lapseText(subject)}`,
         data: data(subject),
         to: neededPeople(subject),
       }),
@@ -250,12 +252,35 @@ function ratificationStepsOf(
         sentence:
           review.isOverwritten === true
             ? say`${name} was overwritten, but raises an alarm at ${timeOf(until)} unless it is ratified.`
-            : say`${name} is rolled back at ${timeOf(until)} unless it is ratified.`,
+            : say`${name} is rolled back at ${timeOf(until)} unless it is ratified.${lapseText(subject)}`,
         data: data(subject),
         to: [...subject.authors, ...neededPeople(subject)],
       }),
     },
   ]
+}
+
+/** The notice of a restricted change must not tell that it is a deployment. */
+function lapseText({ view, facts }: Subject): string {
+  const written = facts.isRestricted ? [] : (view.activation?.written ?? [])
+  const texts = lapseTexts(
+    written.map(({ path, previousModRevision: modRevision }) => ({ path, modRevision })),
+  )
+  return texts.length === 0 ? '' : ` If that happens: ${texts.join(' ')}`
+}
+
+/** An emergency that copies a change makes that one stale, and its authors must not be told to propose it again. */
+function overtakenText({ reads }: NoticeScan, { view, facts }: Subject): string | undefined {
+  const {
+    state,
+    closed,
+    paths: [path = ''],
+  } = view
+  if (state !== 'STALE' || closed === undefined || facts.isRestricted) return undefined
+  const [write] = reads.history(path, { limit: 1, before: closed.index + 1 })
+  if (write?.modRevision !== closed.index || write.author === '') return undefined
+  if (reads.change(write.changeId, undefined, 'latest')?.kind !== 'emergency') return undefined
+  return `is closed, because the emergency ${shortId(write.changeId)} took effect first. If that does the same, it only needs to be ratified.`
 }
 
 /** A reminder is due when a quarter of the time is left, but at most a day before the deadline. */

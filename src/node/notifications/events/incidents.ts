@@ -41,7 +41,12 @@ export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonl
     const rolledBack = noticeFor('incident.rolled-back', back, (name, { isRestricted, paths }) => {
       const running = keepsRunningText(paths)
       const units = isRestricted ? [] : failedUnits(detections)
-      const sentence = say`${name} was rolled back${because} by ${back.by.join(', ')}.${units}`
+      const hasLapsed =
+        reads.change(changeId, undefined, 'latest')?.closed?.reason?.code === 'UNRATIFIED'
+      const how = hasLapsed
+        ? ' because it was not ratified in time'
+        : `${because} by ${back.by.join(', ')}`
+      const sentence = say`${name} was rolled back${how}.${units}`
       return running === undefined ? sentence : say`${sentence} ${running}`
     })
     return [...rolledBack, ...recovered]
