@@ -1,3 +1,4 @@
+import { deploymentsPrefix } from '../approval/index.js'
 import { shortId } from '../base/short-id.js'
 import {
   isSame,
@@ -87,6 +88,10 @@ function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): F
     }
   }
   const waits = change.dependsOn.includes(other.changeId)
+  // A withdrawal can fail the job that waits, as for the deployment that a hotfix has copied.
+  const choice = path?.startsWith(deploymentsPrefix)
+    ? 'Approve only one of the two. If both deploy the same, the job that waits goes on with either.'
+    : 'Withdraw one of the two, or revise the second once the first is active.'
   return {
     ruleId: 'conflict.same-path',
     severity: waits ? 'high' : 'medium',
@@ -94,9 +99,7 @@ function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): F
     message: waits
       ? `this change depends on ${nameOf(other)}, which writes the same path${andMore(same)} and will make it stale`
       : `${nameOf(other)} writes the same path${andMore(same)}: the first to become active makes the other stale`,
-    advice: waits
-      ? 'Revise this change once the other one is active.'
-      : 'Withdraw one of the two, or revise the second once the first is active.',
+    advice: waits ? 'Revise this change once the other one is active.' : choice,
   }
 }
 

@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander'
+import { deploymentsPrefix, isOpen } from '../../approval/index.js'
 import { requestOf } from '../../client/index.js'
 import {
   addChangeOptions,
@@ -8,16 +9,19 @@ import {
 } from './change-options.js'
 import {
   composeRoutine,
+  copyAsEmergency,
   mergeRequests,
   readChange,
   Reasons,
   rebaseLayouts,
   requestOfExtension,
   type ChangeRequest,
+  type ComposedChange,
 } from '../../client/changes/index.js'
+import { linkedLines, throwWithRuleAdvice } from '../deployments/hotfix-advice.js'
 import { throwWithEmergencyHint } from './emergency-hint.js'
 import { proposeChange } from './propose-change.js'
-import { thenWait, waitOption, type WaitOptions } from './wait.js'
+import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -72,6 +76,7 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client()
       const requested = await readRequest(options, session)
       let request = requested
+      let hurried: ChangeView | undefined
       if (options.like !== undefined) {
         const { change, opened } = await readChange(session, client, options.like, {
           showsDiff: false,
@@ -80,7 +85,10 @@ export function define(command: Command, open: OpenSession): void {
         // Operations that are given replace those of the earlier change.
         const copy = requestOf(opened, requested.ops.length > 0)
         const ops = await rebaseLayouts(client, opened.body, copy.ops)
-        request = mergeRequests({ ...copy, ops }, requested)
+        if (requested.emergency && change.kind === 'config') hurried = change
+        request = hurried
+          ? copyAsEmergency(opened, { ...copy, ops }, requested)
+          : mergeRequests({ ...copy, ops }, requested)
       }
       if (options.extend !== undefined)
         request = await extending(session, options.extend, requested)
@@ -92,13 +100,32 @@ export function define(command: Command, open: OpenSession): void {
         }
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)
         if (options.promote !== undefined) return proposeByReaders(signing, request, options.title)
-        return proposeChange(signing, () =>
+        const compose = (): Promise<ComposedChange> =>
           composeRoutine(client, request, author).catch((thrown: unknown) =>
             throwWithEmergencyHint(session, request, thrown),
-          ),
-        )
+          )
+        return request.emergency
+          ? proposeEmergency(signing, compose, hurried)
+          : proposeChange(signing, compose)
       })
     })
+}
+
+/** `copied` is the ordinary change whose place the emergency takes. */
+async function proposeEmergency(
+  session: Session,
+  compose: () => Promise<ComposedChange>,
+  copied: ChangeView | undefined,
+): Promise<readonly Awaited[]> {
+  // A gate with --max-age waits for a value that is there already.
+  const mayRenew =
+    copied && isOpen(copied) && copied.paths.every((path) => path.startsWith(deploymentsPrefix))
+  const awaited = await proposeChange(session, async () => ({
+    ...(await compose()),
+    ...(mayRenew && { isRewrite: true }),
+  })).catch((thrown: unknown) => throwWithRuleAdvice(session, thrown))
+  if (copied) session.output.note(await linkedLines(session, copied))
+  return awaited
 }
 
 async function extending(

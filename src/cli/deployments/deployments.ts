@@ -11,6 +11,7 @@ import {
 import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
 import { readTarget } from './artifact.js'
+import { hotfixLines } from './hotfix-advice.js'
 import { readRecord } from '../../client/gate/read-record.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -60,6 +61,7 @@ export function define(command: Command, open: OpenSession): void {
       for (const { changeId, title } of waiting) {
         output.note(`Waiting: ${shortId(changeId)}  ${escapeLine(title)}`)
       }
+      if (!output.json) output.note(await hotfixLines(session, waiting.length > 0))
     })
 }
 

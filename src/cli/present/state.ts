@@ -1,4 +1,9 @@
-import { asksForDeviceBound, isOpen, type ChangeState } from '../../approval/index.js'
+import {
+  asksForDeviceBound,
+  deploymentsPrefix,
+  isOpen,
+  type ChangeState,
+} from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -116,6 +121,11 @@ export function proposeAgainText(change: ChangeView): string {
   // Its target was undone or overwritten, so a copy would be refused.
   if (change.kind === 'rollback' && change.state === 'STALE') {
     return 'If the values are still wrong, propose a new change with the ones that you want.'
+  }
+  const isOfJob =
+    change.sponsor !== undefined && change.paths.every((path) => path.startsWith(deploymentsPrefix))
+  if (isOfJob && change.state === 'STALE') {
+    return 'Another change may have approved the same. If `countersign deployments` does not list it, run its job again.'
   }
   return `Propose it again: ${likeCommand(change)}`
 }

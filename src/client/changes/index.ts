@@ -57,3 +57,4 @@ export {
   temporaryChangeText,
   type TemporaryValue,
 } from './temporary-values.js'
+export { copyAsEmergency } from './emergency-copy.js'

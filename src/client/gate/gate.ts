@@ -33,7 +33,7 @@ import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from '
 import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
 import { askedAgain, askedToRenew, objectionFor } from './deployment-status.js'
 import { refuseUntriedImages, requireLinks } from './linking.js'
-import { findEndOfFirst, findNewerWaiting, findOvertaker } from './outdated.js'
+import { findEndOfFirst, findNewerWaiting, findOvertaker, findStandIn } from './outdated.js'
 import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
 import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
 import { Versions, type VersionContext } from './versions.js'
@@ -166,8 +166,12 @@ export class Gate {
     this.#context.progress.seen(change)
     const first = this.#firstOf(change)
     const isStranded = whyStranded(change) !== undefined
+    if (isStranded) await this.#context.withdraw(change, strandedComment)
+    if ((isStranded || !isAlive) && (await this.#goesOnByEmergency(change))) {
+      this.#followed = null
+      return this.#poll()
+    }
     if (first !== undefined && (isStranded || withdrawalComment(change) === strandedComment)) {
-      if (isStranded) await this.#context.withdraw(change, strandedComment)
       const end = await findEndOfFirst(client, first)
       if (end !== null) throw await this.#refused([end])
     }
@@ -179,6 +183,17 @@ export class Gate {
     // The release before it has stood meanwhile, and has taken the path.
     this.#followed = null
     return this.#poll()
+  }
+
+  /** Reports whether an emergency has taken the place of this ended change, or of the one that it was to follow. */
+  async #goesOnByEmergency(ended: ChangeView): Promise<boolean> {
+    const status = await this.#request.subject.status(this.#context, this.#expired)
+    if (status.kind === 'approved')
+      return (await findStandIn(this.#context, ended.changeId)) !== undefined
+    if (status.kind === 'asked' && status.change.changeId === ended.changeId) return false
+    if (status.kind === 'asked' && status.change.kind === 'emergency') return true
+    const first = this.#firstOf(ended)
+    return first !== undefined && (await findStandIn(this.#context, first)) !== undefined
   }
 
   /** Returns the approval, or else finds or proposes the change to wait for. */
@@ -293,7 +308,7 @@ export class Gate {
     const earlier = attempt && this.#firstOf(attempt)
     const pair = attempt === undefined || earlier === undefined ? [] : [earlier, attempt.changeId]
     if (pair.some((changeId) => this.#isOverridden({ changeId }))) pushAll(this.#again, pair)
-    const first = given ?? earlier
+    const first = given ?? (earlier && ((await findStandIn(this.#context, earlier)) ?? earlier))
     const end = first === undefined ? null : await findEndOfFirst(client, first)
     if (end !== null) return { obstacles: [...obstacles, end], first: undefined }
     if (obstacles.length > 0) return { obstacles, first }

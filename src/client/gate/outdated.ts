@@ -2,10 +2,12 @@
 import { firstOf, isOpen, openStates, type Hex16, type Id } from '../../approval/index.js'
 import { minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import type { CountersignClient } from '../index.js'
+import type { ChangeSummary } from '../../queries/index.js'
+import { canonicalText } from '../../signing/index.js'
+import { openRevision, type CountersignClient } from '../index.js'
 import { buildIn, deploymentIn, revocationIn } from '../review/index.js'
-import { objectionFor } from './deployment-status.js'
-import type { Obstacle, Unrequested } from './subject.js'
+import { entryIn, objectionFor } from './deployment-status.js'
+import type { GateIdentity, Obstacle, Unrequested } from './subject.js'
 import type { Version, Versions } from './versions.js'
 
 interface Job {
@@ -53,16 +55,54 @@ export async function findOvertaker(
   } = own
   if (deploymentIn(body) === null || (!mustBeNewest && firstOf(body) === undefined)) return null
   const until = mustBeNewest ? Infinity : (change.activatedIndex ?? 0)
-  const [newer] = await versions.rivalsOf(
-    own,
-    ['ACTIVE'],
-    ({ openedIndex, activatedIndex = 0 }) =>
-      openedIndex > change.openedIndex && activatedIndex <= until,
+  // An emergency has another author than the job, so it counts as the proposal that it has copied.
+  const asked = change.kind === 'emergency' ? await versions.originalOf(own) : own
+  const overtakes = ({ openedIndex }: ChangeSummary, activatedIndex = 0): boolean =>
+    openedIndex > asked.change.openedIndex &&
+    activatedIndex > change.openedIndex &&
+    activatedIndex <= until
+  const [newer] = await versions.rivalsOf(asked, ['ACTIVE'], (row) =>
+    overtakes(row, row.activatedIndex),
   )
-  return newer === undefined ? null : supersededBy(newer, 'is approved already')
+  if (newer !== undefined) return supersededBy(newer, 'is approved already')
+  for (const hotfix of await versions.emergenciesBeside(own)) {
+    const copied = await versions.rivalsOf(
+      asked,
+      ['STALE', 'WITHDRAWN', 'EXPIRED'],
+      (row) => row.paths[0] === hotfix.paths[0] && overtakes(row, hotfix.activatedIndex),
+    )
+    if (copied.length > 0) return supersededBy({ change: hotfix }, 'is approved already')
+  }
+  return null
 }
 
-function supersededBy({ change: { changeId, title } }: Version, how: string): Obstacle {
+/** Returns the emergency that now approves what this change had asked for in vain. */
+export async function findStandIn(
+  { client, clusterId }: GateIdentity,
+  changeId: Hex16,
+): Promise<Hex16 | undefined> {
+  const { value: change } = await client.getChange(changeId)
+  if (isOpen(change) || change.activatedIndex !== undefined) return undefined
+  // The path of a release sorts before those of its images.
+  const [path = ''] = change.paths
+  const [write] = (await client.history(path, { limit: 1 })).value
+  const asked = entryIn(openRevision(change, { clusterId }), path)?.content
+  if (
+    write === undefined ||
+    write.author === '' ||
+    !('value' in write.content) ||
+    asked?.kind !== 'value'
+  )
+    return undefined
+  if (canonicalText(asked.value) !== canonicalText(write.content.value)) return undefined
+  const { value: writers } = await client.listChanges({ idPrefix: write.changeId, limit: 1 })
+  return writers.find(({ kind }) => kind === 'emergency')?.changeId
+}
+
+function supersededBy(
+  { change: { changeId, title } }: { readonly change: ChangeSummary },
+  how: string,
+): Obstacle {
   const text = `A newer version ${how}, in change ${shortId(changeId)}: "${title}".`
   return { kind: 'superseded', changeId, text }
 }

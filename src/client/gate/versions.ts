@@ -36,6 +36,9 @@ type Proposed = Pick<ProposeBody, 'ops' | 'base'> & { readonly person: Id }
 /** Each is read whole, and a release can be large. */
 const versionsReadMax = 30
 
+const prefixOf = ({ ops }: Pick<Proposed, 'ops'>): string =>
+  (ops[0]?.path ?? '').replace(/(?<=\/)sha256-[^/]+$/, '')
+
 export class Versions {
   readonly #context: VersionContext
   /** The command has `--then`. */
@@ -68,9 +71,8 @@ export class Versions {
     const { client } = this.#context
     const key = versionKey(own)
     if (key === undefined) return []
-    const prefix = (own.ops[0]?.path ?? '').replace(/(?<=\/)sha256-[^/]+$/, '')
     const query = {
-      prefix,
+      prefix: prefixOf(own),
       author: own.person,
       limit: versionsReadMax,
       ...(states.length > 0 && { states }),
@@ -81,6 +83,31 @@ export class Versions {
     if (rows.length === 0 || !hasFeature(await readLevel(client), 'promotedDeployments')) return []
     const read = await mapInGroups(rows, ({ changeId }) => this.read(changeId), 4)
     return read.filter(({ opened }) => versionKey(opened.body) === key)
+  }
+
+  /** Returns the last ordinary proposal of an emergency's digest before it, or else the emergency itself. */
+  async originalOf(emergency: Version): Promise<Version> {
+    const {
+      paths: [prefix = ''],
+      openedIndex,
+    } = emergency.change
+    const { value: rows } = await this.#context.client.listChanges({
+      prefix,
+      limit: versionsReadMax,
+    })
+    const row = rows.find((one) => one.kind === 'config' && one.openedIndex < openedIndex)
+    return row === undefined ? emergency : this.read(row.changeId)
+  }
+
+  /** Returns anybody's latest active emergencies for other digests of the same target. */
+  async emergenciesBeside({ change, opened }: Version): Promise<readonly ChangeSummary[]> {
+    const query = {
+      prefix: prefixOf(opened.body),
+      states: ['ACTIVE'],
+      limit: versionsReadMax,
+    } as const
+    const { value: rows } = await this.#context.client.listChanges(query)
+    return rows.filter(({ kind, paths }) => kind === 'emergency' && paths[0] !== change.paths[0])
   }
 
   /** As `list`, but only those that compete with this proposal. */

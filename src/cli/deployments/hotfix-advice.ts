@@ -1,0 +1,92 @@
+/** Tells people how a deployment that waits becomes an emergency, and how their cluster gets the rule for that. */
+import {
+  deploymentsPrefix,
+  effectiveRules,
+  globsOverlap,
+  openStates,
+  parseGlob,
+  type Governed,
+  type Path,
+  type Rule,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { ignoreFailure, withAdvice } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import { groupLinked } from '../../client/review/index.js'
+import { hotfixPolicy, hotfixPolicyName } from '../../provisioning/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
+import { readGovernance } from '../governed-documents.js'
+import type { Session } from '../session.js'
+import { escapeLine, shellWord } from '../terminal-text.js'
+
+const hotfixCommand = (id: string): string =>
+  `countersign propose --like ${id} --emergency --reason "..."`
+
+/** Advice for a list of deployments. A team without any rule for emergencies has chosen so, and gets none. */
+export async function hotfixLines(session: Session, isWaiting: boolean): Promise<string[]> {
+  const governed = await readGoverned(session)
+  if (governed === undefined) return []
+  const rules = rulesOf(governed)
+  const urgent = rules.filter(({ kind }) => kind === 'emergency')
+  if (urgent.some(reachesDeployments))
+    return isWaiting ? [`If one cannot wait: ${hotfixCommand('CHANGE')}`] : []
+  if (urgent.length === 0 || !rules.some(reachesDeployments)) return []
+  return [`No rule lets two people deploy a hotfix in an emergency. ${ruleAdvice(governed)}`]
+}
+
+/** Rethrows the refusal of an emergency. If a deployment lacks the rule for it, the error says how to add one. */
+export async function throwWithRuleAdvice(session: Session, thrown: unknown): Promise<never> {
+  if (!(thrown instanceof CountersignError) || thrown.code !== 'AUTHOR_NOT_ALLOWED') throw thrown
+  const { path } = thrown.details
+  if (typeof path !== 'string' || !path.startsWith(deploymentsPrefix)) throw thrown
+  const governed = await readGoverned(session)
+  if (governed === undefined || hasEmergencyRule(governed, path)) throw thrown
+  throw withAdvice(thrown, ruleAdvice(governed), 'No rule allows an emergency for this deployment.')
+}
+
+/** A job passes its targets in order, and an emergency covers only one of them. */
+export async function linkedLines(session: Session, copied: ChangeSummary): Promise<string[]> {
+  const client = await session.client()
+  const open = (await client.listChanges({ states: openStates }).catch(ignoreFailure))?.value ?? []
+  const others = open.filter(({ changeId }) => changeId !== copied.changeId)
+  const urgent = new Set(open.flatMap(({ kind, paths }) => (kind === 'emergency' ? paths : [])))
+  const [group = []] = groupLinked([copied, ...others])
+  return group
+    .filter((one) => one !== copied && !one.paths.every((path) => urgent.has(path)))
+    .map(
+      ({ changeId, title }) =>
+        `The linked change "${escapeLine(title)}" still waits. To make it an emergency too: ${hotfixCommand(shortId(changeId))}`,
+    )
+}
+
+/** The command comes last, so that it can be copied. */
+function ruleAdvice(governed: Governed): string {
+  const rules = rulesOf(governed).filter(reachesDeployments)
+  const isTaken =
+    rules.some(({ kind }) => kind === 'emergency') ||
+    [...governed.policies()].some(({ name }) => name === hotfixPolicyName)
+  const policy = isTaken ? undefined : hotfixPolicy(rules)
+  if (policy === undefined)
+    return 'Write one that fits your rules: docs/deployments.md#the-rule-for-hotfixes'
+  const setting = shellWord(`/sys/policies/${hotfixPolicyName}=${JSON.stringify(policy)}`)
+  return `Adding one needs the usual approvals: countersign propose --title "Allow hotfixes" --set ${escapeLine(setting)}`
+}
+
+async function readGoverned({ client, cluster }: Session): Promise<Governed | undefined> {
+  const { genesis } = await cluster()
+  const read = readGovernance(await client(), genesis, { local: true })
+  return (await read.catch(ignoreFailure))?.governed
+}
+
+function rulesOf(governed: Governed): readonly Rule[] {
+  return [...governed.policies()].flatMap(({ document }) => document.rules)
+}
+
+function hasEmergencyRule(governed: Governed, path: Path): boolean {
+  return effectiveRules(governed, { kind: 'emergency', paths: [path] }).length > 0
+}
+
+function reachesDeployments({ paths }: Rule): boolean {
+  const all = parseGlob(`${deploymentsPrefix}**`) ?? []
+  return paths.some((glob) => globsOverlap(parseGlob(glob) ?? [], all))
+}
