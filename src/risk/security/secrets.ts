@@ -29,6 +29,9 @@ export function findSecret(
   seenInFields?: ReadonlySet<string>,
 ): Finding | null {
   const texts = (field.after ?? []).filter(isScanned)
+  // `secrets: sealed` is the field of a rule that forbids secrets in plain text.
+  if (field.path.startsWith('/sys/policies/') && texts.every((text) => text === 'sealed'))
+    return null
   const name = field.name.join('_')
   if (hasSecretWord(name) && texts.some(canBeSecret)) {
     return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')

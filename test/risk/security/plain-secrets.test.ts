@@ -167,3 +167,12 @@ await t.test('a secret inside code, or one that resembles code, is found', async
     }
   }
 })
+
+await t.test('the rule that forbids plain secrets is not taken for one', (t) => {
+  const found = (secrets: string): readonly string[] =>
+    findSecurityFaults({
+      edits: [{ path: '/sys/policies/a', before: undefined, after: { rules: [{ secrets }] } }],
+    }).map(({ ruleId }) => ruleId)
+  t.same([found('sealed'), found(secret)], [[], ['security.secret']])
+  t.end()
+})
