@@ -35,6 +35,7 @@ export class Inquiry {
     writesSince: (path, own) => this.#writesSince(path, own),
     originOf: (path, value) => this.#lookUp((past) => past.originOf(path, value)),
     before: (write) => this.#lookUp((past) => past.before(write)),
+    beforeRepeats: (write) => this.#lookUp((past) => past.beforeRepeats(write)),
     wasSet: (path, before) => this.#lookUp((past) => past.wasSet(path, before)),
     recentPaths: (prefix) => this.#lookUp((past) => past.recentPaths(prefix)),
   }

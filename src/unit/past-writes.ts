@@ -82,6 +82,14 @@ export class PastWrites {
     return isSkipped ? this.before(earlier) : this.#throughRollbacks(earlier)
   }
 
+  async beforeRepeats(write: PastWrite): Promise<Found> {
+    const { path, revision, value } = write
+    const history = await this.#history(path, revision, missedWritesMax)
+    const at = history.findIndex((one) => !isSame(one.value, value))
+    const base = history[at]?.revision ?? revision
+    return at > 0 && base < revision ? this.before({ ...write, base }) : 'unknown'
+  }
+
   async wasSet(path: string, before: number): Promise<boolean> {
     return (await this.#history(path, before, 1)).length > 0
   }

@@ -157,12 +157,17 @@ function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
     if (!isRead || edits.has(path) || !isSame(value, values.get(path))) continue
     const origin = yield* ask('originOf', path, values.get(path))
     if (typeof origin === 'string' || !writes.has(origin)) continue
-    const standIn = yield* standInFor(search, origin, writes)
+    const isBlamed = held.some(({ write }) => write.path === path)
+    const proven = yield* standInFor(search, origin, writes, 'before')
+    const standIn =
+      proven === 'unknown' && isBlamed
+        ? yield* standInFor(search, origin, writes, 'beforeRepeats')
+        : proven
     if (standIn !== 'unknown') {
       edits.set(path, standIn.value)
       if ('group' in standIn) standIns.set(path, standIn)
       if ((standIn.endsAt ?? Infinity) < (standInEndsAt ?? Infinity)) standInEndsAt = standIn.endsAt
-    } else if (held.some(({ write }) => write.path === path)) {
+    } else if (isBlamed) {
       edits.set(path, null)
       unproven.push(path)
     }
@@ -181,12 +186,13 @@ function* standInFor(
   search: Search,
   write: PastWrite,
   held: ReadonlySet<PastWrite>,
+  question: 'before' | 'beforeRepeats',
 ): Asking<PastWrite | Pick<PastWrite, 'value' | 'endsAt'> | 'unknown'> {
-  const earlier = yield* ask('before', write)
+  const earlier = yield* ask(question, write)
   if (earlier === 'unset') return { value: null }
   if (earlier !== 'unknown') {
     const isSkipped = held.has(earlier) || hasEnded(earlier, search.nowMs)
-    return isSkipped ? yield* standInFor(search, earlier, held) : earlier
+    return isSkipped ? yield* standInFor(search, earlier, held, 'before') : earlier
   }
   // A restore or a restriction has ended the proof. The unit's own value will do, unless this write has undone it.
   const value = write.undoes === undefined && search.record.running?.values.get(write.path)

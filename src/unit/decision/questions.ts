@@ -45,6 +45,8 @@ export interface Questions {
   originOf(path: string, value: VersionedValue | undefined): Found
   /** What did the path have before this write? That is never a value which was rolled back. */
   before(write: PastWrite): Found
+  /** The same, past writes of the same content that have no receipt. A restriction makes people write values again. */
+  beforeRepeats(write: PastWrite): Found
   /** Was the path written before this revision? */
   wasSet(path: string, before: number): boolean
   /** Which paths have the latest changes under the prefix written? A snapshot does not show the deleted ones. */

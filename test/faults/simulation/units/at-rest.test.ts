@@ -57,8 +57,8 @@ await t.test('only a path whose earlier value is hidden may be left unset', asyn
   t.match(verdict(['a=1 hidden=1', ...later], 'b='), 'without #2')
 })
 
-await t.test('a hidden earlier value stops a new replica only if no other is left', async (t) => {
-  t.equal(verdict(['a=1 hidden=1', 'a=null']), 'passes')
+await t.test('a hidden earlier value excuses no replica that does not start', async (t) => {
+  t.match(verdict(['a=1 hidden=1', 'a=null']), 'does not start')
   t.match(verdict(['a=1', 'a=null']), 'does not start')
   t.match(verdict(['a=1 hidden=1', 'a=null', 'b=3']), 'does not start')
 })

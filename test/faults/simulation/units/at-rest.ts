@@ -38,10 +38,7 @@ export function objectionTo(replica: AtRest): Objection | undefined {
   const { name, settings, complaint, due, canTake, bug, stop } = replica
   const runs = `${name} runs ${textOf(settings)}`
   if (bug !== undefined) return ['convergence', `${name} has thrown: ${bug}`]
-  if (settings === undefined)
-    return hasNothingLeft(replica)
-      ? undefined
-      : ['no history', `${name} does not start. ${complaint ?? ''}`]
+  if (settings === undefined) return ['no history', `${name} does not start. ${complaint ?? ''}`]
   if (!has(settings, 'harmful') && replica.isDown) return ['never down', `${name} is down`]
   if (stop !== undefined) {
     if (!stop.hasCause) return ['convergence', `${runs}, behind a stop that has no cause`]
@@ -62,12 +59,6 @@ export function differenceOf(old: AtRest, { settings, unprovable }: AtRest): Obj
     ? undefined
     : ['no history', `${old.name} runs ${textOf(old.settings)}, and a new one ${textOf(settings)}`]
 }
-
-/** No program starts without any value, also if the last ones are unset because nothing can stand in for them. */
-const hasNothingLeft = ({ due, unprovable, canTake, complaint }: AtRest): boolean =>
-  complaint !== undefined &&
-  unprovable.length > 0 &&
-  [...settingsAfter(due)].every((one) => unprovable.includes(one[0]) && !canTake(new Map([one])))
 
 /** A replica that cannot take the newest values leaves out whole changes, no more than it must, and says so. */
 function objectionToHolding(

@@ -78,25 +78,28 @@ await t.test('temporary values of two services end under held-back temporary one
   await check(t, [readers.mail, { ...readers.keyless, isCanary: true }], history)
 })
 
-await t.test('a restriction hides all that could stand in for a held-back change', async (t) => {
-  const layout = '~layout=vault,PORT,limit'
-  const history: Action[] = [
-    write('shop/PORT=1 shop/limit=1'),
-    write('mail/PORT=2 mail/limit=2 mail/db/host=2 mail/vault/key=2'),
-    crash,
-    write('shop/limit=3 mail/db/host=null mail/~layout=PORT,limit,vault'),
-    { word: 'rollback', index: 3 },
-    write(`shop/db/host=4 shop/vault/key=binary shop/PORT=null mail/PORT=4 mail/${layout}`),
-    write('mail/limit=5 mail/~layout=limit,PORT,vault'),
-    { word: 'rollback', index: 5 },
-    rewrite('shop/PORT shop/limit shop/db/host'),
-    rewrite('mail/PORT mail/limit mail/db/host mail/~layout'),
-    rewrite('mail/vault/key'),
-    rewrite('shop/vault/key'),
-    { word: 'restriction', name: 'b', to: { paths: ['/prod/mail/vault/**'], people: [] } },
-    write('shop/db/host= shop/limit= shop/~layout=vault,limit,PORT'),
-    { word: 'inverse', index: 9 },
-    crash,
-  ]
-  await check(t, [readers.shop, readers.mail], history, ['hidden earlier value'])
-})
+await t.test(
+  'a new replica starts although a restriction hides the first write of a bad value',
+  async (t) => {
+    const layout = '~layout=vault,PORT,limit'
+    const history: Action[] = [
+      write('shop/PORT=1 shop/limit=1'),
+      write('mail/PORT=2 mail/limit=2 mail/db/host=2 mail/vault/key=2'),
+      crash,
+      write('shop/limit=3 mail/db/host=null mail/~layout=PORT,limit,vault'),
+      { word: 'rollback', index: 3 },
+      write(`shop/db/host=4 shop/vault/key=binary shop/PORT=null mail/PORT=4 mail/${layout}`),
+      write('mail/limit=5 mail/~layout=limit,PORT,vault'),
+      { word: 'rollback', index: 5 },
+      rewrite('shop/PORT shop/limit shop/db/host'),
+      rewrite('mail/PORT mail/limit mail/db/host mail/~layout'),
+      rewrite('mail/vault/key'),
+      rewrite('shop/vault/key'),
+      { word: 'restriction', name: 'b', to: { paths: ['/prod/mail/vault/**'], people: [] } },
+      write('shop/db/host= shop/limit= shop/~layout=vault,limit,PORT'),
+      { word: 'inverse', index: 9 },
+      crash,
+    ]
+    await check(t, [readers.shop, readers.mail], history, ['hidden earlier value'])
+  },
+)
