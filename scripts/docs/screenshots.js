@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { chromium } from 'playwright-core'
 import { ProcessCluster } from '../../dist/cluster/harness/process-cluster.js'
-import { RunningServices } from '../../dist/test/web/running-services.js'
+import { RunningServices } from '../../dist/test/support/running-services.js'
 import { findChromium } from '../test/chromium.js'
 
 const images = path.resolve(import.meta.dirname, '..', '..', 'docs', 'images')

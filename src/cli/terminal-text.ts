@@ -49,10 +49,7 @@ function same(text: string): string {
   return text
 }
 
-/** Quotes text for use as one word in a suggested shell command. */
-export function shellWord(text: string): string {
-  return /^[\w./@:+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
-}
+export { shellWord } from '../base/shell-word.js'
 
 /** Returns a relative path if the file is under the working directory. */
 export function shortPath({ workingDirectory }: CliEnvironment, file: string): string {

@@ -17,10 +17,11 @@ import { listen } from './store.js'
 import { Changes } from './views/changes.js'
 import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
-import { Overview } from './views/overview.js'
+import { Overview } from './overview/overview.js'
 
 // These views are loaded on first use, so that the first paint waits only for the lists.
 const Change = onDemand(async () => (await import('./views/change.js')).Change)
+const Timeline = onDemand(async () => (await import('./timeline/timeline.js')).Timeline)
 const Batch = onDemand(async () => (await import('./batch/batch.js')).Batch)
 const Standing = onDemand(async () => (await import('./standing/standing.js')).Standing)
 const Services = onDemand(async () => (await import('./services/services.js')).Services)
@@ -52,6 +53,8 @@ function View({ route }: { readonly route: Route }) {
   switch (route.view) {
     case 'overview':
       return <Overview query={route.query} />
+    case 'timeline':
+      return <Timeline query={route.query} />
     case 'changes':
       return <Changes query={route.query} />
     case 'change':

@@ -17,7 +17,7 @@ import { useLive } from './store.js'
 const ExampleBar = onDemand(async () => (await import('./example/example-bar.js')).ExampleBar)
 
 const tabs = [
-  { href: '#/', name: 'Overview', views: ['overview', 'nodes', 'node'] },
+  { href: '#/', name: 'Overview', views: ['overview', 'timeline', 'nodes', 'node'] },
   { href: '#/changes', name: 'Changes', views: ['changes', 'change', 'review', 'rollback'] },
   { href: '#/services', name: 'Services', views: ['services', 'service'] },
   { href: '#/values', name: 'Values', views: ['values', 'value', 'propose', 'standing'] },

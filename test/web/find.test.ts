@@ -165,7 +165,7 @@ await t.test('a search goes on in steps until it has found an old change', async
     return { ...found, searched: (found.searched * changesSearchedMax) / 100 }
   }
   node.machine = { logTime, reads: { ...reads, search } }
-  await page.getByRole('link', { name: 'Show 342 more' }).click()
+  await page.getByRole('link', { name: 'Show 347 more' }).click()
   await page.getByRole('link', { name: '150 more are less urgent' }).click()
   const cursors: string[] = []
   page.on('request', (request) =>

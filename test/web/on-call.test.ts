@@ -114,6 +114,9 @@ await t.test(
     t.match(await stage.countersign('status'), {
       result: { badSignals: [{ name: 'checkout-errors' }] },
     })
+    await alice.goBack()
+    await alice.locator('.trouble').getByText('automatic rollbacks are turned off').waitFor()
+    await alice.locator('[data-section="with-others"]').getByText('1 more request').waitFor()
     await picture(alice, 'night-1-overview')
 
     // She finds the cause.

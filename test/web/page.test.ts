@@ -31,6 +31,9 @@ const open: FakeChange = {
 const pageHarness = (t: Test, options: PageOptions = {}): Promise<PageHarness> =>
   pageHarnessWith(t, { changes: [open], ...options })
 
+const follow = (page: Page, name: string): Promise<void> =>
+  page.getByRole('link', { name, exact: true }).click()
+
 const row = (page: Page, name: string): Promise<string> =>
   page.getByRole('row', { name: new RegExp(`^${name}`, 'u') }).innerText()
 
@@ -47,9 +50,6 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
   const { page, complaints } = await pageHarness(t, { changes: [open, done] })
   await picture(page, 'wide-light')
   t.equal(await page.title(), 'example – node-1')
-  t.match(await row(page, 'node-1'), /leader[^]*2 behind/)
-  t.match(await row(page, 'node-2'), /follower\s+healthy\s+–\s+up to date \(index 120\)/)
-  t.match(await row(page, 'node-3'), /a write of its log takes 600 ms[^]*3 behind/)
   const waiting = page.getByRole('table', { name: 'Waiting for approval' })
   t.match(await waiting.innerText(), /Raise the daily limit[^]*bob\s+approvers\s+approvers/)
   const recent = page.getByRole('table', { name: 'Recently decided' })
@@ -60,6 +60,10 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
   const alarms = await page.getByRole('alert').innerText()
   t.match(alarms, /Stop is an emergency change that was not ratified in time/)
   t.match(alarms, /The clock of node-2 is 6 minutes ahead of the others/)
+  await follow(page, 'Nodes')
+  t.match(await row(page, 'node-1'), /leader[^]*2 behind/)
+  t.match(await row(page, 'node-2'), /follower\s+healthy\s+–\s+up to date \(index 120\)/)
+  t.match(await row(page, 'node-3'), /a write of its log takes 600 ms[^]*3 behind/)
   t.strictSame(complaints, [])
 })
 
@@ -74,6 +78,7 @@ await t.test('what happens is seen without a reload', async (t) => {
   node.applied([touched(open.changeId), touched(id('d'))])
   await recent.getByText('Raise the daily limit').waitFor()
   await page.getByText('The next one').waitFor()
+  await follow(page, 'Nodes')
   node.raft = {
     ...node.raft,
     peers: node.raft.peers.map((peer) => ({ ...peer, matchIndex: logIndex(20) })),
@@ -85,7 +90,7 @@ await t.test('what happens is seen without a reload', async (t) => {
 await t.test(
   'the map shows who leads, how far away the others are, and who is silent',
   async (t) => {
-    const { node, page } = await pageHarness(t)
+    const { node, page } = await pageHarness(t, { view: '/nodes' })
     const map = page.getByRole('group', { name: /^Map of the cluster/ })
     t.equal(
       await map.getAttribute('aria-label'),
@@ -107,12 +112,16 @@ await t.test('a new leader, or none, is shown', async (t) => {
   node.connected = false
   const alarm = page.locator('.overview-alarms').getByText('No majority')
   await alarm.waitFor()
+  await follow(page, 'Nodes')
   t.match(await row(page, 'node-2'), /unknown\s+no connection/)
   await page.locator('.connection').getByText('No majority: 1 of 3 nodes in contact').waitFor()
   await picture(page, 'no-leader')
+  await follow(page, 'Overview')
+  await alarm.waitFor()
   node.raft = { ...node.raft, leader: 'node-3' }
   node.connected = true
   await alarm.waitFor({ state: 'detached' })
+  await follow(page, 'Nodes')
   t.match(await row(page, 'node-3'), /leader/)
 })
 

@@ -5,7 +5,7 @@ import t from 'tap'
 import { visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { button, go } from './routine-harness.js'
-import { password, RunningServices } from './running-services.js'
+import { password, RunningServices } from '../support/running-services.js'
 import { keyActive, openKey } from './signing-harness.js'
 
 const services = await RunningServices.open()

@@ -1,4 +1,4 @@
-/** The overview's timeline and its freezes, in a real browser and of a real state machine. */
+/** The timeline and the freezes, in a real browser and of a real state machine. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
@@ -58,6 +58,7 @@ await t.test('from a spike, one click to what changed and one to roll it back', 
   await openKey(page, oncall)
   await page.getByText('This browser signs as dave').waitFor()
   await page.getByRole('link', { name: 'Overview' }).click()
+  await page.getByRole('link', { name: 'Timeline' }).click()
   t.match(
     await page.locator('.connection').innerText(),
     /^checkout-errors is above its threshold\. /,

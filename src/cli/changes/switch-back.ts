@@ -7,10 +7,9 @@ import {
   type ComposedChange,
   type OpenChange,
 } from '../../client/changes/index.js'
-import { switchBackText, type ShownDiff } from '../../client/review/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { setOption, switchBackText, type ShownDiff } from '../../client/review/index.js'
 import type { Session } from '../session.js'
-import { escapeLine, shellWord } from '../terminal-text.js'
+import { escapeLine } from '../terminal-text.js'
 
 const optionsLengthMax = 400
 
@@ -65,10 +64,4 @@ async function proposalLine(
   return isAllowed === true
     ? `To switch back: countersign propose ${options}${session.dirOption}`
     : `To switch back, with the usual approvals: countersign propose ${options} --title "Switch back"${session.dirOption}`
-}
-
-function setOption(path: string, value: Json): string {
-  return typeof value === 'string'
-    ? `--set-string ${shellWord(path)}=${shellWord(value)}`
-    : `--set ${shellWord(path)}=${shellWord(canonicalText(value))}`
 }

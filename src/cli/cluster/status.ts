@@ -22,7 +22,7 @@ import { lagText, promotionText, roleText, verdictLines } from '../present/node-
 import { badSignalsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
-import { readIncidentLines } from './incident-lines.js'
+import { readServicesStatus, servicesLine, troubleJson, troubleLines } from './trouble.js'
 import { anonymousLogAccess } from '../audit/trust.js'
 import { openLogWarning } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
@@ -69,16 +69,21 @@ export function define(command: Command, open: OpenSession): void {
     )
     const [buildsHeading, ...buildLines] = differentBuildsLines(builds)
     const ongoingIncidents = ongoingIncidentsIn(known)
-    const incidentLines = output.json
-      ? []
-      : await readIncidentLines(client, ongoingIncidents, environment.wallMs())
+    const hasLeader = verdict.state !== 'unavailable'
     const standing = known.some((status) => hasFeature(status, 'standingApprovals'))
       ? await standingIfKnown(client, {
-          local: verdict.state === 'unavailable',
+          local: !hasLeader,
           deadlineMs: eachNodeMs,
         })
       : { approvals: [], temporary: [] }
     const { approvals = [], temporary = [] } = standing ?? {}
+    const services = await readServicesStatus(session, {
+      clusterId: known[0]?.clusterId ?? '',
+      incidents: ongoingIncidents,
+      approvals,
+      hasLeader,
+    })
+    const { trouble } = services
     output.result(
       {
         verdict,
@@ -93,18 +98,22 @@ export function define(command: Command, open: OpenSession): void {
         ...(ongoingIncidents.length > 0 && { ongoingIncidents }),
         ...(approvals.length > 0 && { standingApprovals: plainJson(approvals) }),
         ...(temporary.length > 0 && { temporaryChanges: plainJson(temporary) }),
+        ...(trouble.length > 0 && { trouble: trouble.map(troubleJson) }),
         ...(raise && { raise }),
       },
       () => [
+        // Without a leader, nobody can help a service before the nodes work again.
+        hasLeader && trouble.map((one) => troubleLines(one, session)),
         ...verdictLines(verdict, output.style),
         '',
+        !hasLeader && trouble.map((one) => troubleLines(one, session)),
         ...humanLines(answers, names, output.style, environment.wallMs()),
+        servicesLine(services),
         verdict.lastBackup !== undefined &&
           `last backup: ${escapeLine(lastBackupText(verdict.lastBackup))}`,
         ...(standing === undefined
           ? ['The standing approvals and temporary changes could not be read.']
           : standingListLines(standing, { style: output.style, nowMs: environment.wallMs() })),
-        ...incidentLines,
         ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
         ...buildLines.map((line) => `  ${line}`),
         ...(raise ? levelGainLines(raise, known) : []),

@@ -20,7 +20,7 @@ import type { ReaderOf } from './page-reader.js'
 export const timelineRoutes: readonly RouteRow[] = [
   {
     path: '/timeline',
-    what: 'activations, stages, rollbacks, restores, freezes, node failures and samples of a period; query: last or from, to, limit, signal, only',
+    what: 'activations, stages, rollbacks, restores, freezes, node failures and samples of a period; query: last or from, to, limit, prefix, signal, only',
   },
   { path: '/freezes', what: 'the freezes that hold now or begin within a day' },
 ]
@@ -66,6 +66,8 @@ interface TimelineRequest {
   readonly from?: number
   readonly to?: number
   readonly limit: number
+  /** Only the events that wrote this path, or one under it. */
+  readonly prefix: string
   readonly signal?: string
   /** Leaves out samples, freezes and failures. */
   readonly only?: 'events'
@@ -79,6 +81,7 @@ const parameters = {
   from: moment,
   to: moment,
   limit: { type: 'integer', minimum: 1, maximum: timelineEventsMax, default: timelineEventsMax },
+  prefix: { type: 'string', pattern: '^/', maxLength: 1024, default: '/' },
   signal: { type: 'string', maxLength: 100 },
   only: { type: 'string', enum: ['events'] },
 } as const
@@ -104,7 +107,7 @@ export function addTimelineRoutes(
     withQuery(parameters),
     async (request, reply): Promise<TimelineAnswer> => {
       const { node } = readers.of(request)
-      const { limit, signal, only } = request.query
+      const { limit, prefix, signal, only } = request.query
       const { nowMs } = clock()
       const period = periodOf(request.query, nowMs)
       const query = { ...period, limit, examinedMax: timelineExaminedMax }
@@ -113,7 +116,7 @@ export function addTimelineRoutes(
         node,
         readFor(reply),
         function* (now: () => ConfigReads) {
-          const found = yield* now().timeline(query)
+          const found = yield* now().timeline({ ...query, prefix })
           return {
             ...found,
             differences: isWhole ? {} : yield* differencesOf(now, found),

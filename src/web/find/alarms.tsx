@@ -39,7 +39,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
         {signals.map(({ name, state, since }) => (
           <li key={name}>
             {name} {state} since <Time ms={since} isShort />.{' '}
-            <a href={linkTo([], { at: Math.round(since) })}>What changed before?</a>
+            <a href={linkTo(['timeline'], { at: Math.round(since) })}>What changed before?</a>
           </li>
         ))}
         {open.map(({ changeId, title, trigger }) => (

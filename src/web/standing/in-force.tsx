@@ -1,4 +1,4 @@
-/** What the overview and the view of a value show of standing approvals and temporary changes. */
+/** The temporary changes, for the overview. The view of a value shows those of its path, and its standing approvals. */
 import { sharesPath } from '../../approval/index.js'
 import { useSigner } from '../keys/signer.js'
 import { onDemand } from '../parts/on-demand.js'
@@ -17,7 +17,7 @@ export function InForce({ path }: { readonly path?: string }) {
   const person = useSigner()?.person
   if (answer.kind !== 'ready') return null
   const approvals = answer.value.approvals.filter(
-    ({ document }) => path === undefined || sharesPath(document, [path]),
+    ({ document }) => path !== undefined && sharesPath(document, [path]),
   )
   const temporary = answer.value.temporary.filter(
     ({ holds }) => path === undefined || holds?.includes(path) === true,

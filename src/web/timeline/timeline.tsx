@@ -26,7 +26,7 @@ export function Timeline({ query }: { readonly query: Query }) {
   const choice = choiceIn(query)
   const { answer, version } = useTimeline(choice)
   const box = useRef<HTMLDivElement>(null)
-  const linkWith = (edit: Edit): string => linkTo([], { ...query, ...edit })
+  const linkWith = (edit: Edit): string => linkTo(['timeline'], { ...query, ...edit })
   const go = (edit: Edit): void => {
     location.hash = linkWith(edit)
   }
@@ -37,6 +37,7 @@ export function Timeline({ query }: { readonly query: Query }) {
   }
   return (
     <div ref={box} class="timeline-box" tabIndex={-1} data-keeps-scroll>
+      <h1 class="unseen">Changes and signals over time</h1>
       <Panel title="Timeline" actions={<Presets range={choice.range} linkWith={linkWith} />}>
         <Answered answer={answer}>
           {(shown) => (

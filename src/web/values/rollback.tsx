@@ -89,7 +89,7 @@ function Ways({
     return (
       <div class="stack" role="status">
         <Notice tone="good">
-          This change is rolled back. <a href={linkTo([])}>See the timeline</a>
+          This change is rolled back. <a href={linkTo(['timeline'])}>See the timeline</a>
         </Notice>
         <RollbackNotice changeId={changeId} />
       </div>

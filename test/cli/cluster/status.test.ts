@@ -158,7 +158,7 @@ await t.test(
   'an incident is named once, with a command that works, and fails no check',
   async (t) => {
     const cs = (line: string) => run(line.split(' '), { workingDirectory, client: lone })
-    const proposed = await cs('propose --as alice --title Pool --set /prod/pool=2 --yes --json')
+    const proposed = await cs('propose --as alice --title Po\u202eol --set /prod/pool=2 --yes --json')
     const changeId = String(proposed.json.result['changeId'])
     for (const by of ['bob', 'carol']) await cs(`approve ${changeId} --as ${by} --yes`)
     ongoingIncidents = [
@@ -171,11 +171,11 @@ await t.test(
     options = ['--check']
     const { exit, stdout } = await statusWith('leader', 'follower', 'follower')
     t.equal(exit, 0)
-    t.match(stdout, /^The nodes work, but an incident is not over/)
+    t.match(stdout, /^An incident is not over[^]*\nThe nodes work, but an incident is not over/)
     t.equal(stdout.match(/has 2 failing units and 1 silent unit/g)?.length, 1)
-    t.match(stdout, 'Po\\u{1b}ol')
+    t.match(stdout, 'Po\\u{202e}ol')
     const [, advised = ''] = /`countersign\s([^`]+)`/.exec(stdout) ?? []
-    t.match(await cs(advised.replace(/\s+/g, ' ')), { exit: 0, stdout: /Pool/ })
+    t.match(await cs(advised.replace(/\s+/g, ' ')), { exit: 0, stdout: /Po.*ol/ })
     options = ['--json']
     const { result } = (await statusWith('leader', 'follower', 'follower')).json
     t.match(result, {

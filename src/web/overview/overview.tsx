@@ -1,4 +1,6 @@
 import { useRef } from 'preact/hooks'
+import { cellsOf, isUnwellCell } from '../../client/review/index.js'
+import type { ServiceList } from '../../queries/index.js'
 import type { WaitingAnswer } from '../../server/admin/index.js'
 import { ChangeTable, decided } from '../changes/change-table.js'
 import { Alarms } from '../find/alarms.js'
@@ -12,19 +14,20 @@ import {
 } from '../find/waiting.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
-import { ClusterPanel } from '../nodes/cluster-panel.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
 import { onDemand } from '../parts/on-demand.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
+import { useLiveAnswer } from '../services/live-answer.js'
 import { InForce } from '../standing/in-force.js'
 import { useLive } from '../store.js'
 import { FreezeNotice } from '../timeline/freezes.js'
+import { Health } from './health.js'
 
-const Timeline = onDemand(async () => (await import('../timeline/timeline.js')).Timeline)
+const Troubles = onDemand(async () => (await import('./trouble.js')).Troubles)
 
-const waitingShown = 8
-const decidedShown = 8
+const waitingShown = 3
+const decidedShown = 3
 
 export function Overview({ query }: { readonly query: Query }) {
   const status = useLive(({ nodeState }) => nodeState?.status)
@@ -40,14 +43,21 @@ export function Overview({ query }: { readonly query: Query }) {
     `${version} ${status?.logTimeMs ?? 0}`,
   )
   const recent = useSearch({ text: '', order: 'decided', limit: decidedShown }, version)
-  // The timeline loads after the lists, so that it does not delay what waits for the user.
+  const health = useLiveAnswer<ServiceList>('/services')
+  const services = health.kind === 'ready' ? health.value : undefined
+  const isTroubled =
+    (services !== undefined && cellsOf(services).some(isUnwellCell)) ||
+    (health.kind !== 'waiting' && (status?.ongoingIncidents.length ?? 0) > 0)
+  // The temporary changes load after the lists, so that they do not delay what waits for the user.
   const isListed = useRef(false)
   isListed.current ||=
     waiting.kind !== 'waiting' && (!recent.isRunning || recent.changes.length > 0)
   return (
     <div class="stack">
       <h1 class="unseen">Overview</h1>
+      {status !== undefined && isTroubled && <Troubles status={status} services={services} />}
       {status !== undefined && <Alarms status={status} />}
+      {status !== undefined && <Health answer={health} rollouts={status.rollouts} />}
       <Answered answer={waiting}>
         {(answer) =>
           signer === null ? (
@@ -63,9 +73,12 @@ export function Overview({ query }: { readonly query: Query }) {
       {signer !== null && waiting.kind === 'ready' && (
         <WaitingForOthers list={waiting.value.others} isAll={isAll} />
       )}
-      {isListed.current && <Timeline query={query} />}
       <Decided recent={recent} />
-      <ClusterPanel />
+      <nav class="buttons" aria-label="More views">
+        <a class="button" href={linkTo(['timeline'])}>Timeline</a>
+        <a class="button" href={linkTo(['standing'])}>Standing approvals</a>
+        <a class="button" href={linkTo(['nodes'])}>Nodes</a>
+      </nav>
     </div>
   )
 }

@@ -7,6 +7,7 @@ import { runProgram } from '../../cluster/harness/program.js'
 import { run } from '../../cluster/outages/shop-cluster.js'
 import { People } from '../../cluster/harness/people.js'
 import { openConfig, type ConfigOptions } from '../../src/library/index.js'
+import type { ServiceHealth } from '../../src/queries/index.js'
 
 export const password = 'kT9vq2LmX4wz8Rb1'
 
@@ -30,6 +31,8 @@ export class RunningServices {
   readonly url: string
   /** A unit in this map fails its health check with that message. */
   readonly faults = new Map<string, string>()
+  /** A unit fails its health check while one of its settings has the value that this map gives for its name. */
+  readonly broken = new Map<string, string>()
   readonly #units: Awaited<ReturnType<typeof openConfig>>[] = []
 
   private constructor(harness: ProcessCluster) {
@@ -55,7 +58,7 @@ export class RunningServices {
     await this.#import('search', 'yaml', searchFile(2))
     await this.#import('mail', 'toml', '[smtp]\nport = 587\nhost = "smtp.internal"\n')
     const flag = '--set=/prod/shop/NEW_CHECKOUT=false'
-    await this.#carry('allow', 'checkout-off', '--by=operators', flag)
+    await this.carry('allow', 'checkout-off', '--by=operators', flag)
     for (const name of Object.keys(folders) as Name[]) {
       await this.#start(name, 1)
       if (!name.endsWith('-staging')) await this.#start(name, 2)
@@ -65,13 +68,32 @@ export class RunningServices {
       if (Number(values.get('POOL_SIZE')) > 15)
         throw new Error('the database allows 15 connections')
     })
-    await this.#carry('propose', '--title=Enlarge the pool', '--set=/prod/shop/POOL_SIZE=20')
+    await this.carry('propose', '--title=Enlarge the pool', '--set=/prod/shop/POOL_SIZE=20')
     const debug = '--set=/staging/shop/LOG_LEVEL=debug'
-    await this.#carry('propose', '--title=Debug the basket', debug, '--for=2h')
+    await this.carry('propose', '--title=Debug the basket', debug, '--for=2h')
     const scale = ['--title=Scale for the sale', '--set=/prod/search/replicaCount=6']
-    await this.#carry('propose', ...scale, '--stage=region=eu:2h', '--stage=100%:15m')
+    await this.carry('propose', ...scale, '--stage=region=eu:2h', '--stage=100%:15m')
     const move = '--set=/prod/shop/PAYMENTS_URL=https://pay.internal'
     await run(this.harness, 'propose', '--as=alice', '--title=Use the new gateway', move)
+  }
+
+  /** Starts only shop, with three units and a kill switch. All rollbacks are left to people. */
+  async startShop(): Promise<void> {
+    await this.#join('shop')
+    await this.harness.carry('People decide', { '/sys/cluster/automation': 'off' })
+    await this.#import('shop', 'env', shopFile('payments.internal', 10))
+    const flag = '--set=/prod/shop/NEW_CHECKOUT=false'
+    await this.carry('allow', 'checkout-off', '--by=operators', flag)
+    for (const number of [1, 2, 3]) await this.#start('shop', number)
+  }
+
+  async untilShopIs(health: ServiceHealth): Promise<void> {
+    await this.harness.until(
+      `shop to be ${health}`,
+      () => this.harness.client.getService({ name: 'shop' }),
+      ({ value }) => value.health === health,
+      120_000,
+    )
   }
 
   async #join(name: Name): Promise<void> {
@@ -94,11 +116,12 @@ export class RunningServices {
   async #import(name: Name, ending: string, text: string): Promise<void> {
     const file = this.#pathOf(`${name}.${ending}`)
     await writeFile(file, text)
-    await this.#carry('import', file, '--below', folders[name], `--title=Import ${name}.${ending}`)
+    await this.carry('import', file, '--below', folders[name], `--title=Import ${name}.${ending}`)
   }
 
   async #start(name: Name, number: number, validate?: ConfigOptions['validate']): Promise<void> {
     const unit = `${name}-${number}`
+    let valueOf = (_setting: string): unknown => undefined
     const config = await openConfig({
       cluster: this.#pathOf(name),
       prefix: folders[name],
@@ -109,18 +132,22 @@ export class RunningServices {
       report: { keyFile: path.join(this.#pathOf(name), 'people', `${name}.key.pem`) },
       health: () => {
         if (this.faults.has(unit)) throw new Error(this.faults.get(unit))
+        for (const [setting, value] of this.broken)
+          if (String(valueOf(setting)) === value) throw new Error(`${setting} does not work`)
       },
       ...(validate && { validate }),
     })
+    valueOf = (setting) => config.get(setting)
     config.on('problem', () => undefined)
     this.#units.push(config)
   }
 
-  async #carry(...words: readonly string[]): Promise<void> {
-    await this.#approve(await run(this.harness, ...words, '--as=alice'))
+  /** Runs a command as alice, has its change approved, and returns the id. */
+  async carry(...words: readonly string[]): Promise<string> {
+    return this.#approve(await run(this.harness, ...words, '--as=alice'))
   }
 
-  async #approve(proposed: Readonly<Record<string, unknown>>): Promise<void> {
+  async #approve(proposed: Readonly<Record<string, unknown>>): Promise<string> {
     const { client, directory, cluster } = this.harness
     const people = await People.read(directory, cluster.file.clusterId)
     const [first = proposed] = (proposed['changes'] ?? []) as readonly (typeof proposed)[]
@@ -128,6 +155,7 @@ export class RunningServices {
       const { value: change } = await client.getChange(String(first['changeId']))
       if (change.state === 'OPEN') await client.decide(people.approve(person, change))
     }
+    return String(first['changeId'])
   }
 
   #pathOf(name: string): string {

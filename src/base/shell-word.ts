@@ -1,0 +1,4 @@
+/** Quotes a text for a command that people copy into a shell. */
+export function shellWord(text: string): string {
+  return /^[\w./@:+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+}

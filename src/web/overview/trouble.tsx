@@ -1,0 +1,122 @@
+/** The top of the overview during trouble. It has the words of `countersign status`, with buttons for its commands. */
+import { useMemo } from 'preact/hooks'
+import { readTrouble } from '../../client/in-browser.js'
+import type { Trouble, TroubleStep } from '../../client/review/index.js'
+import type { ServiceList } from '../../queries/index.js'
+import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'
+import { useSigner } from '../keys/signer.js'
+import { Answered } from '../parts/answered.js'
+import { Phrases } from '../parts/phrases.js'
+import { useBeat } from '../parts/time.js'
+import { linkTo } from '../routes.js'
+import { serviceLink } from '../services/links.js'
+import { useStandingList } from '../standing/standing-list.js'
+import type { StatusView } from '../store.js'
+import { useRefreshed, useValuesVersion } from '../values/node-values.js'
+import { rulesSource, troubleSource } from './trouble-source.js'
+
+const refreshMs = 3000
+const rulesKeptMs = 60_000
+
+interface TroubleProps {
+  readonly status: StatusView
+  readonly services: ServiceList | undefined
+}
+
+export function Troubles({ status, services }: TroubleProps) {
+  const signer = useSigner()
+  const standing = useStandingList()
+  const source = useMemo(troubleSource, [useValuesVersion()])
+  const rules = useMemo(rulesSource, [useBeat(rulesKeptMs)])
+  const read = async (): Promise<readonly Trouble[]> => {
+    // Without the switches, the first answer would say that there are none.
+    if (standing.kind === 'waiting') return []
+    return readTrouble(
+      { ...source, ...rules },
+      {
+        clusterId: status.cluster.id,
+        services,
+        incidents: status.ongoingIncidents,
+        approvals: standing.kind === 'ready' ? standing.value.approvals : [],
+        person: signer?.person,
+        hasLeader: status.verdict.state !== 'unavailable',
+        nowMs: Date.now(),
+      },
+    )
+  }
+  const answer = useRefreshed(read, [useBeat(refreshMs), signer?.keyId, standing.kind].join())
+  return (
+    <Answered answer={answer}>
+      {(all) => all.map((one, at) => <Card key={keyOf(one)} trouble={one} isFirst={at === 0} />)}
+    </Answered>
+  )
+}
+
+const keyOf = ({ service, changeIds }: Trouble): string =>
+  service === undefined ? changeIds.join() : `${service.environment} ${service.name}`
+
+function Card({ trouble, isFirst }: { readonly trouble: Trouble; readonly isFirst: boolean }) {
+  const { service, headline, symptoms, sections } = trouble
+  const obstacle = useKeyObstacle()
+  // The order may change with every report, which must not close a card that somebody reads.
+  const isOpen = useMemo(() => isFirst, []) || isFirst
+  return (
+    <details class={`panel trouble ${service?.health === 'degraded' ? 'warn' : ''}`} open={isOpen}>
+      <summary>
+        <h2>{headline}</h2>
+      </summary>
+      <div class="row">
+        <Phrases of={symptoms} />
+        {service && <a href={serviceLink(service.name)}>See its units</a>}
+      </div>
+      <div class="trouble-sections">
+        {sections.map(({ kind, title, steps, lines }) => (
+          <div key={kind} data-section={kind}>
+            <h3>{title}</h3>
+            {steps.map((step) => (
+              <Step key={step.command} step={step} />
+            ))}
+            <Phrases of={lines} />
+          </div>
+        ))}
+      </div>
+      <CannotSign obstacle={obstacle} to="see what you can do" />
+    </details>
+  )
+}
+
+function Step({ step }: { readonly step: TroubleStep }) {
+  const { label, text, command } = step
+  const href = pageOf(step)
+  return (
+    <p class="trouble-step">
+      {href === undefined ? (
+        <code>{command}</code>
+      ) : (
+        <a class="button" href={href}>
+          {label} …
+        </a>
+      )}
+      <span>{text}</span>
+    </p>
+  )
+}
+
+/** No button signs here, because the card moves while reports arrive. Each leads to the view that shows what is signed. */
+function pageOf({ kind, target }: TroubleStep): string | undefined {
+  switch (kind) {
+    case 'rollback':
+      return linkTo(['rollback'], { change: target })
+    case 'propose-rollback':
+      return linkTo(['rollback'], { change: target, propose: 1 })
+    case 'pause':
+    case 'end':
+      return linkTo(['changes', target])
+    case 'switch':
+      return linkTo(['standing'], { q: target })
+    case 'emergency':
+      return linkTo(['values'], { prefix: target })
+    case 'undo-rollback':
+      return undefined
+  }
+}
