@@ -10,7 +10,9 @@ t.teardown(() => stage.close())
 
 await t.test('the page shows the last backup, and that it is overdue', async (t) => {
   const folder = t.testdir()
-  const { page } = await visit(t, `http://${stage.cluster.file.nodes[0]!.status}/#/nodes`, { width: 390 })
+  const { page } = await visit(t, `http://${stage.cluster.file.nodes[0]!.status}/#/nodes`, {
+    width: 390,
+  })
   await page.getByText('Last backup: none reported').waitFor()
   await stage.countersign('backup', folder, '--as=bob', '--max-age=1s')
   await page.getByText(/Last backup: .* ago by bob, verified/).waitFor()

@@ -65,7 +65,10 @@ await t.test('the first screen of a phone has the steps of status, and they work
   await step('Pause').click()
   await page.getByRole('button', { name: /^Pause/ }).click()
   await page.getByRole('button', { name: /^Sign: pause/ }).click()
-  await page.getByText(/^Signed/).first().waitFor()
+  await page
+    .getByText(/^Signed/)
+    .first()
+    .waitFor()
   await go(page, '/')
   await card.getByText('The rollout is paused').waitFor()
   t.match(await card.innerText(), /Then .*NEW_CHECKOUT.* by dave/)
@@ -83,7 +86,10 @@ await t.test('a rollback that harms its first unit comes with its undoing', asyn
   services.broken.set('PAYMENTS_URL', 'https://payments.internal')
   await run(harness, 'rollback', id, '--as=dave')
   await go(page, '/')
-  await card.locator('.trouble-step').getByText(`rollback ${id.slice(0, 8)} --undo`).waitFor()
+  await card
+    .locator('.trouble-step')
+    .getByText(`rollback ${id.slice(0, 8)} --undo`)
+    .waitFor()
   t.match(await card.innerText(), 'Use the <b>new</b> gateway')
   await checkEveryScreen(t, page, 'overview-harmful-rollback')
   await checkFirstScreen(t, 'with-others')

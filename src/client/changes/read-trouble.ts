@@ -116,16 +116,14 @@ class Reading {
     ].slice(0, explainedMax)
   }
 
-  async facts({ service, reads, incidentIds }: Subject): Promise<TroubleFacts> {
+  async facts(subject: Subject): Promise<TroubleFacts> {
+    const { service, reads } = subject
     const [events, worstUnit, switches] = await Promise.all([
       ifKnown(() => this.#events(reads)),
       ifKnown(() => this.#worstUnit(service)),
       this.#switches(reads),
     ])
-    const rollouts = service?.cell.rollouts ?? []
-    const named = new Set([...incidentIds, ...rollouts.map(({ changeId }) => changeId)])
-    const latest = events?.slice(0, 1).map(({ changeId }) => changeId) ?? []
-    const ids = named.size > 0 ? [...named].slice(0, changesMax) : latest
+    const ids = changesInQuestion(subject, events ?? [])
     const found = await Promise.all(ids.map((id) => this.#change(id)))
     return {
       service,
@@ -196,6 +194,23 @@ class Reading {
     )
     return { switches, hasMoreSwitches: all.length > switchesMax }
   }
+}
+
+/**
+ * An incident keeps the name of its first change, so the latest one may be the cause too. The later use of a switch is
+ * somebody's answer to the trouble, and is not offered for undoing.
+ */
+function changesInQuestion(
+  { service, incidentIds }: Subject,
+  events: readonly RecentEvent[],
+): readonly Hex16[] {
+  const named = [...incidentIds, ...(service?.cell.rollouts ?? []).map(({ changeId }) => changeId)]
+  const latest = events.find(({ standing }) => named.length === 0 || standing === undefined)
+  const isLater = events.every(
+    ({ changeId, index }) => !named.includes(changeId) || index <= (latest?.index ?? 0),
+  )
+  const first = latest && isLater && service && isUnwellCell(service) ? [latest.changeId] : []
+  return [...new Set([...first, ...named])].slice(0, changesMax)
 }
 
 async function readCircumstances(

@@ -34,7 +34,7 @@ export function adoptionText(adoption: Adoption, timeText: TimeText): string {
     return count === 0 ? [] : groupText(state, count, named.get(state) ?? [], timeText)
   })
   return [
-    adoptionCountText(adoption),
+    countText(adoption),
     ...parts,
     ...(seemsComplete(adoption) ? [notFinal[adoption.of]] : []),
   ].join('; ')
@@ -50,7 +50,7 @@ function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): b
   return !isComplete && units > 0 && applied === (of === 'change' ? units : reached)
 }
 
-export function adoptionCountText({ of, units, reached, applied, written = 0, isOverwritten }: Adoption): string {
+function countText({ of, units, reached, applied, written = 0, isOverwritten }: Adoption): string {
   if (units === 0) return 'no unit reports'
   const known = applied - written
   const isAllWritten = written > 0 && known === 0

@@ -119,8 +119,22 @@ export {
 } from './signed-terms.js'
 export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { setOption } from './set-option.js'
-export { cellName, cellsOf, explainTrouble, isUnwellCell, recentHours } from './trouble/explain-trouble.js'
-export type { ChangeFacts, Circumstances, NamedCell, RecentEvent, Trouble, TroubleFacts, TroubleStep } from './trouble/types.js'
+export {
+  cellName,
+  cellsOf,
+  explainTrouble,
+  isUnwellCell,
+  recentHours,
+} from './trouble/explain-trouble.js'
+export type {
+  ChangeFacts,
+  Circumstances,
+  NamedCell,
+  RecentEvent,
+  Trouble,
+  TroubleFacts,
+  TroubleStep,
+} from './trouble/types.js'
 export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
 export {
   quotedText,

@@ -75,9 +75,15 @@ export function Overview({ query }: { readonly query: Query }) {
       )}
       <Decided recent={recent} />
       <nav class="buttons" aria-label="More views">
-        <a class="button" href={linkTo(['timeline'])}>Timeline</a>
-        <a class="button" href={linkTo(['standing'])}>Standing approvals</a>
-        <a class="button" href={linkTo(['nodes'])}>Nodes</a>
+        <a class="button" href={linkTo(['timeline'])}>
+          Timeline
+        </a>
+        <a class="button" href={linkTo(['standing'])}>
+          Standing approvals
+        </a>
+        <a class="button" href={linkTo(['nodes'])}>
+          Nodes
+        </a>
       </nav>
     </div>
   )

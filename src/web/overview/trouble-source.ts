@@ -12,7 +12,9 @@ const read = async <T>(route: string): Promise<T> => valueIn(await fetchJson<T>(
 export function troubleSource(): Omit<TroubleSource, 'list'> {
   return {
     get: remembering((path) => nodeValues.get(path)),
-    change: remembering(async (id) => changeIn((await read<ChangeAnswer>(`/changes/${id}`)).change)),
+    change: remembering(async (id) =>
+      changeIn((await read<ChangeAnswer>(`/changes/${id}`)).change),
+    ),
     service: (name) => read(routeWith('/service', { name })),
     adoption: (id) => read(`/changes/${id}/adoption`),
     incident: async (id) => (await read<{ incident: IncidentAnswer }>(`/incidents/${id}`)).incident,

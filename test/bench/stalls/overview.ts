@@ -66,9 +66,9 @@ async function visitCluster(browser: Browser, directory: string, values: number)
   }
 }
 
-/** Returns the time until the live view, the lists and the timeline are all shown. */
+/** Returns the time until the live view, the lists and the panel of services are all shown. */
 async function visit(browser: Browser, address: string): Promise<number> {
-  const parts = ['[data-connection="live"]', 'table a[href^="#/changes/"]', '.timeline-foot']
+  const parts = ['[data-connection="live"]', 'table a[href^="#/changes/"]', '.overview-health']
   const page = await browser.newPage()
   try {
     await page.goto(`http://${address}/`, { waitUntil: 'commit' })

@@ -158,7 +158,9 @@ await t.test(
   'an incident is named once, with a command that works, and fails no check',
   async (t) => {
     const cs = (line: string) => run(line.split(' '), { workingDirectory, client: lone })
-    const proposed = await cs('propose --as alice --title Po\u202eol --set /prod/pool=2 --yes --json')
+    const proposed = await cs(
+      'propose --as alice --title Po\u202eol --set /prod/pool=2 --yes --json',
+    )
     const changeId = String(proposed.json.result['changeId'])
     for (const by of ['bob', 'carol']) await cs(`approve ${changeId} --as ${by} --yes`)
     ongoingIncidents = [

@@ -54,7 +54,7 @@ const propose = (title: string, setting: string, ...more: readonly string[]): Pr
 
 await t.test('while all is well, status begins with the nodes', async (t) => {
   await services.untilShopIs('healthy')
-  t.match((await typed('status')).stdout, /^Healthy[^]*\nservices: 1 healthy\n/)
+  t.match((await typed('status')).stdout, /^The nodes work[^]*\nservices: 1 healthy\n/)
   t.notOk('trouble' in (await run(harness, 'status')))
 })
 
@@ -133,11 +133,7 @@ await t.test('status tells nothing of restricted settings to others', async (t) 
   const words = ['propose', '--title=Move the gold', '--set=/prod/shop/VAULT=zurich', '--as=alice']
   const id = String((await run(harness, ...words))['changeId'])
   for (const person of ['bob', 'carol']) await run(harness, 'approve', id, '--as', person)
-  await harness.until(
-    'the incident',
-    async () => JSON.stringify((await run(harness, 'status'))['ongoingIncidents'] ?? []),
-    (incidents) => incidents.includes(id),
-  )
+  await services.untilShopIs('failing')
   t.match((await typed('status', '--as=bob')).stdout, /VAULT does not work[^]*gold.*zurich/)
   for (const options of [[], ['--as=dave'], ['--as=dave', '--json']]) {
     const { stdout } = await typed('status', ...options)
@@ -164,5 +160,8 @@ await t.test('nodes are down: no step is offered without a majority', async (t) 
 
 await t.test('the commands of all other sections were run', async (t) => {
   const left = [...unused].filter(([, commands]) => commands.length > 0)
-  t.same(left.map(([section]) => section), ['Deploy a hotfix'])
+  t.same(
+    left.map(([section]) => section),
+    ['Deploy a hotfix'],
+  )
 })

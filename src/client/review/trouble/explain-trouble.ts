@@ -1,7 +1,6 @@
 /** Says which service is unwell, what changed there, what the nodes did, and what a person can do. */
-import { truncate } from '../../../base/wording.js'
+import { counted, truncate } from '../../../base/wording.js'
 import type { ServiceList } from '../../../queries/index.js'
-import { adoptionCountText } from '../adoption-texts.js'
 import { escapeJson, escapeLine } from '../escape.js'
 import { ageMark, changeMark, phrase, type Mark, type Phrase } from '../phrase.js'
 import { quotedText, wordText } from '../rollout-texts.js'
@@ -89,7 +88,8 @@ function headlineOf(service: NamedCell | undefined): string {
     : `${cellName(service)} has an incident that is not over`
 }
 
-function symptomsOf({ worstUnit }: TroubleFacts, nowMs: number): readonly Phrase[] {
+function symptomsOf({ service, worstUnit }: TroubleFacts, nowMs: number): readonly Phrase[] {
+  if (service?.cell.health === 'healthy') return ['Its units report no problem at the moment.']
   if (worstUnit === undefined) return []
   const { unit, state, since, why } = worstUnit
   const reason = why === undefined ? '' : phrase`: ${quoted(truncate(why, reasonLengthMax))}`
@@ -122,8 +122,19 @@ function changeLine(
   const { changeId, title, author, activation } = change
   const when = activation === undefined ? '' : phrase`, ${ageMark(activation.at, nowMs)}`
   const what = differenceOf(events.find((event) => event.changeId === changeId))
-  const reach = adoption === undefined ? '' : ` (${adoptionCountText(adoption)})`
-  return phrase`${changeMark(changeId)} ${quoted(title)} by ${escapeLine(author)}${when}${what}${reach}`
+  return phrase`${changeMark(changeId)} ${quoted(title)} by ${escapeLine(author)}${when}${what}${reachText(adoption)}`
+}
+
+function reachText(adoption: ChangeFacts['adoption']): string {
+  if (adoption === undefined || adoption.units === 0) return ''
+  const {
+    of,
+    reached,
+    states: { pending = 0 },
+  } = adoption
+  const units = counted(adoption.units, 'unit')
+  if (of === 'rollback') return pending === 0 ? '' : ` (still on ${pending} of ${units})`
+  return ` (reached ${Math.max(0, reached - pending)} of ${units})`
 }
 
 /** Returns what has happened since the changes in question, such as the use of a kill switch. */

@@ -68,8 +68,10 @@ function* stepsOfChange(
     yield end
   } else if (canRollBack(change, circumstances.nowMs)) {
     const others = rollback.people.filter((one) => !rollback.asked.includes(one))
-    yield grantStep('rollback', facts, circumstances) ??
+    yield (
+      grantStep('rollback', facts, circumstances) ??
       `The rollback of ${id} needs a request from others: ${namesText(others)}.`
+    )
     const pause = grantStep('pause', facts, circumstances)
     if (pause !== undefined) yield pause
   } else if (rollback.by.length > 0 && circumstances.nowMs < (rollback.until ?? Infinity)) {
@@ -166,6 +168,8 @@ function mayPropose(
   if (author?.status !== 'active' || author.kind !== 'human') return false
   const members = new Map(Object.entries(groups))
   // For a human, the check reads only the groups.
-  const governed = { group: (name: Id) => ({ name, purpose: '', members: members.get(name) ?? [] }) } as Governed
+  const governed = {
+    group: (name: Id) => ({ name, purpose: '', members: members.get(name) ?? [] }),
+  } as Governed
   return checkAuthorByRules({ rules, paths, author, governed }) === null
 }

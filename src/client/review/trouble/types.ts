@@ -50,7 +50,7 @@ export interface TroubleFacts {
   readonly worstUnit: ServiceUnit | undefined
   /** Newest first. Undefined if they could not be read. */
   readonly events: readonly RecentEvent[] | undefined
-  /** Those with an incident and those that roll out, or else the latest change. */
+  /** The latest change, those with an incident, and those that roll out. */
   readonly changes: readonly ChangeFacts[]
   /** The changes of that kind that are restricted, or that the node did not send. */
   readonly unread: readonly Hex16[]
