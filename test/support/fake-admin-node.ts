@@ -349,6 +349,7 @@ export class FakeNode implements NodePort {
     const placed = () =>
       this.changes.map((change, place) => ({ ...change, openedIndex: this.#openedIndexAt(place) }))
     const reads: Partial<ConfigReads> = {
+      status: () => this.status().machine,
       list: () => [],
       touched: (since) => untouched.since(since),
       scanChanges: (filter) => {

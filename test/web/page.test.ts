@@ -285,12 +285,17 @@ await t.test('each column that the style sheet names by its title exists', async
   const styles = await (await fetch(`${status.url}/page/main.css`)).text()
   const titles = [...styles.matchAll(/\[data-label=["']?([^"'\]]+)/g)].map(([, name = '']) => name)
   t.ok(titles.length > 0)
-  for (const title of new Set(titles)) {
-    await t.resolves(
-      page.locator(`td[data-label="${title}"]`).first().waitFor({ state: 'attached' }),
-      title,
-    )
+  const shown = new Set<string | null>()
+  for (const [view, table] of [
+    ['Overview', 'Waiting for approval'],
+    ['Nodes', 'Nodes'],
+  ] as const) {
+    await follow(page, view)
+    await page.getByRole('table', { name: table }).waitFor()
+    for (const cell of await page.locator('td').all())
+      shown.add(await cell.getAttribute('data-label'))
   }
+  for (const title of new Set(titles)) t.ok(shown.has(title), title)
 })
 
 await t.test('news does not cancel a slow answer, and is asked for after it', async (t) => {

@@ -101,6 +101,8 @@ await t.test('from a spike, one click to what changed and one to roll it back', 
 
 await t.test('the keyboard does the same, and the range is kept in the address', async (t) => {
   const { page, complaints } = await night(t, '/?range=nonsense&from=9&to=1')
+  // The view has to be taller than the window, or it could not lose its place.
+  await resize(page, 1200, 400)
   const focused = () => page.evaluate<string>('document.activeElement.innerText')
   await page.getByRole('link', { name: /^What changed before checkout-errors at/ }).press('Enter')
   await titlesBefore(page).first().waitFor()
@@ -134,9 +136,10 @@ await t.test('the keyboard does the same, and the range is kept in the address',
 
   const lane = page.locator('.timeline-lane > div').first()
   await lane.dragTo(lane, { sourcePosition: { x: 100, y: 5 }, targetPosition: { x: 200, y: 5 } })
-  await page.waitForFunction(
-    `(query => query.get('to') - query.get('from') < ${6 * hour})(new URLSearchParams(location.hash.slice(2)))`,
-  )
+  await page.waitForURL(({ hash }) => {
+    const query = new URLSearchParams(hash.split('?')[1])
+    return query.has('to') && Number(query.get('to')) - Number(query.get('from')) < 6 * hour
+  })
   t.strictSame(complaints, [])
 })
 

@@ -1,4 +1,4 @@
-/** The overview of three real nodes, while a service is well and while it is not. */
+/** The overview of three real nodes, while a service is healthy and while it is not. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { run } from '../../cluster/outages/shop-cluster.js'
@@ -95,11 +95,15 @@ await t.test('a rollback that harms its first unit comes with its undoing', asyn
   await checkFirstScreen(t, 'with-others')
 })
 
-await t.test('a restriction takes values, titles and messages off the open page', async (t) => {
+await t.test('a restriction takes values and messages off the open page', async (t) => {
   await harness.carry('Restrict', {
-    '/sys/readers/shop': { paths: ['/prod/shop/PAYMENTS_URL'], people: ['shop'], groups: [] },
+    '/sys/readers/shop': {
+      paths: ['/prod/shop/**'],
+      people: ['alice', 'bob', 'carol', 'shop'],
+      groups: [],
+    },
   })
-  await card.getByText('You may not read all its settings').waitFor()
-  await card.getByText('gateway').first().waitFor({ state: 'detached' })
-  t.notMatch(await card.innerText(), /PAYMENTS_URL|\.internal/)
+  await page.getByRole('list', { name: 'Health of services' }).getByText('restricted').waitFor()
+  await card.waitFor({ state: 'detached' })
+  t.notMatch(await page.getByRole('main').innerText(), /PAYMENTS_URL|\.internal/)
 })

@@ -62,7 +62,7 @@ interface Subject {
   readonly incidentIds: readonly Hex16[]
 }
 
-/** Returns the worst first. It reads nothing while all is well. */
+/** Returns the worst first. It reads nothing while all services are healthy. */
 export async function readTrouble(
   source: TroubleSource,
   query: TroubleQuery,

@@ -73,7 +73,7 @@ export function Overview({ query }: { readonly query: Query }) {
       {signer !== null && waiting.kind === 'ready' && (
         <WaitingForOthers list={waiting.value.others} isAll={isAll} />
       )}
-      <Decided recent={recent} />
+      {!isTroubled && <Decided recent={recent} />}
       <nav class="buttons" aria-label="More views">
         <a class="button" href={linkTo(['timeline'])}>
           Timeline

@@ -1,7 +1,7 @@
 /** The top of the overview during trouble. It has the words of `countersign status`, with buttons for its commands. */
 import { useMemo } from 'preact/hooks'
 import { readTrouble } from '../../client/in-browser.js'
-import type { Trouble, TroubleStep } from '../../client/review/index.js'
+import type { Phrase, Trouble, TroubleStep } from '../../client/review/index.js'
 import type { ServiceList } from '../../queries/index.js'
 import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'
@@ -16,6 +16,7 @@ import { useRefreshed, useValuesVersion } from '../values/node-values.js'
 import { rulesSource, troubleSource } from './trouble-source.js'
 
 const refreshMs = 3000
+const linesShown = 3
 const rulesKeptMs = 60_000
 
 interface TroubleProps {
@@ -58,10 +59,8 @@ const keyOf = ({ service, changeIds }: Trouble): string =>
 function Card({ trouble, isFirst }: { readonly trouble: Trouble; readonly isFirst: boolean }) {
   const { service, headline, symptoms, sections } = trouble
   const obstacle = useKeyObstacle()
-  // The order may change with every report, which must not close a card that somebody reads.
-  const isOpen = useMemo(() => isFirst, []) || isFirst
   return (
-    <details class={`panel trouble ${service?.health === 'degraded' ? 'warn' : ''}`} open={isOpen}>
+    <details class={`panel trouble ${service?.health === 'degraded' ? 'warn' : ''}`} open={isFirst}>
       <summary>
         <h2>{headline}</h2>
       </summary>
@@ -76,12 +75,27 @@ function Card({ trouble, isFirst }: { readonly trouble: Trouble; readonly isFirs
             {steps.map((step) => (
               <Step key={step.command} step={step} />
             ))}
-            <Phrases of={lines} />
+            <Lines of={lines} />
           </div>
         ))}
       </div>
       <CannotSign obstacle={obstacle} to="see what you can do" />
     </details>
+  )
+}
+
+/** Many reasons must not push the steps off the screen of a phone. */
+function Lines({ of }: { readonly of: readonly Phrase[] }) {
+  return (
+    <>
+      <Phrases of={of.slice(0, linesShown)} />
+      {of.length > linesShown && (
+        <details>
+          <summary>{of.length - linesShown} more</summary>
+          <Phrases of={of.slice(linesShown)} />
+        </details>
+      )}
+    </>
   )
 }
 

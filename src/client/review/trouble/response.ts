@@ -71,12 +71,17 @@ function whyKept(
   return nextStepTexts(adoption).length > 0 ? undefined : 'no detector has blamed it so far'
 }
 
-function rolloutLines({ change: { rollout, explanation }, adoption }: ChangeFacts): string[] {
+function rolloutLines({
+  change: { rollout, explanation, activation },
+  adoption,
+}: ChangeFacts): string[] {
   if (rollout === undefined || rollout.state === 'everywhere') return []
   const stage = `stage ${rollout.stage + 1} of ${rollout.stages}`
   if (rollout.state === 'paused') return [`The rollout is paused in ${stage}.`]
   const waits = adoption?.waitsFor === undefined ? '' : `: ${escapeLine(adoption.waitsFor)}`
-  if (rollout.state === 'running') return [`The rollout is in ${stage}${waits}.`]
+  const unwatched =
+    activation?.reports === undefined ? ', and failing units do not stop its stages' : ''
+  if (rollout.state === 'running') return [`The rollout is in ${stage}${unwatched}${waits}.`]
   const holds = explanation.blocked.filter((one) => !isExplainedByUnits(one))
   return [`It holds the rollout in ${stage}${waits}.`, ...holds.map((one) => obstacleText(one))]
 }

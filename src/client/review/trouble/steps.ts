@@ -42,7 +42,7 @@ export function findSteps(
   const canUndo = steps.some(({ kind }) => ['rollback', 'undo-rollback', 'end'].includes(kind))
   return {
     steps: canUndo ? steps : [...steps, ...emergencySteps(facts, circumstances)],
-    obstacles: isStuck ? ['No rollback or switch is available.'] : obstacles,
+    obstacles: isStuck ? ['No rollback or switch applies here.'] : obstacles,
   }
 }
 
