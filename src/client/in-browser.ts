@@ -8,7 +8,7 @@ export {
   type Composed,
   type ProposedOp,
 } from './messages.js'
-export { readTrouble, type TroubleSource } from './changes/read-trouble.js'
+export { readTrouble, type TroubleSource } from './read-trouble.js'
 export { createWriteCheck } from './check-writes.js'
 export { withDelivery } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite } from './old-values.js'

@@ -19,7 +19,7 @@ export { findPromotable, type Candidate, type Promotable } from './promotable.js
 export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
 export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
-export { readTrouble, type TroubleQuery, type TroubleSource } from './read-trouble.js'
+export { readTrouble, type TroubleQuery, type TroubleSource } from '../read-trouble.js'
 export { readUnits, type UnitsOfChange } from './read-units.js'
 export {
   deliveredDiff,

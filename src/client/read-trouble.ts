@@ -2,9 +2,9 @@
  * Gathers what `explainTrouble` needs, for `status` and the overview. It makes only ordinary reads in the person's name,
  * so it works with nodes of 0.4, and the nodes decide what the person may see. A failed read costs only its own part.
  */
-import type { Group, Hex16, Id, Ms, Person } from '../../approval/index.js'
-import { covers, withoutCovered } from '../../base/prefixes.js'
-import type { Adoption } from '../../incidents/index.js'
+import type { Group, Hex16, Id, Ms, Person } from '../approval/index.js'
+import { covers, withoutCovered } from '../base/prefixes.js'
+import type { Adoption } from '../incidents/index.js'
 import type {
   ChangeView,
   IncidentSummary,
@@ -13,9 +13,9 @@ import type {
   ServiceList,
   ServiceUnit,
   StandingView,
-} from '../../queries/index.js'
-import { readPolicies } from '../proposals/policies.js'
-import { entriesAt } from '../raw.js'
+} from '../queries/index.js'
+import { readPolicies } from './proposals/policies.js'
+import { entriesAt } from './raw.js'
 import {
   cellsOf,
   explainTrouble,
@@ -29,8 +29,8 @@ import {
   type RecentEvent,
   type Trouble,
   type TroubleFacts,
-} from '../review/index.js'
-import type { CountersignClient } from '../types.js'
+} from './review/index.js'
+import type { CountersignClient } from './types.js'
 
 /** The terminal reads over gRPC, and the page over HTTP. */
 export interface TroubleSource extends Pick<CountersignClient, 'get' | 'list'> {

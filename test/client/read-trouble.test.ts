@@ -1,14 +1,14 @@
 /** What the person on call is told, compared with what a real state machine then accepts. */
 import t from 'tap'
-import { CountersignError } from '../../../src/base/errors.js'
-import { atOnce } from '../../../src/base/steps.js'
-import { readTrouble, type TroubleSource } from '../../../src/client/changes/index.js'
-import { plainText } from '../../../src/client/review/index.js'
-import type { OngoingIncident } from '../../../src/queries/index.js'
-import { adoption } from '../../support/adoptions.js'
-import { FleetScene } from '../../support/fleet-scene.js'
-import { day, hour, outcome } from '../../support/state-machine/harness.js'
-import { twoStages, usualRule } from '../../support/state-machine/routine-scene.js'
+import { CountersignError } from '../../src/base/errors.js'
+import { atOnce } from '../../src/base/steps.js'
+import { readTrouble, type TroubleSource } from '../../src/client/changes/index.js'
+import { plainText } from '../../src/client/review/index.js'
+import type { OngoingIncident } from '../../src/queries/index.js'
+import { adoption } from '../support/adoptions.js'
+import { FleetScene } from '../support/fleet-scene.js'
+import { day, hour, outcome } from '../support/state-machine/harness.js'
+import { twoStages, usualRule } from '../support/state-machine/routine-scene.js'
 
 const flag = 'shop/flag'
 
@@ -89,10 +89,10 @@ const situations: Readonly<Record<string, (scene: FleetScene, changeId: string) 
   'outside the window': (scene) =>
     scene.rules(usualRule({ windows: [{ days: ['tue'], from: '1h', to: '2h' }] })),
   'if a rollback takes two': (scene) => scene.rules(twoOperators),
-  'as the second of two': (scene, id) => [
-    scene.rules(twoOperators),
-    scene.harness.askRollback('bob', id),
-  ],
+  'as the second of two': (scene, id) => {
+    scene.rules(twoOperators)
+    scene.harness.askRollback('bob', id)
+  },
 }
 
 for (const [name, arrange] of Object.entries(situations)) {
