@@ -19,7 +19,7 @@ const testTools = ['ssh', 'prometheus', 'tofu', 'bubblewrap', 'nginx', 'haproxy'
 const shards = [1, 2, 3, 4].map((number, _, all) => `${number}/${all.length}`)
 
 function slowTests(shard) {
-  const tools = [...testTools, 'yaml', 'java', 'strace', 'systemd', 'portable']
+  const tools = [...testTools, 'yaml', 'java', 'strace', 'systemd', 'portable', 'python', 'go']
   const npm = `test -- --slow --shard ${shard}`
   return { name: `slow tests ${shard}`, npm, ...wholeMachine, tools }
 }

@@ -37,6 +37,7 @@ export {
   clockPath,
   featureLevelMax,
   featureLevelPath,
+  readersLevel,
   features,
   hasFeature,
   laterSignature,
@@ -181,6 +182,7 @@ export { durationMs, durationText, later, lengthInWords, parseDuration } from '.
 export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.
+export { foundedAt, foundingLevelOf } from './founding-level.js'
 export { computeClusterId, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
 export { checkRulesSatisfiable } from './rules/satisfiable.js'

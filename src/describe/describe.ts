@@ -40,7 +40,13 @@ import {
   type Sentence,
 } from './sentence.js'
 import { describeStanding } from './standing.js'
-import { features, isTrialKey, type Person, type PersonKey } from '../approval/index.js'
+import {
+  features,
+  isTrialKey,
+  type Person,
+  type PersonKey,
+  readersLevel,
+} from '../approval/index.js'
 
 export interface DocumentEdit extends Sides<Json> {
   readonly path: Path
@@ -122,7 +128,7 @@ const describers: {
   featureLevel: ({ before, after = 0 }) =>
     ofCluster(
       clause(
-        `its feature level is ${after}${insteadOf(before)}. Older versions cannot run it${after >= features.largeChanges ? ', and cannot verify its large changes. Upgrade all edges and readers first' : ''}`,
+        `its feature level is ${after}${insteadOf(before)}. Older nodes cannot run it${after >= features.largeChanges && (before ?? 0) < readersLevel ? '. Upgrade all edges and readers of version 0.3 or older first' : ''}`,
       ),
     ),
   auditFrom: ({ before, after = 0 }) =>

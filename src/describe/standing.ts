@@ -116,7 +116,8 @@ export function describeStanding(
 
 function useText({ forms, stages }: StandingApproval): string {
   if (forms !== undefined) return 'Vetoes, checks, stages and promotion apply to each use as usual'
-  const how = stages === 'none' ? 'reaches all units at once' : 'starts the required stages at once'
+  const how =
+    stages === 'none' ? 'goes to all units without stages' : 'goes through the required stages'
   return `A use ${how}, and skips promotion, checks and the risk report`
 }
 

@@ -30,6 +30,8 @@ export { relayCycleMs, reportClockSkewMsMax, unitForgottenAfterMs } from './unit
 export { countsAgainst, suspectsOf, type History } from './units/blame.js'
 export { recoveryOf, settled, survivorsOf } from './units/recovery.js'
 export type { SignalProblem } from './units/stage-wait.js'
+export { explainArrival } from './units/arrival.js'
+export { TurnTimes } from './units/turn-times.js'
 export { findStageWarnings } from './units/stage-warnings.js'
 export { isUnwell, standingsOf, stragglerOf, type Standing } from './units/standing.js'
 export {

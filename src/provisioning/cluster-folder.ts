@@ -23,7 +23,7 @@ import { CountersignError, type Refusal } from '../base/errors.js'
 import { decodeLeniently } from '../base/text.js'
 import { encodeCanonical, toBase64, type Json, type Signer } from '../signing/index.js'
 import { generateSigner, writeKeyFile } from '../signing/key-file.js'
-import { initialiseDataDirectory } from '../storage/index.js'
+import { initialiseDataDirectory, noteFeatureLevel } from '../storage/index.js'
 import type { ClusterFile } from '../client/index.js'
 import {
   authorityPem,
@@ -58,6 +58,7 @@ import {
   type PublicHalf,
 } from './node-request.js'
 import { hostPort, nodeFile, clusterNodeOf, type NodeEndpoints } from './node-addresses.js'
+import { unstatedLevelOf } from './unstated-level.js'
 
 export interface CreateClusterRequest {
   readonly directory: string
@@ -321,6 +322,8 @@ export async function writeNodeFolder(folder: string, material: NodeFolder): Pro
       nodeId: id,
       incarnation: keys.incarnation,
     })
+    const level = unstatedLevelOf(genesisBytes)
+    if (level !== undefined) await noteFeatureLevel(path.join(folder, 'data'), level)
   }
   await writeFileSynced(path.join(folder, 'node.json'), jsonText(configuration))
   await syncFolder(folder)

@@ -8,6 +8,7 @@ import {
   type PersonKey,
   type PolicyDocument,
   type Rule,
+  foundedAt,
 } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { parseTime } from '../base/time-text.js'
@@ -46,13 +47,15 @@ export function makeGenesis(
     format: 1,
     name: founding.name,
     createdAt,
-    featureLevel: founding.featureLevel ?? featureLevelMax,
+    ...foundedAt(
+      founding.featureLevel ?? featureLevelMax,
+      sortedBy(nodes, (node) => node.id),
+    ),
     people: sortedBy(founding.people, (person) => person.id),
     keys: sortedBy(founding.keys, (key) => key.keyId),
     groups: sortedBy(founding.groups, (group) => group.name),
     policies: sortedBy(founding.policies, (policy) => policy.name),
     schemas: sortedBy(founding.schemas ?? [], (schema) => schema.name),
-    nodes: sortedBy(nodes, (node) => node.id),
     floor: { ...founding.floor, ...(allowsPipelines(founding) && { lowRiskPipelines: 'allow' }) },
     coolOff: founding.coolOff ?? '24h',
     riskTimeout: founding.riskTimeout ?? '2m',

@@ -541,6 +541,8 @@ export interface ChangeView extends ChangeSummary, TemporaryFacts {
   readonly waiver?: Pick<ReviewView, 'seats' | 'floor'> & { readonly candidates: readonly Id[] }
   /** By what the answering node has heard: why its stages protect less than they seem to, or it stops older readers. */
   readonly warnings?: readonly string[]
+  /** For a standing approval: sentences on how long a choice without stages takes to reach all units. */
+  readonly arrival?: readonly string[]
   /** Set for an open change whose times need a word. */
   readonly timing?: TimingView
   /** The next `seq` that the person named in the query may use on this change. */
@@ -559,7 +561,7 @@ export interface DiffView {
 }
 
 /** The result of gRPC Preview, which runs the checks without writing. */
-export interface PreviewView extends Pick<ChangeView, 'warnings' | 'timing'> {
+export interface PreviewView extends Pick<ChangeView, 'warnings' | 'timing' | 'arrival'> {
   readonly result:
     { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
   readonly diff: readonly DiffView[]

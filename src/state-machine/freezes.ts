@@ -2,13 +2,14 @@
 import { hasFeature } from '../approval/bodies/features.js'
 import type { Freeze } from '../approval/documents/freeze.js'
 import { stopsKind } from '../approval/rules/effective.js'
-import type { ChangeKind, Op, Id, Path, Ms } from '../approval/types.js'
+import type { ChangeKind, Hex16, Op, Id, Path, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { isRemoval } from './after-state.js'
 import type { ReadContext } from './apply-context.js'
 import type { ChangeRow } from './state/records.js'
+import type { State } from './state/state.js'
 import { atPath } from '../approval/forms/path-list.js'
 
 /** Some writes on the paths of a change. A freeze applies if it stops one of `kinds`. */
@@ -52,7 +53,9 @@ export function freezesOver(
 ): readonly FreezeInForce[] {
   const { state, reader } = context
   const found: FreezeInForce[] = []
-  for (const [id, freeze] of state.governance.freezes) {
+  for (const [id, freeze] of change.isChoice
+    ? freezesForChoices(state)
+    : state.governance.freezes) {
     if (!kinds.some((kind) => stopsKind(freeze, kind, timeFor(freeze)))) continue
     const reaching = reader.binding(change).effect.pathsReaching(freeze.paths)
     const op = ops.find(({ path }) => atPath(reaching, path))
@@ -62,6 +65,23 @@ export function freezesOver(
   if (found.length > 0 && isRemoval(state, { ops })) return []
   // The order of the index differs between a running node and a restarted one.
   return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
+}
+
+export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`
+
+/** Returns the freezes that can stop a choice. Detectors freeze during an incident, which is when a switch is needed. */
+export function freezesForChoices({
+  governance,
+  entries,
+  changes,
+}: State): ReadonlyMap<Id, Freeze> {
+  if (!hasFeature(governance, 'choicesInIncidents')) return governance.freezes
+  const isByDetectors = (path: Path): boolean => {
+    const changeId = entries.get(path)?.changeId ?? ''
+    // An author chooses the id of a change, and so could give a freeze the same name.
+    return path === freezePathOf(changeId) && !atPath(changes.get(changeId)?.paths ?? [], path)
+  }
+  return new Map([...governance.freezes].filter(([id]) => !isByDetectors(`/sys/freezes/${id}`)))
 }
 
 /** Stages protect nobody while their rollback is frozen, so they wait for that too. */

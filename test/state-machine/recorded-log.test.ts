@@ -37,6 +37,8 @@ import { recordParts } from './record-parts-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { recordWhole } from './record-whole-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
+import { recordLevelSeventeen } from './record-level-17.js'
+import { recordFoundedAtSeventeen } from './record-founded-at-17.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -78,6 +80,8 @@ const logs = {
   'ended-at-16': recordEnded,
   'linked-at-16': recordLinked,
   'held-at-16': recordHeld,
+  'level-17': recordLevelSeventeen,
+  'founded-at-17': recordFoundedAtSeventeen,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -38,7 +38,14 @@ await t.test('a named person sets a value with one click', async (t) => {
   const checkout = card(page, 'checkout')
   await checkout.getByText(`carol may alone set ${flag} to true or false`).waitFor()
   t.ok(await button(checkout, 'Set to true').isDisabled(), 'the current value is not offered')
+  await checkout.getByText('is not known').waitFor()
+  let applied = 1
+  await page.route('**/adoption', (route) => route.fulfill({ json: { of: 'change', units: 3, applied } }))
   await button(checkout, 'Set to false').click()
+  await checkout.getByText('Applied by 1 of 3').waitFor()
+  applied = 3
+  await checkout.getByText('Applied by 3 of 3').waitFor()
+  await page.unroute('**/adoption')
   await checkout.getByText(`${flag} is false`).waitFor()
   await checkout.getByText('19 uses left today').waitFor()
   t.equal(harness.value(flag), false)

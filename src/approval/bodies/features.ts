@@ -17,7 +17,10 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 /** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
-export const featureLevelMax = 16
+export const featureLevelMax = 17
+
+/** The last level that brought a new kind of message or proof. A reader that knows it can follow all later levels. */
+export const readersLevel = 16
 
 /** The level that introduces each feature. A released level never changes. */
 export const features = {
@@ -149,6 +152,12 @@ export const features = {
   serviceMoves: 16,
   /** A required trial waits for the other programs that a pass names. */
   awaitedPrograms: 16,
+  /** Only a person, or the rollback of one of its own uses, suspends a standing approval. */
+  ownSuspensions: 17,
+  /** A freeze that detectors have written stops no choice. */
+  choicesInIncidents: 17,
+  /** The rollback of another change leaves a later choice in place. */
+  sparedChoices: 17,
 } as const
 
 export type Feature = keyof typeof features

@@ -99,7 +99,11 @@ export function define(command: Command, open: OpenSession): void {
           const risk = withoutMaskFindings(preview.risk, refusal === null ? [] : writes)
           const notes = { findings: shownFindings(risk, detail) }
           const review = reviewLines(reviewed, { style, detail, stage: 'preview', notes })
-          const lines = [...codeLines(reviewed, output), ...remarks, ...useLines(use, message.body)]
+          const lines = [
+            ...codeLines(reviewed, output),
+            ...remarks,
+            ...useLines(use, message.body, preview),
+          ]
           if (preview.result.kind === 'refused') {
             const { code, message: why } = preview.result.refusal
             lines.push(

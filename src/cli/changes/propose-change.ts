@@ -28,6 +28,7 @@ import {
   type ChangeRequest,
   type ComposedChange,
   type Reviewed,
+  adoptionIfKnown,
 } from '../../client/changes/index.js'
 import type { Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
@@ -52,6 +53,7 @@ import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-hint.js'
 import { switchBackLine } from './switch-back.js'
 import type { Awaited } from './wait.js'
+import { adoptionLine } from '../present/adoption.js'
 
 /** `compose` is called again to detect concurrent writes. It must reuse the input that was read the first time. */
 export async function proposeChange(
@@ -78,7 +80,25 @@ export async function proposeChange(
     switchBack: () => switchBackLine(session, agreed),
   })
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
+  if (isChoice(agreed.use)) await reportProgress(session, client, message.body.changeId)
   return [{ changeId: message.body.changeId, of: 'change' }]
+}
+
+/** It asks only once, so that a script waits for the units only if it says --wait. */
+async function reportProgress(
+  session: Session,
+  client: CountersignClient,
+  changeId: string,
+): Promise<void> {
+  const { output, environment, options, dirOption } = session
+  if (output.json || 'wait' in options) return
+  const adoption = await adoptionIfKnown(client, changeId)
+  if (adoption === undefined || adoption.units === 0) return
+  output.note(
+    `Units: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
+    !adoption.isComplete &&
+      `To follow it until all units have it: countersign show ${shortId(changeId)} --wait 10m${dirOption}`,
+  )
 }
 
 /** A runbook may be run twice. Returns the writers of the values, which `--wait` then follows. */
@@ -168,7 +188,7 @@ async function confirmUnchanged(
       ...(isAtOnce ? [] : riskLines(preview, reviewed, output)),
       ...(shown.remarks ?? []).map(style.yellow),
       ...(await rotationLines(client, reviewed.body, reviewed.diff, preview)).map(style.yellow),
-      ...useLines(shown.use, reviewed.body).map(style.bold),
+      ...useLines(shown.use, reviewed.body, preview).map(style.bold),
       ...droppedLines(shown, style),
       ...(news.length === 0 ? [] : ['', ...news]),
     ]

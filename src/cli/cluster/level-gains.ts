@@ -4,6 +4,7 @@ import {
   featureLevelPath,
   type Feature,
   type features,
+  readersLevel,
 } from '../../approval/index.js'
 import type { StatusView } from '../../client/index.js'
 import { olderReadersText } from '../../describe/index.js'
@@ -26,6 +27,7 @@ const gainOfLevel: Readonly<Record<Exclude<(typeof features)[Feature], 1>, strin
   14: 'comments and tickets',
   15: 'security: rules and freezes cover rollbacks, layouts and other spellings of a name; a large import is one change',
   16: 'standing approvals, and temporary and linked changes; restricting some paths cannot stop the readers of others; late rollbacks skip stages; `promote` between deployment targets begins to hold for digests',
+  17: 'kill switches keep working through incidents and the rollbacks of other changes',
 }
 
 export interface LevelGains {
@@ -50,11 +52,14 @@ export function levelGainLines(
   answers: readonly StatusView[],
 ): readonly string[] {
   const older = [...new Set(answers.flatMap((status) => status.olderReadersAt ?? []))]
+  const others = gains.some(({ level }) => level <= readersLevel)
+    ? ', and all edges, readers and verifiers of version 0.3 or older'
+    : ''
   return [
     '',
     `Raising the feature level to ${to} adds:`,
     ...gains.map(({ level, text }) => `  ${String(level).padStart(2)}  ${text}`),
-    'It cannot be undone. First upgrade all nodes, edges, readers and verifiers (docs/operating.md#upgrade), then:',
+    `It cannot be undone. First upgrade all nodes${others} (docs/operating.md#upgrade), then:`,
     `  ${command}`,
     ...(older.length === 0 ? [] : [escapeLine(olderReadersText(older))]),
   ]

@@ -1,5 +1,5 @@
 /** What founders are shown of a new cluster. */
-import { featureLevelMax, type Genesis } from '../../approval/index.js'
+import { featureLevelMax, type Genesis, foundingLevelOf } from '../../approval/index.js'
 import {
   endpointsText,
   hasDefaultRollouts,
@@ -76,7 +76,8 @@ export function briefGenesisLines(genesis: Genesis): string[] {
       '',
     ]
   }
-  const { people, keys, featureLevel } = genesis
+  const { people, keys } = genesis
+  const featureLevel = foundingLevelOf(genesis)
   const humans = people.filter(({ kind }) => kind === 'human')
   const details = humans.flatMap((person) => personLines(person, keys))
   return flatLines([

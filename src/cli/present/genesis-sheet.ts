@@ -7,6 +7,7 @@ import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { ruleFacts } from './rule-facts.js'
+import { foundingLevelOf } from '../../approval/index.js'
 
 export function genesisLines(genesis: Genesis): string[] {
   const sections = [
@@ -116,7 +117,7 @@ function permanentLines(genesis: Genesis): string[] {
     limits,
   } = genesis
   return [
-    `Founded ${timeText(genesis.createdAt)}, at feature level ${genesis.featureLevel}. No change can alter the following.`,
+    `Founded ${timeText(genesis.createdAt)}, at feature level ${foundingLevelOf(genesis)}. No change can alter the following.`,
     `Minimum approvals under any policy: ${minimum.config} for configuration, ${minimum.sys} under /sys/, 1 for an emergency.`,
     minimum.lowRisk.length === 0
       ? 'No path is marked lowRisk.'

@@ -1,17 +1,26 @@
 /** Says what it means that a proposal uses a standing approval. */
 import type { ProposeBody } from '../../approval/index.js'
 import { isChoice, type NamedStanding } from '../../client/changes/index.js'
-import { stageText, type ShownDiff } from '../../client/review/index.js'
+import { stageText, type ShownDiff, arrivalTexts } from '../../client/review/index.js'
+import type { PreviewView } from '../../queries/index.js'
 import type { Style } from '../terminal-text.js'
 import { contentLine } from './content.js'
 import { writtenLines } from './diff.js'
 
-export function useLines(use: NamedStanding | undefined, { stages = [] }: ProposeBody): string[] {
+export function useLines(
+  use: NamedStanding | undefined,
+  { stages = [] }: ProposeBody,
+  preview: Pick<PreviewView, 'arrival'> | undefined,
+): string[] {
   if (use === undefined) return []
   if (!isChoice(use)) return ['It needs one human to approve it, unless its risk asks for more.']
   const [first] = stages
-  const whom = first === undefined ? 'for all units' : `first for ${stageText(first)}`
-  return [`This takes effect at once, ${whom}. Nobody else reviews it.`]
+  return [
+    'This is active as soon as you sign. Nobody else reviews it.',
+    ...(first === undefined
+      ? arrivalTexts(preview)
+      : [`It goes out in stages, first to ${stageText(first)}.`]),
+  ]
 }
 
 /** Shows the writes of a choice that does not wait for the proof of the old values. */

@@ -58,7 +58,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--until <time>', `when it expires: a date, or at most 90d (default: ${defaultDays}d)`)
     .option('--stages', 'a use goes through the stages that the rules require')
-    .option('--no-stages', 'a use reaches all units at once (the default)')
+    .option('--no-stages', 'a use goes to all units without stages (the default)')
     .option('--renew', 'propose it again, for as long as before; other options replace its terms')
     .addOption(
       new Option('--suspend', 'stop all uses now, without approvals; needs --reason').conflicts([
@@ -90,7 +90,7 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 A standing approval needs the approvals for its paths and for /sys/, once. After that, \`countersign propose\`
-sets one of its values at once. Without a name, all are listed, and --renew takes all that are
+sets one of its values without a review. Without a name, all are listed, and --renew takes all that are
 out of force or expire soon. See docs/standing-approvals.md.`
 
 async function act(session: Session, name: string, options: Options): Promise<void> {

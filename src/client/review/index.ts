@@ -231,6 +231,7 @@ export {
   shownState,
 } from './change-state.js'
 export {
+  arrivalTexts,
   endText,
   keptText,
   standingStateText,

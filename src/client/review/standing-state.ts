@@ -3,7 +3,7 @@ import { durationText } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import type { EndView, ServiceSwitch, StandingView } from '../../queries/index.js'
+import type { ChangeView, EndView, ServiceSwitch, StandingView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 
@@ -77,3 +77,12 @@ export function switchWarning({ state, until }: ServiceSwitch, nowMs: number): s
 
 export const switchBackText =
   'If the value did no harm, switch back instead. Unlike a rollback, that suspends nothing.'
+
+/** Says how long a choice without stages will take. An older node does not tell. */
+export function arrivalTexts(view: Pick<ChangeView, 'arrival'> | undefined): readonly string[] {
+  return (
+    view?.arrival?.map(escapeLine) ?? [
+      'How long it takes to reach all units is not known. Those that restart for it do so in turns.',
+    ]
+  )
+}

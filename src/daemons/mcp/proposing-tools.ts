@@ -159,7 +159,7 @@ export function proposingTools(
       name: 'propose_change',
       title: 'Propose a change',
       description:
-        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code. But a choice of a standing approval that names you (see who_am_i) takes effect at once.',
+        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code. But a choice of a standing approval that names you (see who_am_i) becomes active at once.',
       takes: { ...changeParameters, ...provenance },
       needs: ['title', 'reason', ...Object.keys(provenance)],
       signs: true,
@@ -265,7 +265,9 @@ export function proposingTools(
     refuseUntimely(value, false)
     shown.previewed(message.body)
     return {
-      verdict: isChoice(use) ? 'would take effect at once, without a review' : 'would be accepted',
+      verdict: isChoice(use)
+        ? 'would become active at once, without a review'
+        : 'would be accepted',
       ...definedFields({ standingApproval: use?.name, lasts: message.body.lasts }),
       ...(remarks.length > 0 && { remarks }),
       diff: describedDiff(await verifiedSheet(access, reviewed)),
@@ -276,7 +278,11 @@ export function proposingTools(
       ...(message.body.stages && {
         stages: message.body.stages.map((stage) => `${stageText(stage)} for ${stage.bake}`),
       }),
-      ...definedFields({ warnings: value.warnings, timing: timingText(value) }),
+      ...definedFields({
+        warnings: value.warnings,
+        timing: timingText(value),
+        arrival: value.arrival,
+      }),
       ...(explanation && approvalsJson(explanation)),
       risk: previewedRisk(risk),
     }

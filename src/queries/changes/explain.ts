@@ -34,7 +34,7 @@ import { standing } from '../../state-machine/checks/standing.js'
 import type { Command } from '../../state-machine/commands.js'
 import { dependencyObstacle } from '../../state-machine/dependencies.js'
 import type { Activation } from '../../state-machine/events.js'
-import { freezesOver } from '../../state-machine/freezes.js'
+import { freezesOver, freezesForChoices } from '../../state-machine/freezes.js'
 import { allObstacles, deadlineOf } from '../../state-machine/guard.js'
 import { filterFor } from '../access/state-filters.js'
 import { followsRollback, mayActivateAt } from '../deadlines.js'
@@ -290,7 +290,10 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
     const until = refusal.details?.['next']
     if (body.standing === undefined || typeof until !== 'number') return refusal
     const { effect } = context.reader.bindRules(body, decodeParts(command.detached))
-    return { ...refusal, message: whyFrozen(context.state, effect, until - 1) ?? refusal.message }
+    return {
+      ...refusal,
+      message: whyFrozen(freezesForChoices(context.state), effect, until - 1) ?? refusal.message,
+    }
   }
   if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
   const binding = atTopTier(context.reader.bindRules(body, decodeParts(command.detached)))

@@ -7,13 +7,14 @@ import { findDependents } from '../../state-machine/dependencies.js'
 import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
 import type { Grant, Activation } from '../../state-machine/events.js'
 import { refuse } from '../../state-machine/refused.js'
-import { findRollback } from '../../state-machine/rollback/covered.js'
+import { findRollback, type Covered } from '../../state-machine/rollback/covered.js'
 import { validRequests, grantUntil, groupsOf } from '../../state-machine/rollback/grant.js'
 import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
 import {
   checkPreviousRolledOut,
   stillRestsOn,
   writeBefore,
+  sparedPaths,
 } from '../../state-machine/rollback/rests-on.js'
 import { lastWriter, type Write } from '../../state-machine/state/config-tree.js'
 import { loadHistory, inOwnTurn } from '../../state-machine/state/large-change.js'
@@ -54,31 +55,51 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   // A temporary change can be ended without a grant, and its signer is shown which values return.
   const ending =
     state === 'closed' && isTemporary(change) ? findReturning(context, change).writes : []
+  const spared = isActive && over.length === 0 ? leftToChoices(context.state, change, found) : []
   if (grant === undefined) {
     const steps = ending.map(({ op }): RollbackStep => ({
       path: op.path,
       does: op.action === 'put' ? 'restores' : 'deletes',
     }))
-    return { ...nothing, steps: withSkips(context.state, steps, ending), state, why, first }
+    return {
+      ...nothing,
+      steps: withSkips(context.state, steps, ending),
+      stays: spared,
+      state,
+      why,
+      first,
+    }
   }
   const until = grantUntil(change, grant)
-  const planned = shown(context, change, { ...grant, stays: [...grant.stays, ...over] })
+  const planned = shown(context, change, {
+    ...grant,
+    stays: [...new Set([...grant.stays, ...over, ...spared])],
+  })
   const writes = found.kind === 'covered' ? found.writes : []
   const closes = madeStale(context, change, writes)
   const overwrites = later.length === 0 ? [] : overwrittenChoices(context.state, activation, writes)
-  const suspends = state === 'open' ? suspendedByRollback(context.state, change.paths) : []
+  const suspends = state === 'open' ? suspendedByRollback(context.state, change) : []
   return {
     ...planned,
     steps: withSkips(context.state, planned.steps, [...writes, ...ending]),
     state,
     why,
-    first: first.filter((id) => state !== 'open' || !context.state.changes.get(id)?.isChoice),
+    first: first.filter(
+      (id) => (state !== 'open' && spared.length === 0) || !context.state.changes.get(id)?.isChoice,
+    ),
     ...(overwrites.length > 0 && { overwrites }),
     ...(suspends.length > 0 && { suspends }),
     ...(closes.length > 0 && { closes }),
     asked: [...validRequests(context, change.changeId).keys()].sort(compareCodeUnits),
     ...(until !== undefined && { until }),
   }
+}
+
+/** Without a grant, this is what a proposed rollback leaves out. That must keep at least one path. */
+function leftToChoices(state: State, change: ChangeRow, found: Covered): readonly Path[] {
+  const spared = sparedPaths(state, change)
+  if (found.kind === 'refused') return spared.length < change.paths.length ? spared : []
+  return spared.filter((path) => !found.writes.some(({ op }) => op.path === path))
 }
 
 /** Unlike a missing grant, this also stops a proposed rollback, so it is the reason to show. */

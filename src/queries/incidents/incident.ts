@@ -10,7 +10,7 @@ import {
 import { maxOf, minOf } from '../../base/lists.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Activation } from '../../state-machine/events.js'
-import { freezePathOf } from '../../state-machine/rollback/covered.js'
+import { freezePathOf } from '../../state-machine/freezes.js'
 import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
 import {
   activationRowId,

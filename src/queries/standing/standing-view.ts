@@ -27,6 +27,7 @@ import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { StandingView } from '../views.js'
 import { whyFrozen } from './freezes.js'
 import { sortedIds } from '../../approval/governed.js'
+import { freezesForChoices } from '../../state-machine/freezes.js'
 
 export function* standingViews(
   current: () => ReadContext,
@@ -61,8 +62,9 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
   const refusal = checkInForce(context, standing, { now })
   const state = stateOf(refusal)
   const isValid = state === 'in-force' || state === 'used-up'
+  const freezes = document.choices ? freezesForChoices(context.state) : governance.freezes
   const frozen = isValid
-    ? whyFrozen(context.state, effectOfStanding(document, governance), now)
+    ? whyFrozen(freezes, effectOfStanding(document, governance), now)
     : undefined
   const readable = readableChoices(document, governance)
   const isStopped = suspended?.why === 'person' || now >= document.until

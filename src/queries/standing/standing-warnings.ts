@@ -15,9 +15,10 @@ import {
   type Id,
   type Path,
   type StandingApproval,
+  featureLevelPath,
 } from '../../approval/index.js'
 import { Effect } from '../../approval/rules/effect.js'
-import { effectOfStanding, sharesPath } from '../../approval/rules/standing.js'
+import { effectOfStanding } from '../../approval/rules/standing.js'
 import { attemptBytesMax, keptResult, spend } from '../../base/pacing.js'
 import { firstFew } from '../../base/wording.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
@@ -34,6 +35,7 @@ import { frozenPaths } from './freezes.js'
 import { warnOfSuspension } from './renewal-warnings.js'
 import { namedBy, readableChoices } from './standing-view.js'
 import { sortedIds } from '../../approval/governed.js'
+import { approvalsAtStake } from '../../state-machine/standing/suspension.js'
 
 const namesMax = 5
 const names = (all: readonly string[]): string => firstFew(all, namesMax)
@@ -48,10 +50,11 @@ export function* warnOfStanding(context: ReadContext, change: ChangeRow): Iterab
   }
   if (state.governance.standing.size === 0) return
   const undone = body.target ? state.changes.get(body.target.changeId) : findReplaced(state, body)
-  const suspended = undone?.state === 'ACTIVE' ? suspendedByRollback(state, undone.paths) : []
+  const suspended = undone?.state === 'ACTIVE' ? suspendedByRollback(state, undone) : []
   if (suspended.length > 0) {
     yield `It rolls a change back, which suspends these standing approvals until a quorum renews them: ${names(suspended)}.`
   }
+  if (change.paths.includes(featureLevelPath)) yield* warnOfKeptSuspensions(state)
   if (change.paths.some(decidesQuorum)) yield* warnOfGovernance(context, change)
   if (change.paths.some(mayHinderUses)) yield* warnOfHindrances(context, change)
 }
@@ -61,12 +64,19 @@ const mayHinderUses = (path: Path): boolean => /^\/sys\/(?:freezes|readers|group
 const decidesQuorum = (path: Path): boolean =>
   /^\/sys\/(?:people|keys|groups|policies)\//.test(path)
 
-/** Returns the names of the standing approvals that the rollback of a change of these paths would suspend. */
-export function suspendedByRollback(state: State, paths: readonly Path[]): readonly Id[] {
-  const sharing = [...state.governance.standing].filter(([, document]) =>
-    sharesPath(document, paths),
+/** Returns the names of the standing approvals that the rollback of this change would suspend. */
+export function suspendedByRollback(state: State, change: ChangeRow): readonly Id[] {
+  return approvalsAtStake(state, change).filter((name) => findUsable(state, name))
+}
+
+/** A suspension records only its first cause, and people may have relied on it. So a higher level lifts none. */
+function* warnOfKeptSuspensions(state: State): Iterable<string> {
+  const suspended = sortedIds(state.governance.standing.keys()).filter(
+    (name) => (findStanding(state, name)?.change.suspended?.why ?? 'person') !== 'person',
   )
-  return sortedIds(sharing.map(([name]) => name)).filter((name) => findUsable(state, name))
+  if (suspended.length > 0) {
+    yield `These standing approvals stay suspended at the new level: ${names(suspended)}. To renew them: countersign allow --renew`
+  }
 }
 
 /** Returns undefined if it needs a renewal anyway. */

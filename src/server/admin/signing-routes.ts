@@ -105,7 +105,13 @@ export function addChangeRoute(
         readerOf(request).node,
         readFor(reply),
         (now: () => ConfigReads) =>
-          changeAnswer(now, units, changeId, { asker: request.query.asker, nowMs: wallMs() }),
+          changeAnswer(
+            now,
+            units,
+            changeId,
+            { asker: request.query.asker, nowMs: wallMs() },
+            readerOf(request).node.seesAllOf(),
+          ),
       )
       const change = await withServiceWarnings(units, value.change, value.change.changeId)
       return sendJson(reply, { ...value, change })
@@ -119,6 +125,7 @@ function* changeAnswer(
   units: Fleet,
   given: string,
   { asker, nowMs }: { readonly asker: Id | undefined; readonly nowMs: number },
+  maySee: (path: string) => boolean,
 ): Steps<Omit<ChangeAnswer, 'before'> & { readonly before: Encoded }> {
   const found = given.length === 32 ? [] : yield* candidatesFor(now, given)
   const changeId = found[0]?.changeId ?? given
@@ -128,7 +135,7 @@ function* changeAnswer(
   const groups = groupsAround(now(), change, asker)
   const revision = now().status().appliedIndex
   const before = yield* entriesBefore(now, change, revision)
-  const warned = yield* warnedChange(now, units, change)
+  const warned = yield* warnedChange(now, units, change, maySee)
   yield 0
   return { change: shown(warned), before, groups, revision }
 }

@@ -94,7 +94,7 @@ export function changesService(
       const warned = await readInTurns(
         reads,
         { consistency: 'local', caller },
-        (now: () => ConfigReads) => warnedChange(now, context.units, value),
+        (now: () => ConfigReads) => warnedChange(now, context.units, value, reads.seesAllOf()),
       )
       return { change: await withServiceWarnings(context.units, warned.value, id), revision }
     }),

@@ -1,6 +1,6 @@
 /** Tells from their calls which verifying readers cannot follow. Older builds say nothing about that themselves. */
 import type { ServerUnaryCall } from '@grpc/grpc-js'
-import { featureLevelMax, hasFeature, type Person } from '../../approval/index.js'
+import { readersLevel, hasFeature, type Person } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -33,7 +33,7 @@ export function noteIfOlder(context: ReaderContext, call: Call, who: Who = {}): 
   const { onOlderReader, sightings } = context
   const named = readVerifiedLevel(call.metadata.get('user-agent')[0])
   // Version 0.2 names no level, but nor does a program with a gRPC client of its own.
-  if (named >= featureLevelMax || (named === 0 && onOlderReader === undefined)) return undefined
+  if (named >= readersLevel || (named === 0 && onOlderReader === undefined)) return undefined
   const level = named === 0 ? unnamedLevel : named
   const peer = call.getPeer()
   const finding = { ...callerOf(context, peer), ...who, kind: 'older', level, isFault: false }

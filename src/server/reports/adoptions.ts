@@ -13,6 +13,7 @@ import {
   type Doubt,
   type KnownUnit,
   type SignalProblem,
+  type TurnTimes,
 } from '../../incidents/index.js'
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../queries/index.js'
@@ -35,6 +36,7 @@ export interface AdoptionQuery {
 export interface Fleet extends UnitsPort {
   readonly review?: ServiceReviewPort | undefined
   readonly trials?: TrialDispatcher | undefined
+  readonly turnTimes?: TurnTimes
   readonly firstValues?: FirstValuesCheck
   readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */

@@ -20,6 +20,7 @@ import { ReportRelay } from './relay.js'
 import type { Sightings } from './sightings.js'
 import { standsInBy } from './stands-in.js'
 import { TurnQueues } from './turn-queues.js'
+import { TurnTimes } from '../../incidents/index.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
@@ -61,6 +62,7 @@ export class NodeReports implements Fleet {
   readonly firstValues: FirstValuesCheck
   readonly intake: ReportIntake
   readonly sightings: Sightings
+  readonly turnTimes = new TurnTimes()
   readonly #survey: ReaderSurvey
   readonly #options: NodeReportsOptions
   readonly #listening: Listening
@@ -192,7 +194,10 @@ export class NodeReports implements Fleet {
   }
 
   #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
-    const taken = this.#listening.registry.take(body, this.#listening.now(), through)
+    const nowMs = this.#listening.now()
+    const taken = this.#listening.registry.take(body, nowMs, through)
+    if (taken === 'taken')
+      for (const unit of body.units) this.turnTimes.hear(body.person, unit, nowMs)
     if (taken === 'taken' || taken === 'full') this.review?.hear(body)
     if (through !== null || (taken !== 'taken' && taken !== 'full')) return taken
     for (const peer of this.#options.peers.ids()) {

@@ -5,6 +5,7 @@ import {
   type EffectiveRule,
   type Path,
   type Stage,
+  pathsOfStanding,
 } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
@@ -29,11 +30,13 @@ import type { Command } from '../../state-machine/index.js'
 import type { Fleet } from './adoptions.js'
 import { decodeProposal } from './decode-proposal.js'
 import { warnOfPart } from './part-warnings.js'
+import { arrivalAt } from './arrival.js'
 
 export function* warnedChange(
   now: () => ConfigReads,
   port: Fleet,
   change: ChangeView,
+  maySee: (path: Path) => boolean,
 ): Steps<ChangeView> {
   const { rollout, paths, rules, state, revisions } = change
   const isOver = rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)
@@ -56,7 +59,10 @@ export function* warnedChange(
       : []),
   ]
   const tried = open && port.trials ? yield* port.trials.withRunners(change) : change
-  return warnings.length === 0 ? tried : { ...tried, warnings }
+  const { document } = change.standingApproval ?? {}
+  const chosen = document?.choices && document.stages === 'none' ? pathsOfStanding(document) : []
+  const arrival = yield* arrivalAt(port, chosen.filter(maySee))
+  return { ...tried, ...arrival, ...(warnings.length > 0 && { warnings }) }
 }
 
 export function* warnedPreview(
@@ -67,7 +73,7 @@ export function* warnedPreview(
 ): Steps<PreviewView> {
   const { result, diff, rules } = preview
   if (result.kind !== 'accepted') return preview
-  const { stages = [], ops = [] } = decodeProposal(envelope) ?? {}
+  const { stages = [], ops = [], standing } = decodeProposal(envelope) ?? {}
   const warnings = [
     ...(preview.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
@@ -75,7 +81,12 @@ export function* warnedPreview(
     ...warnOfOwnVeto(now(), ops, rules),
     ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
   ]
-  return warnings.length === 0 ? preview : { ...preview, warnings }
+  const chosen = standing !== undefined && stages.length === 0 ? ops.map(({ path }) => path) : []
+  return {
+    ...preview,
+    ...(yield* arrivalAt(port, chosen, { isPreview: true })),
+    ...(warnings.length > 0 && { warnings }),
+  }
 }
 
 /** Call it only once the caller was allowed to see the change, or its preview was accepted. */

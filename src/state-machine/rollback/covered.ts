@@ -4,7 +4,7 @@ import { kindWritten } from '../../approval/documents/registry.js'
 import { later } from '../../approval/forms/duration.js'
 import { atPath, namePaths } from '../../approval/forms/path-list.js'
 import { limits } from '../../approval/limits.js'
-import type { ChangeKind, Path, Hex16 } from '../../approval/types.js'
+import type { ChangeKind, Path } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -14,7 +14,7 @@ import type { ReadContext } from '../apply-context.js'
 import { checkWritten } from '../check-values.js'
 import { checkNoDependents } from '../dependencies.js'
 import type { Activation, Grant } from '../events.js'
-import { freezeObstacle } from '../freezes.js'
+import { freezeObstacle, freezePathOf } from '../freezes.js'
 import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isTemporary } from '../state/change-index.js'
@@ -31,6 +31,7 @@ import {
   stillRestsOn,
   isOnlyChosenSince,
   findTemporaryBefore,
+  sparedPaths,
 } from './rests-on.js'
 import { checkRestoresNoAccess } from './revocations.js'
 
@@ -90,9 +91,12 @@ function findUndoing(
     )
     return grant.plan === 'inverse' ? withWhatTheyRestOn(state, activation, restored) : restored
   })
-  return inOwnTurn(state, `covering ${changeId}`, writes, () =>
-    coverRestored(context, change, activation, writes, { overChoices: true }),
-  )
+  return inOwnTurn(state, `covering ${changeId}`, writes, () => {
+    const whole = coverRestored(context, change, activation, writes, { overChoices: true })
+    if (whole.kind === 'refused' || grant.plan !== 'inverse') return whole
+    const spared = sparedPaths(state, change)
+    return { ...whole, writes: whole.writes.filter(({ op }) => !atPath(spared, op.path)) }
+  })
 }
 
 export function coverRestored(
@@ -186,5 +190,3 @@ export function findFreeze(context: ReadContext, change: ChangeRow): CoveredByGr
   const write = { op: { action: 'put', path, value }, content: { kind: 'value', value } } as const
   return { ...found, kind: 'covered', writes: [write] }
 }
-
-export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`

@@ -43,6 +43,8 @@ import {
   withWhatTheyRestOn,
   findTemporaryBefore,
   isOnlyChosenSince,
+  findUndoneUnderChoice,
+  sparedPaths,
 } from './rests-on.js'
 import { findRevocations, sealsForNewKey, withTwoForPolicies } from './revocations.js'
 
@@ -259,6 +261,7 @@ export function checkTarget(
     .map((op) => ({ op, content: contentAfter(op, parts) }))
   const resting = withWhatTheyRestOn(state, activation, writes)
   const unfounded =
+    checkNotUndone(state, activation, writes) ??
     checkNotEnded(resting) ??
     checkPreviousRolledOut(state, activation, writes) ??
     checkNotLapsed(state, change, resting)
@@ -282,7 +285,11 @@ export function checkTarget(
   if (overwritten.length > 0) return conflict(state, overwritten)
   const oneWay = oneWayAmong(state, [...left.keys()])
   const stays = hasFeature(state.governance, 'safeguards')
-    ? [...(activation.grant?.stays ?? []), ...overwrittenPaths(state, change)]
+    ? [
+        ...(activation.grant?.stays ?? []),
+        ...overwrittenPaths(state, change),
+        ...sparedPaths(state, change),
+      ]
     : []
   for (const { path, modRevision, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
@@ -298,6 +305,17 @@ export function checkTarget(
     return notInverse(machineText.pathLeftOut, path)
   }
   return null
+}
+
+function checkNotUndone(
+  state: State,
+  { index }: Activation,
+  writes: readonly Write[],
+): Refusal | null {
+  const { path } = writes.find(({ op }) => findUndoneUnderChoice(state, op.path, index))?.op ?? {}
+  if (path === undefined) return null
+  const message = `That would bring back a value of ${path} whose change has been undone since. Propose the value that you want as an ordinary change.`
+  return refusal('ROLLBACK_CONFLICT', message, { paths: [{ path }] })
 }
 
 /** The values of a proposed rollback are signed, so it cannot skip an ended change as a grant does. */

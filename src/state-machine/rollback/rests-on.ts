@@ -98,7 +98,12 @@ function skipEnded(state: State, write: Write, below: Revision, isUnderEnd: bool
   const [unsettled] = isUnderEnd ? unsettledBefore(state, path, below) : []
   const mayReturn =
     unsettled === undefined || (isUnderReview(unsettled) && !unsettled.review.overdue)
-  const gone = temporary && isOver(state, temporary) ? temporary : mayReturn ? undefined : unsettled
+  const gone =
+    temporary && isOver(state, temporary)
+      ? temporary
+      : mayReturn
+        ? findUndoneUnderChoice(state, path, below)
+        : unsettled
   const own = atPath(state.activationOf(gone)?.written ?? [], path)
   if (own === undefined) return write
   const content = contentAt(state, path, own.previousModRevision)
@@ -204,8 +209,8 @@ export function stillRestsOn(state: State, { index, changeId }: Activation, path
 }
 
 /**
- * Reports whether only choices within the paths of this activation have written the path since. Its rollback overwrites
- * those, or one person could take it away.
+ * Reports whether only choices within the paths of this activation have written the path since. Those do not stop its
+ * rollback, or one person could take it away.
  */
 export function isOnlyChosenSince(
   state: State,
@@ -223,6 +228,48 @@ export function isOnlyChosenSince(
       return false
   }
   return true
+}
+
+/** Returns the change whose value the path had before this index. It looks past the choices that were undone by then. */
+function findHolderBefore(state: State, path: Path, index: Revision): ChangeRow | undefined {
+  for (let below = index; ;) {
+    const write = writeBefore(state, path, below)
+    const writer = write && state.changes.get(write.changeId)
+    const activation = state.activationOf(writer)
+    if (activation === undefined || activation.index === write?.modRevision) return writer
+    if (!writer?.isChoice) return undefined
+    below = write?.skips ?? activation.index
+  }
+}
+
+/**
+ * Returns the paths that a rollback of the change leaves to later choices, so that it turns no switch back. The rollback of
+ * a use spares no other use of its standing approval, or repeating a harmful value would protect it.
+ */
+export function sparedPaths(state: State, change: ChangeRow): readonly Path[] {
+  const activation = state.activationOf(change)
+  if (activation === undefined || !hasFeature(state.governance, 'sparedChoices')) return []
+  return change.paths.filter((path) => {
+    if (stillRestsOn(state, activation, path) || !isOnlyChosenSince(state, activation, path))
+      return false
+    const holder = findHolderBefore(state, path, Infinity)
+    return holder?.isChoice === true && holder.standing !== change.standing
+  })
+}
+
+/** Returns the change whose value the choice at this index replaced, if that change has been rolled back since. */
+export function findUndoneUnderChoice(
+  state: State,
+  path: Path,
+  index: Revision,
+): ChangeRow | undefined {
+  if (!hasFeature(state.governance, 'sparedChoices')) return undefined
+  const over = state.changes.get(state.writes.get(writeRowId(path, index))?.changeId ?? '')
+  const under = over?.isChoice && findHolderBefore(state, path, index)
+  if (under?.closed === undefined || under.closed.index < index) return undefined
+  // Aborted rollouts and lapsed emergencies have rules of their own.
+  const [unsettled] = unsettledBefore(state, path, index)
+  return unsettled === undefined ? under : undefined
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Suspends standing approvals. Only a renewal by their quorum lifts that. */
+import { hasFeature } from '../../approval/bodies/features.js'
 import { sortedIds } from '../../approval/governed.js'
 import { sharesPath } from '../../approval/rules/standing.js'
 import type { State } from '../state/state.js'
@@ -10,17 +11,30 @@ import type { ChangeRow, Suspension } from '../state/records.js'
 import { findStanding, type Standing } from './in-force.js'
 import type { CountedApproval } from '../events.js'
 
-/** Suspends every standing approval that shares a path with a change that was rolled back or blamed. */
+/**
+ * Returns the names of the standing approvals that a rollback of the change suspends: the one that it has used. Below
+ * feature level 17, they are all that share a path with it.
+ */
+export function approvalsAtStake(
+  { governance }: State,
+  { paths, standing }: ChangeRow,
+): readonly Id[] {
+  const isOnlyOwn = hasFeature(governance, 'ownSuspensions')
+  return [...governance.standing]
+    .filter(([name, document]) => (!isOnlyOwn || name === standing) && sharesPath(document, paths))
+    .map(([name]) => name)
+    .sort(compareCodeUnits)
+}
+
 export function suspendOver(
   context: ApplyContext,
-  { changeId, paths }: ChangeRow,
+  change: ChangeRow,
   why: 'rollback' | 'incident',
 ): void {
   const { state } = context
-  const names = [...state.governance.standing].flatMap(([name, document]) =>
-    sharesPath(document, paths) ? name : [],
-  )
-  for (const name of names.sort(compareCodeUnits)) {
+  const { changeId } = change
+  if (why === 'incident' && hasFeature(state.governance, 'ownSuspensions')) return
+  for (const name of approvalsAtStake(state, change)) {
     const standing = findStanding(state, name)
     if (standing !== undefined && standing.change.suspended === undefined)
       suspend(context, standing, { why, changeId })

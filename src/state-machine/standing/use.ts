@@ -32,6 +32,7 @@ import { shortId } from '../../base/short-id.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { wasWritten } from '../stages/first-values.js'
 import { folderOfPath } from '../../approval/layouts/place.js'
+import { freezesForChoices } from '../freezes.js'
 
 export function isChoice({ governance }: State, { standing }: ProposeBody): boolean {
   return standing !== undefined && governance.standing.get(standing)?.choices !== undefined
@@ -91,12 +92,11 @@ function goesBack(
   })
 }
 
-function checkTime(
-  { governance, logTime }: State,
-  { rules, effect }: BindingRules,
-): Refusal | null {
+function checkTime(state: State, { rules, effect }: BindingRules): Refusal | null {
+  const { logTime } = state
   const next = nextOpening(rules, logTime)
-  if (next === logTime) return frozenFor(governance.freezes.values(), 'config', effect, logTime)
+  if (next === logTime)
+    return frozenFor(freezesForChoices(state).values(), 'config', effect, logTime)
   return refusal('OUTSIDE_WINDOW', machineText.outsideWindow, next === null ? undefined : { next })
 }
 

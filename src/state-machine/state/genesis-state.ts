@@ -1,4 +1,5 @@
 /** The state at index 0. Genesis is written into the config tree, so that all of it is governed from then on. */
+import { foundingLevelOf } from '../../approval/founding-level.js'
 import { admitNodes } from '../activation.js'
 import { ChangeReader, type ClusterConstants } from '../apply-context.js'
 import { beginLog, commitWithLeaves, type Leaf } from '../audit/leaves.js'
@@ -34,6 +35,8 @@ function writeGenesis(state: State, constants: ClusterConstants): void {
   })
   const reader = new ChangeReader(state, constants)
   write({ constants, state, reader, index: genesisRevision }, { kind: 'genesis' })
+  const foundingLevel = foundingLevelOf(genesis)
+  if (foundingLevel > genesis.featureLevel) state.setMeta({ foundingLevel })
   for (const person of genesis.people) {
     state.people.put(person.id, { registeredAt: genesis.createdAt })
   }

@@ -18,7 +18,7 @@ import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/json.js'
 import { decodePersonKey } from '../../signing/person-key.js'
 import type { PublicKey } from '../../signing/verify.js'
-import type { EntryRow, KeyRow } from './records.js'
+import type { EntryRow, KeyRow, MetaRow } from './records.js'
 import type { Table } from './table.js'
 
 type Documents<Kind extends DocumentName> = Map<string, Exclude<HeldBy<Kind>, 'deleted'>>
@@ -49,6 +49,7 @@ export class GovernanceIndex implements Governed {
   accessVersion = 0
   /** The names of the latest written policies, newest last. */
   private recentPolicies: Id[] = []
+  private readonly levels = { founding: 0, written: 0 }
   private readonly peopleById = this.documents('person')
   private readonly keysById = this.documents('key')
   private readonly groupsByName = this.documents('group')
@@ -57,7 +58,11 @@ export class GovernanceIndex implements Governed {
   private readonly keysByPerson = new Map<Id, Set<Hex32>>()
   private readonly publicKeys = caches.untilDeleted<Hex32, PublicKey>()
 
-  constructor(entries: Table<EntryRow>, keyStates: Table<KeyRow>) {
+  constructor(entries: Table<EntryRow>, keyStates: Table<KeyRow>, meta: Table<MetaRow>) {
+    meta.listen((_id, _before, after) => {
+      const founding = after?.foundingLevel ?? 0
+      if (founding !== this.levels.founding) this.noteLevel({ founding })
+    })
     entries.listen((path, _before, after) => {
       if (path.startsWith('/sys/')) this.take(path, after)
     })
@@ -154,12 +159,13 @@ export class GovernanceIndex implements Governed {
     else if (kind === 'policy') this.notePolicy(name)
     else if (kind === 'schema') this.schemasVersion++
     else if (kind === 'node') this.nodesVersion++
-    else if (kind === 'featureLevel') this.noteLevel(Number(after ?? 0))
+    else if (kind === 'featureLevel') this.noteLevel({ written: Number(after ?? 0) })
   }
 
   /** The level decides which rules a change reaches, so no earlier match may be reused. */
-  private noteLevel(level: number): void {
-    this.featureLevel = level
+  private noteLevel(level: Partial<typeof this.levels>): void {
+    const { founding, written } = Object.assign(this.levels, level)
+    this.featureLevel = Math.max(founding, written)
     this.policiesVersion++
     this.recentPolicies = []
   }

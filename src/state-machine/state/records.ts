@@ -43,6 +43,8 @@ export interface MetaRow {
   readonly noise: number
   /** The index of the last such entry, from feature level 11 on. */
   readonly lastNoiseIndex?: Revision
+  /** Set if the cluster began above the level that genesis wrote into the tree (approval/founding-level.ts). */
+  readonly foundingLevel?: number
 }
 
 /** A row whose hash must not confirm a guess at a value (feature level 16, audit/salts.ts). Views leave the salt out. */

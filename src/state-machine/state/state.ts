@@ -201,7 +201,7 @@ export class State {
     // The map must be open first, because every row that is read is checked against it.
     if (head !== null && this.isAudited) this.followWith(GuardedMap.open(recordReader, head.digest))
 
-    this.governance = new GovernanceIndex(this.entries, this.keys)
+    this.governance = new GovernanceIndex(this.entries, this.keys, this.meta)
     this.changeList = new ChangeList(this.changes, recordIndex)
     const moving = this.changeList.moving().flatMap((id) => this.changes.get(id) ?? [])
     this.changeIndex = new ChangeIndex(this.changes, moving)
@@ -221,6 +221,7 @@ export class State {
     journal.digest.startFrom(head.digest)
     this.entries.notifyListeners('/sys/')
     this.keys.notifyListeners('')
+    this.meta.notifyListeners('')
   }
 
   /** True once the audit log has begun. */

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { deploymentsPrefix, pathsOfStanding, type AllowedValues } from '../../approval/index.js'
 import { readCurrent } from '../../client/in-browser.js'
-import { escapeLine, standingWarning } from '../../client/review/index.js'
+import { escapeLine, standingWarning, arrivalTexts } from '../../client/review/index.js'
 import { standingText } from '../../describe/index.js'
 import type { EntryView, StandingView } from '../../queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
@@ -19,6 +19,7 @@ import { ApprovalState } from './approval-state.js'
 import { Choice, Current, type ChosenValue } from './choice.js'
 import { signUse } from './sign-use.js'
 import { mayChoose } from './standing-list.js'
+import { UseProgress } from './use-progress.js'
 
 interface CardProps {
   readonly approval: StandingView
@@ -42,7 +43,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
       readCurrent(nodeValues, paths),
       nodeChanges.getChange(changeId),
     ])
-    return { current: entries, warnings: value.warnings ?? [] }
+    return { current: entries, warnings: value.warnings ?? [], arrival: arrivalTexts(value) }
   }, [version, clicks, signer?.keyId].join())
   const warning = standingWarning(approval, Date.now())
   const canSuspend =
@@ -64,7 +65,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
         </Notice>
       )}
       <Answered answer={read}>
-        {({ current, warnings }) => (
+        {({ current, warnings, arrival }) => (
           <>
             {warnings.map((text) => (
               <Notice key={text} tone="warn">
@@ -82,6 +83,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
                     reread={() => setClicks((count) => count + 1)}
                   />
                 ))}
+            {document.choices !== undefined && document.stages === 'none' && <p>{arrival.join(' ')}</p>}
           </>
         )}
       </Answered>
@@ -143,7 +145,7 @@ function UsableChoice({
         {done !== null && (
           <>
             Signed and active.{' '}
-            <a href={linkTo(['changes', done.changeId ?? ''])}>See which units have it</a>
+            <UseProgress changeId={done.changeId ?? ''} />
           </>
         )}
         {isOffered && !isBusy && done === null && effects[stages]}
@@ -155,6 +157,6 @@ function UsableChoice({
 }
 
 const effects = {
-  none: 'One click signs, and reaches all units at once.',
+  none: 'One click signs, and nobody else reviews it.',
   required: 'One click signs, and starts the required stages.',
 } as const

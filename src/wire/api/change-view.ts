@@ -362,6 +362,7 @@ export const change = message(() => v1.Change, {
   waiver: optional(waiver),
   warnings: optional(list(text)),
   timing: optional(timing),
+  arrival: optional(list(text)),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
   ...temporaryFields,

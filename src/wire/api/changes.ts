@@ -131,6 +131,7 @@ const previewFields = {
   transitions: as('events', transitions),
   warnings: optional(list(text)),
   timing: optional(timing),
+  arrival: optional(list(text)),
 }
 
 const preview = message(() => v1.PreviewResponse, {

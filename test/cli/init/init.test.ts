@@ -3,7 +3,13 @@ import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { chmod, mkdir, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { decodeGenesis, featureLevelMax, type Genesis } from '../../../src/approval/index.js'
+import {
+  decodeGenesis,
+  featureLevelMax,
+  type Genesis,
+  foundingLevelOf,
+  readersLevel,
+} from '../../../src/approval/index.js'
 import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
 import { toBase64 } from '../../../src/signing/index.js'
@@ -63,7 +69,8 @@ await t.test('genesis is the example, and passes its own judgement', async (t) =
   const genesis = await genesisOf(toy)
   t.same(genesis.floor, { config: 2, sys: 2, lowRisk: [] })
   t.equal(genesis.coolOff, '0s')
-  t.equal(genesis.featureLevel, featureLevelMax)
+  t.equal(foundingLevelOf(genesis), featureLevelMax)
+  t.equal(genesis.featureLevel, readersLevel, 'older verifiers refuse a higher number')
   t.same(
     genesis.groups.map(({ name, members }) => [name, members]),
     [

@@ -131,7 +131,7 @@ await t.test('node remove, and the tidying up after it', async (t) => {
 await t.test('node list, and what cannot be', async (t) => {
   const list = await json('node list')
   t.match(list.result['nodes'], [
-    { id: 'node-1', role: 'voter', owner: 'founder', answers: false },
+    { id: 'node-1', role: 'voter', owner: 'founder at level 17', answers: false },
     { id: 'node-2' },
     { id: 'node-3' },
   ])

@@ -108,7 +108,7 @@ await t.test('a use shows the old value, and its rollback the harmless alternati
   await carry('allow pool --by alice --set /prod/shop/POOL=5..15')
   const use = 'propose --set /prod/shop/POOL=12'
   const text = await said(use)
-  t.match(text, /"12"\n +was "10"[^]*takes effect at once/)
+  t.match(text, /"12"\n +was "10"[^]*active as soon as you sign/)
   const { stderr } = await run(
     ['rollback', /rollback (\w{8})\n/.exec(text)?.[1] ?? '', '--as=alice'],
     {

@@ -86,7 +86,7 @@ await t.test('a proposal that is no use says why, and is ordinary only with a ti
   t.equal(await valueOf('replicas'), 4)
   t.match(
     await said(setReplicas(5)),
-    /ends +2h after[^]*takes effect at once, for all units[^]*ACTIVE/,
+    /ends +2h after[^]*active as soon as you sign[^]*is not known[^]*ACTIVE/,
   )
 })
 

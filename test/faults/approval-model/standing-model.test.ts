@@ -47,7 +47,6 @@ const genesis = contents({
     ...['one', 'two'].flatMap((id) => member(id, 'service', 'detect')),
     ...member('ci', 'agent', 'propose'),
   ]),
-  '/sys/cluster/featureLevel': 16,
   '/sys/groups/all': { members: humans },
   '/sys/groups/leads': { members: ['bob', 'cy'] },
   ...policy('sys', 'all'),
@@ -235,11 +234,15 @@ const rejected: readonly (readonly [kind: string, ...Story[]])[] = [
   ],
 ]
 
-async function objectionsTo(stories: readonly Story[]): Promise<readonly string[]> {
+async function objectionsTo(stories: readonly Story[], level = 16): Promise<readonly string[]> {
   const minimum = { config: 2, sys: 2, lowRisk: ['/low/**'], lowRiskPipelines: 'allow' }
   const nothing = (): Promise<never[]> => Promise.resolve([])
   const model = new Model(
-    new Ledger(genesis, { floor: minimum, coolOff: '0s', createdAt: 0 }, []),
+    new Ledger(
+      { ...genesis, ...contents({ '/sys/cluster/featureLevel': level }) },
+      { floor: minimum, coolOff: '0s', createdAt: 0 },
+      [],
+    ),
     {
       settings: nothing,
       file: nothing,
@@ -258,3 +261,20 @@ await t.test('the model accepts honest uses and ends', async (t) => {
 await t.test('the model names each broken promise', async (t) => {
   for (const [kind, ...stories] of rejected) t.strictSame(await objectionsTo(stories), [kind], kind)
 })
+
+await t.test(
+  'from level 17 on, the model keeps a switch through the trouble of others',
+  async (t) => {
+    const both = [...allow(), ...set(2, { [flag]: 'half', [size]: 30 })]
+    const whole = rollBack(2, { ...on, [size]: 2 })
+    const spared = [both, use(3, off, { lasts: '1h' }), at('0s'), rollBack(2, { [size]: 2 })]
+    t.strictSame(await objectionsTo([incident, use(3, { [size]: 3 })], 17), [])
+    t.strictSame(await objectionsTo([both, whole, use(3, off)], 17), [])
+    t.strictSame(await objectionsTo([allow(), use(2, off), rollBack(2, on), use(3, off)], 17), [
+      'use while suspended',
+    ])
+    t.strictSame(await objectionsTo([both, use(3, off), whole], 17), ['rollback undoes a switch'])
+    t.strictSame(await objectionsTo([...spared, ends('1h', 3, on)], 17), [])
+    t.strictNotSame(await objectionsTo([...spared, ends('1h', 3, { [flag]: 'half' })], 17), [])
+  },
+)

@@ -119,7 +119,7 @@ await t.test('under the standing approval, one person changes production', async
   for (const { who, line } of optionalSteps) {
     await (line.startsWith('allow') ? proposes : succeeds)(type(who, line))
   }
-  t.match(await succeeds(at('dave')), /takes effect at once[^]*ACTIVE/)
+  t.match(await succeeds(at('dave')), /active as soon as you sign[^]*ACTIVE/)
   await at('shop').says(/pool 15/)
 })
 

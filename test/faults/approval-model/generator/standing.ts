@@ -65,6 +65,7 @@ export class StandingMoves {
       on(uses, dice.has('detectors') ? 4 : 0, ({ proposal }) =>
         actions.chorus('detect', detectors, proposal.change),
       ),
+      on(approvals, 6, (one) => this.#switchInTrouble(one)),
       on(running, 5, (one) => this.#overwrite(one)),
       on(running, 4, (one) => this.#extend(one)),
       on(running, 4, ({ proposal: { by, change } }) =>
@@ -113,6 +114,22 @@ export class StandingMoves {
       [1, { asserts: [dice.pick(dice.paths)] }],
     ])
     return { ...use, ...flaw }
+  }
+
+  /** A change of its paths goes wrong, somebody uses the approval, and then that change is rolled back. */
+  async #switchInTrouble(approval: Approval): Promise<void> {
+    const [dice, ledger, actions] = [this.#dice, this.#ledger, this.#actions]
+    if (approval.terms.choices === undefined) return
+    const use = this.#use(approval)
+    const paths = [...Object.keys(use.set), ...dice.some(dice.paths).slice(0, 1)]
+    await actions.propose({
+      kind: 'config',
+      set: randomContents(dice, ledger, paths.filter(isSetting)),
+    })
+    const bad = [...ledger.changes.keys()].at(-1) ?? 0
+    if (dice.has('detectors') && dice.chance(0.5)) await actions.chorus('detect', detectors, bad)
+    await actions.propose({ ...(dice.chance(0.5) && { lasts: '5m' }), ...use })
+    await actions.chorus('rollback', humans, bad)
   }
 
   #goBack(approval: Approval): Promise<void> {

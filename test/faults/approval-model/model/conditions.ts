@@ -1,7 +1,7 @@
 /** What must hold, besides the quorum, when a change takes effect or reaches more readers. */
 import { guards, routeTo, rulesOver, type Touch } from './effect.js'
 import { isRollingOut, isUnratified } from './ledger.js'
-import type { Case, Change, Signature } from './ledger.js'
+import type { Case, Change, Signature, Write } from './ledger.js'
 import { decisions, checkQuorum, checkQuorumOfForm, tiersOf } from './quorum.js'
 import { skipsPromotion, skipsStages } from './skipping.js'
 import { isSame, isSetting, matches, ms } from './terms.js'
@@ -11,7 +11,8 @@ import { isTrial, passesTrial } from './trials.js'
 /** Nothing changes under a freeze that stops its kind. */
 export function* checkFreezes(it: Case, kind: RuleKind, route?: string): Objections {
   const { government, now } = it.ledger
-  for (const { paths, from, until, stops = ['ordinary'] } of government.all('freezes')) {
+  for (const freeze of government.all('freezes')) {
+    const { paths, from, until, stops = ['ordinary'] } = freeze
     if (now < from || now >= until || !stops.includes(kind)) continue
     const frozen = it.touches.find(
       (touch) =>
@@ -22,6 +23,14 @@ export function* checkFreezes(it: Case, kind: RuleKind, route?: string): Objecti
     if (frozen.path === '/sys/cluster/clock' && government.excuses('a clock reset passes a freeze'))
       continue
     if (whoOnlyLoses(it).length > 0 && government.excuses('taking rights away passes a freeze'))
+      continue
+    const isOfIncident = ({ isByDetectors, content }: Write): boolean =>
+      isByDetectors === true && isSame(content, { value: freeze })
+    if (
+      it.change.uses?.terms.choices &&
+      [...it.ledger.writes.values()].some(isOfIncident) &&
+      government.excuses('a choice passes a freeze of detectors')
+    )
       continue
     const name = `freeze passed${route ?? routeTo(paths, it.touches)}`
     yield [name, `${frozen.felt} changes while ${paths.join()} is frozen for ${kind}`]

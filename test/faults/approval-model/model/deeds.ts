@@ -37,8 +37,10 @@ export function* carryOut(it: Case, { what, stage = 0, extended }: Deed): Object
         : 'a rollback restores any secret',
     )
     if (plan === undefined) yield* checkRevival(it)
+    if (plan === undefined) yield* undoing.checkSparesChoices(it)
+    undoing.leaveUnderChoices(it)
     yield* undo(it, plan)
-    suspendOver(ledger, Object.keys(written))
+    suspendOver(ledger, [...change.writes.keys()], change.proposal.standing)
   } else if (what === 'lapse') {
     yield* checkLapse(it)
     for (const objection of checkFreezes(it, 'rollback', ' by a lapse'))
@@ -55,7 +57,8 @@ export function* carryOut(it: Case, { what, stage = 0, extended }: Deed): Object
     change.isOverdue = true
   } else {
     yield* what === 'freeze' ? undoing.checkDetectorsFreeze(it) : undoing.checkAutopilot(it)
-    for (const [path, content] of Object.entries(written)) ledger.write(path, content, undefined)
+    for (const [path, content] of Object.entries(written))
+      ledger.write(path, content, undefined).isByDetectors = true
   }
 }
 
@@ -88,7 +91,8 @@ function* activate(it: Case): Objections {
     yield* checkRevival({ ...it, change: undone })
     yield* undoing.checkRestored({ ...it, change: undone })
     undone.isUndone = true
-    suspendOver(ledger, Object.keys(written))
+    undoing.leaveUnderChoices({ ...it, change: undone })
+    suspendOver(ledger, Object.keys(written), undone.proposal.standing)
   }
   for (const [path, content] of Object.entries(written)) {
     const restsOn = undone ? replacedBy(undone, path)?.restsOn : change

@@ -35,11 +35,16 @@ export const standingExceptions = {
   ),
   'the way back stays open': since(
     16,
-    'After a rollback or an incident, a suspended approval still allows a return to the previous values.',
+    'Unless a person has suspended it, a suspended approval still allows a return to the previous values.',
   ),
-  'a rollback overwrites choices': since(
-    16,
-    'A rollback overwrites later choices that lie wholly on its paths.',
+  'a switch outlasts an incident': since(
+    17,
+    'Neither an incident nor the rollback of another change suspends an approval',
+  ),
+  'a choice passes a freeze of detectors': since(17, 'a freeze by detectors stops no choice'),
+  'a rollback must overwrite a choice': since(
+    17,
+    'A rollback overwrites a later choice only if a quorum has signed its values, or if it undoes a use of the same approval.',
   ),
 
   // Temporary changes
@@ -199,6 +204,10 @@ export const exceptions = {
   'a mark applies to a value that comes back': below(
     16,
     'A new plain mark of a layout also changes the type of a value that an open rollback brings back.',
+  ),
+  'a rollback overwrites choices': below(
+    17,
+    'A rollback overwrites later choices that lie wholly on its paths.',
   ),
   'an agent names its sponsor': below(16, 'An agent can name any person as its sponsor'),
   'first values go by the scope': below(

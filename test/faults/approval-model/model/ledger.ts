@@ -92,6 +92,9 @@ export interface Write {
   /** The change that first set this content. A rollback passes it on, so it adds no authority. */
   restsOn?: Change | undefined
   isRollback?: boolean
+  isByDetectors?: boolean
+  /** Its change was rolled back while a later write lay over it. */
+  isVoid?: boolean
   /** Its emergency has ended, and the reason why this value is left has been checked. */
   mayStay?: boolean
   readonly previous?: Write | undefined
@@ -131,6 +134,8 @@ export function replacedBy(change: Change, path: string): Write | undefined {
     (source.isOver ?? source.isUndone) === true &&
     source.kept?.includes(path) !== true
   if (isOver) return beneath(source, path)
+  if (change.uses?.terms.choices && !isUnfinished && source?.writes.get(path)?.isVoid === true)
+    return beneath(source, path)
   return isUnfinished ? replacedBy(source, path) : previous
 }
 

@@ -1,5 +1,5 @@
 /** The model decides by itself when a standing approval is suspended. Only a renewal, which is a new one, ends that. */
-import { pathsOf } from './choices.js'
+import { pathsOf, standingFolder } from './choices.js'
 import type { Approval, Case, Change, Ledger, Signature } from './ledger.js'
 import { agreementMs, isSame, type Objections } from './terms.js'
 
@@ -10,14 +10,17 @@ export function suspendAll(ledger: Ledger): void {
   for (const approval of approvalsIn(ledger)) approval.suspended = 'wholly'
 }
 
-export function suspendOver(ledger: Ledger, paths: readonly string[]): void {
+/** `used` names the standing approval of a use that is rolled back. */
+export function suspendOver(ledger: Ledger, paths: readonly string[], used?: string): void {
   for (const approval of approvalsIn(ledger)) {
-    if (pathsOf(approval.terms).some((path) => paths.includes(path)))
+    if (!pathsOf(approval.terms).some((path) => paths.includes(path))) continue
+    const isOwn = used !== undefined && standingFolder + used in approval.signed.proposal.set
+    if (isOwn || !ledger.government.excuses('a switch outlasts an incident'))
       approval.suspended ??= 'except for the way back'
   }
 }
 
-/** A person suspends by rejecting the active change, and detectors by blaming a change of its paths. */
+/** A person suspends by rejecting the active change. At older levels, detectors do so by blaming a change of its paths. */
 export function* suspendBy(ledger: Ledger, change: Change, sent: Signature): Objections {
   const { government, now } = ledger
   if (sent.word === 'reject' && change.grants) {

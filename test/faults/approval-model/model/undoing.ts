@@ -28,8 +28,30 @@ export function* checkRestored({ ledger, change, written }: Case, plan?: Content
     const latest = ledger.writes.get(path)
     if (isSame(latest?.content, own?.content)) continue
     const isChosen = isSame(underChoices(change, path, latest)?.content, own?.content)
-    if (!isChosen || !ledger.government.excuses('a rollback overwrites choices'))
-      yield ['rollback undoes another change', path]
+    const isExcused =
+      isChosen &&
+      (ledger.government.excuses('a rollback overwrites choices') ||
+        ledger.government.excuses('a rollback must overwrite a choice'))
+    if (!isExcused) yield ['rollback undoes another change', path]
+  }
+}
+
+/** A switch stays as it was set, unless the rollback undoes a use of that same switch. */
+export function* checkSparesChoices({ ledger, government, change, written }: Case): Objections {
+  for (const path of Object.keys(written)) {
+    const later = ledger.writes.get(path)?.restsOn
+    if (!later?.uses?.terms.choices || later.proposal.standing === change.proposal.standing)
+      continue
+    if (!government.excuses('a rollback overwrites choices'))
+      yield ['rollback undoes a switch', path]
+  }
+}
+
+/** Notes the values that a rollback has left under a choice, so that they do not come back when that is undone. */
+export function leaveUnderChoices({ ledger, government, change, written }: Case): void {
+  for (const [path, own] of change.writes) {
+    if (path in written || ledger.writes.get(path)?.restsOn === change) continue
+    if (!government.excuses('a rollback overwrites choices')) own.isVoid = true
   }
 }
 

@@ -1,0 +1,167 @@
+// @slow
+/** The readers, the edge and the approvers of a real build of version 0.4 use a cluster at feature level 17. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import t, { type Test } from 'tap'
+import { olderBuild, programOf } from '../../../cluster/chaos/builds.js'
+import { goCommand, pythonCommand } from '../../../cluster/chaos/life/languages.js'
+import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { programPath, runProgram, withoutOwnClusters } from '../../../cluster/harness/program.js'
+import type * as library from '../../../src/library/index.js'
+import { run } from '../clients/client-folder.js'
+
+const build = (await olderBuild('523d0dc1')) ?? ''
+const skip = build === '' && 'needs a clone with the commit 523d0dc1'
+const released = programOf(build)
+const prefix = '/prod/shop/'
+
+/** Returns all that the command prints, and throws if it fails. */
+async function said(program: string, cwd: string, line: string): Promise<string> {
+  const environment = { COUNTERSIGN_DIR: cwd }
+  const { code, stdout, stderr } = await runProgram(line.split(' '), { program, cwd, environment })
+  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
+  return stdout + stderr
+}
+
+const idIn = (text: string): string => /^change ([0-9a-f]{32}) /m.exec(text)?.[1] ?? ''
+
+/** Starts the library on the node, and `exec` and the agent behind an edge. Returns a function that tells what they run. */
+async function startReaders(
+  t: Test,
+  { directory, cluster }: ProcessCluster,
+): Promise<() => string[]> {
+  const at = (name: string): string => path.join(directory, name)
+  const read = (name: string): string =>
+    existsSync(at(name)) ? readFileSync(at(name), 'utf8').trim() : ''
+  const start = (line: string, ...more: readonly string[]): void => {
+    const child = spawn(process.execPath, [released, ...line.split(' '), ...more], {
+      cwd: directory,
+      env: { ...process.env, ...withoutOwnClusters, COUNTERSIGN_DIR: directory },
+      stdio: ['pipe', 'ignore', 'ignore'],
+    })
+    const ended = once(child, 'close')
+    t.teardown(async () => {
+      child.stdin.end()
+      child.kill('SIGKILL')
+      await ended
+    })
+  }
+  const host = loopbackHosts(1).join()
+  await said(released, directory, `edge certificate ${host} --out=edge`)
+  start(
+    `edge --data=edge --http=${host}:7500 --grpc=${host}:7600 --certificate=edge.pem --certificate-key=edge.key.pem`,
+  )
+  const shared = `--as=alice --timeout=2m --address=${host}:7600`
+  start(`exec ${prefix} ${shared} --unit=exec -- sh -c`, 'echo $MODE $PAGE >exec; read line')
+  const files = ['MODE', 'PAGE'].map((name) => ({ from: prefix + name, to: name }))
+  writeFileSync(at('plan.json'), JSON.stringify({ service: 'agent', files }))
+  start(`agent plan.json ${shared} --unit=agent`)
+  const bundle = pathToFileURL(path.join(build, 'bundle/consumer.js')).href
+  const { openConfig } = (await import(bundle)) as typeof library
+  const config = await openConfig({
+    cluster: { addresses: cluster.file.nodes.map(({ client }) => client), ca: read('ca.pem') },
+    trust: { genesis: readFileSync(at('genesis.json')) },
+    prefix,
+    startWithinMs: 120_000,
+  })
+  t.teardown(() => config.close())
+  return () => [
+    read('exec'),
+    `${read('MODE')} ${read('PAGE')}`,
+    `${config.get('MODE', '')} ${config.get('PAGE', '')}`,
+  ]
+}
+
+async function runOtherLanguages(t: Test, directory: string): Promise<void> {
+  const clients = path.join(build, '../proto/clients')
+  for (const command of [
+    pythonCommand(clients, path.join(clients, 'python/example.py')),
+    goCommand(path.join(directory, 'go'), clients, path.join(clients, 'go/example/main.go')),
+  ]) {
+    t.match((await run([...command, directory], directory)).output, /^verified: .* bob, carol/m)
+  }
+}
+
+for (const how of ['founded at', 'raised to']) {
+  await t.test(`version 0.4 follows a cluster that was ${how} level 17`, { skip }, async (t) => {
+    const options = ['--example', ...(how === 'raised to' ? ['--feature-level=16'] : [])]
+    const stage = await ProcessCluster.open({
+      nodes: 1,
+      initOptions: () => Promise.resolve(options),
+    })
+    t.teardown(() => stage.close())
+    const old = (line: string): Promise<string> => said(released, stage.directory, line)
+    const own = (line: string): Promise<string> => said(programPath, stage.directory, line)
+    const approved = async (line: string): Promise<string> => {
+      const sheet = await own(`${line} --as=alice --yes`)
+      t.notMatch(sheet, /upgrade|or older/i)
+      for (const who of ['bob', 'carol']) await old(`approve ${idIn(sheet)} --as=${who} --yes`)
+      return idIn(sheet)
+    }
+    await stage.carry('First', { [`${prefix}MODE`]: 'on', [`${prefix}PAGE`]: 'small' })
+    const running = await startReaders(t, stage)
+    const allRun = (values: string): Promise<unknown> =>
+      stage.until(
+        `all to run ${values}`,
+        () => Promise.resolve(running()),
+        (all) => all.every((one) => one === values),
+      )
+    await allRun('on small')
+    await approved(`allow off --by=operators --set=${prefix}MODE=off`)
+    t.notMatch(await own('status'), /older|readers/)
+    if (how === 'raised to')
+      await approved('propose --title=Raise --set=/sys/cluster/featureLevel=17')
+
+    // The second rollback has nothing left to write.
+    for (const page of ['large', 'small']) {
+      const also = page === 'large' ? ` --set=${prefix}PAGE=large` : ''
+      const bad = await approved(`propose --title=Try --set=${prefix}MODE=new${also}`)
+      await allRun(`new ${page}`)
+      const use = idIn(await old(`propose --set=${prefix}MODE=off --for=1h --as=bob --yes`))
+      await allRun(`off ${page}`)
+      await old(`rollback ${bad} --as=bob --yes`)
+      await allRun('off small')
+      await old(`withdraw ${use} --as=bob --yes`)
+      await allRun('on small')
+      await old(`receipt ${use} --out=${page}.json`)
+      t.match(await old(`audit verify ${page}.json --genesis=genesis.json`), /ended at index/)
+    }
+    t.match(await old(`exec ${prefix} -- printenv MODE`), /^on$/m, 'a new reader starts')
+    const sheet = await own(`propose --set=${prefix}MODE=off --as=bob --yes`)
+    t.match(sheet, /because a turn took[^]*Units: /, 'the nodes time the turns of older units too')
+    await runOtherLanguages(t, stage.directory)
+
+    const node = stage.cluster.node('node-1')
+    await node.stop()
+    node.start()
+    await node.ready()
+    t.match(await old('status'), 'feature level 17')
+  })
+}
+
+await t.test(
+  'a node of version 0.4 does not begin a new cluster by its older rules',
+  { skip },
+  async (t) => {
+    const folder = t.testdir()
+    const [first = '', second = ''] = loopbackHosts(2)
+    await said(released, folder, `key new --node node-2=${second}`)
+    await said(
+      programPath,
+      folder,
+      `init --example --dir=new --node node-1=${first} --node node-2/node-2.node-request.json --yes`,
+    )
+    await t.rejects(
+      said(released, folder, 'node --config=new/nodes/node-1/node.json'),
+      /feature level 17/,
+    )
+    await t.rejects(
+      said(released, folder, 'key ack --node new/enrolments/node-2.enrolment.json'),
+      /needsFeatureLevel/,
+    )
+  },
+)
