@@ -40,7 +40,9 @@ await t.test('a named person sets a value with one click', async (t) => {
   t.ok(await button(checkout, 'Set to true').isDisabled(), 'the current value is not offered')
   await checkout.getByText('is not known').waitFor()
   let applied = 1
-  await page.route('**/adoption', (route) => route.fulfill({ json: { of: 'change', units: 3, applied } }))
+  await page.route('**/adoption', (route) =>
+    route.fulfill({ json: { of: 'change', units: 3, applied } }),
+  )
   await button(checkout, 'Set to false').click()
   await checkout.getByText('Applied by 1 of 3').waitFor()
   applied = 3

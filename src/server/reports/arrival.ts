@@ -9,7 +9,8 @@ import type { Fleet } from './adoptions.js'
 /** Pass only paths that the asker may read. */
 export function* arrivalAt(
   port: Fleet,
-  paths: readonly Path[], { isPreview = false } = {},
+  paths: readonly Path[],
+  { isPreview = false } = {},
 ): Steps<Pick<ChangeView, 'arrival'>> {
   if (paths.length === 0 || port.turnTimes === undefined) return {}
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })

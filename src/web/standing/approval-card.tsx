@@ -83,7 +83,9 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
                     reread={() => setClicks((count) => count + 1)}
                   />
                 ))}
-            {document.choices !== undefined && document.stages === 'none' && <p>{arrival.join(' ')}</p>}
+            {document.choices !== undefined && document.stages === 'none' && (
+              <p>{arrival.join(' ')}</p>
+            )}
           </>
         )}
       </Answered>
@@ -144,8 +146,7 @@ function UsableChoice({
         {isBusy && 'Signing …'}
         {done !== null && (
           <>
-            Signed and active.{' '}
-            <UseProgress changeId={done.changeId ?? ''} />
+            Signed and active. <UseProgress changeId={done.changeId ?? ''} />
           </>
         )}
         {isOffered && !isBusy && done === null && effects[stages]}

@@ -108,9 +108,9 @@ await t.test('a use has the stages of the rules only if its approval asks for th
   )
   await carry('propose --title Stages --set-file /sys/policies/staged=staged.yaml')
   await carry(scale)
-  t.match(await said(setReplicas(5)), /for all units[^]*ACTIVE/)
+  t.match(await said(setReplicas(5)), /is not known[^]*ACTIVE/)
   await carry('allow scale --renew --stages')
-  t.match(await said(setReplicas(6)), /at once, first for 10[^]*ACTIVE/)
+  t.match(await said(setReplicas(6)), /in stages, first to 10[^]*ACTIVE/)
 })
 
 await t.test(

@@ -66,6 +66,7 @@ export class StandingMoves {
         actions.chorus('detect', detectors, proposal.change),
       ),
       on(approvals, 6, (one) => this.#switchInTrouble(one)),
+      on(uses, 6, ({ proposal }) => actions.chorus('rollback', humans, proposal.change)),
       on(running, 5, (one) => this.#overwrite(one)),
       on(running, 4, (one) => this.#extend(one)),
       on(running, 4, ({ proposal: { by, change } }) =>
