@@ -249,6 +249,7 @@ export {
   shownState,
 } from './change-state.js'
 export {
+  arrivalTexts,
   endText,
   keptText,
   standingStateText,

@@ -4,7 +4,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
-import type { KnownUnit, Taken } from '../../incidents/index.js'
+import { TurnTimes, type KnownUnit, type Taken } from '../../incidents/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
 import type { ReaderFinding, TrialProgram } from '../../wire/index.js'
@@ -61,6 +61,7 @@ export class NodeReports implements Fleet {
   readonly firstValues: FirstValuesCheck
   readonly intake: ReportIntake
   readonly sightings: Sightings
+  readonly turnTimes = new TurnTimes()
   readonly #survey: ReaderSurvey
   readonly #options: NodeReportsOptions
   readonly #listening: Listening
@@ -192,7 +193,10 @@ export class NodeReports implements Fleet {
   }
 
   #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
-    const taken = this.#listening.registry.take(body, this.#listening.now(), through)
+    const nowMs = this.#listening.now()
+    const taken = this.#listening.registry.take(body, nowMs, through)
+    if (taken === 'taken')
+      for (const unit of body.units) this.turnTimes.hear(body.person, unit, nowMs)
     if (taken === 'taken' || taken === 'full') this.review?.hear(body)
     if (through !== null || (taken !== 'taken' && taken !== 'full')) return taken
     for (const peer of this.#options.peers.ids()) {

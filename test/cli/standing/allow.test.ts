@@ -86,7 +86,7 @@ await t.test('a proposal that is no use says why, and is ordinary only with a ti
   t.equal(await valueOf('replicas'), 4)
   t.match(
     await said(setReplicas(5)),
-    /ends +2h after[^]*takes effect at once, for all units[^]*ACTIVE/,
+    /ends +2h after[^]*active as soon as you sign[^]*is not known[^]*ACTIVE/,
   )
 })
 
@@ -108,9 +108,9 @@ await t.test('a use has the stages of the rules only if its approval asks for th
   )
   await carry('propose --title Stages --set-file /sys/policies/staged=staged.yaml')
   await carry(scale)
-  t.match(await said(setReplicas(5)), /for all units[^]*ACTIVE/)
+  t.match(await said(setReplicas(5)), /is not known[^]*ACTIVE/)
   await carry('allow scale --renew --stages')
-  t.match(await said(setReplicas(6)), /at once, first for 10[^]*ACTIVE/)
+  t.match(await said(setReplicas(6)), /in stages, first to 10[^]*ACTIVE/)
 })
 
 await t.test(
