@@ -23,7 +23,9 @@ export function* explainSuspects(
   const troubled = yield* filterInSteps(readers, (unit) => troubleOf(unit) !== undefined)
   if (troubled.length === 0) return []
   const changes: Reach[] = []
-  for (const { delivery, paths, overwritten, rollback } of yield* paced(deliveries)) {
+  const urgent = new Set<Hex16>()
+  for (const { delivery, paths, overwritten, rollback, isUrgent } of yield* paced(deliveries)) {
+    if (isUrgent === true) urgent.add(delivery.changeId)
     changes.push(
       new Reach({
         delivery,
@@ -44,7 +46,12 @@ export function* explainSuspects(
   for (const unit of troubled.filter((_unit, at) => at % stride === 0)) {
     const trouble = troubleOf(unit)
     const suspects = suspectsOf({ ...unit, ...(trouble && { trouble }) }, history)
-    for (const { change } of suspects) ids.add(change.delivery.changeId)
+    for (const reach of suspects) {
+      const { changeId } = reach.change.delivery
+      // Nobody should be told to roll back a kill switch that has worked.
+      const hasRunWell = (trouble?.provenRevision ?? 0) >= (reach.deliveredAt(unit) ?? 0)
+      if (!(urgent.has(changeId) && hasRunWell)) ids.add(changeId)
+    }
     yield 0
   }
   const sentences = new Set<string>()

@@ -121,6 +121,16 @@ await t.test('two people change a setting in an emergency, and it is ratified', 
   t.equal((await changeOf(id)).review?.state, 'ratified')
 })
 
+await t.test('two people let a deployment through that waits', async (t) => {
+  const section = 'Deploy a hotfix'
+  const image = `registry.example/shop:2@sha256:${'ab'.repeat(32)}`
+  const gate = () => typed('gate', image, '--for=prod/shop', '--as=alice', '--wait=0', '--yes')
+  t.match(await gate(), { code: 15 })
+  const [, waiting] = /Waiting: (\w+)/.exec((await typed(...next(section))).stderr) ?? []
+  await follow(section, String((await follow(section, waiting))['changeId']))
+  t.match(await gate(), { code: 0 })
+})
+
 await t.test('status tells nothing of restricted settings to others', async (t) => {
   await harness.carry('Restrict', {
     '/sys/readers/vault': {
@@ -158,10 +168,10 @@ await t.test('nodes are down: no step is offered without a majority', async (t) 
   t.notMatch(stdout, /Roll back \w{8}\./)
 })
 
-await t.test('the commands of all other sections were run', async (t) => {
+await t.test('the commands of all sections were run', async (t) => {
   const left = [...unused].filter(([, commands]) => commands.length > 0)
   t.same(
     left.map(([section]) => section),
-    ['Deploy a hotfix'],
+    [],
   )
 })
