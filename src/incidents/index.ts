@@ -86,7 +86,7 @@ export {
   type OwnClocks,
 } from './clocks.js'
 export { firstHarmOf, isFailing, isLost, recoveredWithinMs } from './units/accidents.js'
-export { findingOf, hadRunWell, isWell, type Finding } from './units/evidence.js'
+export { findingOf, hadRunWell, isHealthyWith, type Finding } from './units/evidence.js'
 export { namesForServices } from './units/coverage.js'
 export { curedAfterMs, isCure, isCured } from './units/cure.js'
 export { findOutsideCauses, reportedServiceOf, type OutsideCause } from './units/outside-causes.js'

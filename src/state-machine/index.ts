@@ -14,4 +14,4 @@ export { beginEpoch, planEpoch, type BegunEpoch, type EndedState } from './epoch
 export { RestoredState } from './audit/state-parts.js'
 export { carriedOps, checkOrigin, pathHere, type ProvenOrigin } from './federation/check-origin.js'
 export type { CheckResultView, CheckState, CheckSummary, CheckView } from './checks/standing.js'
-export { isSame } from './rollback/plan.js'
+export { isSame } from './state/config-tree.js'

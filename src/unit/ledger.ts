@@ -5,7 +5,7 @@ import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { valueOf, type CountersignClient, type TrustOptions } from '../client/index.js'
 import { Proofs, type ProvenWrites } from '../client/proofs.js'
-import type { Delivered, PastWrite } from './decision/questions.js'
+import type { PastWrite } from './decision/questions.js'
 import { heldChangesMax, lookUpMsMax } from './limits.js'
 
 export type ClaimedWrite = Pick<PastWrite, 'changeId' | 'revision' | 'value'>
@@ -26,7 +26,7 @@ interface LedgerOptions {
   readonly signal: AbortSignal
 }
 
-type Terms = Pick<Delivered, 'kind' | 'endsAt'>
+type Terms = Pick<PastWrite, 'kind' | 'endsAt' | 'isRolledBack'>
 type Marks = Partial<Pick<ProvenWrites, 'at' | 'isRollback' | 'isEnd'>>
 
 export function ledgerOf({ client, trust, reader, signal }: LedgerOptions): Ledger {
@@ -40,8 +40,9 @@ export function ledgerOf({ client, trust, reader, signal }: LedgerOptions): Ledg
     const receipt = receiptIn(file)
     const stages = receipt && deliveryIn(receipt, change.changeId)
     const delivered = stages === undefined ? index : deliveredAt(stages, reader)
+    const isRolledBack = Boolean(undoing) && undoing?.isEnd !== true
     return [
-      ...writesIn(change, termsOf(change, receipt), delivered),
+      ...writesIn(change, { ...termsOf(change, receipt), isRolledBack }, delivered),
       ...(undoing ? writesIn(undoing, termsOf(undoing), undoing.index, index) : []),
     ]
   }

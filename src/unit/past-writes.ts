@@ -78,7 +78,10 @@ export class PastWrites {
       : this.#writeAt(path, replaced))
     if (typeof earlier === 'string') return earlier
     // An emergency can replace a write that is still in its stages.
-    const isSkipped = undoes !== undefined || earlier.deliveredAt === undefined
+    const isSkipped =
+      undoes !== undefined ||
+      earlier.deliveredAt === undefined ||
+      (write.kind === 'urgent' && earlier.isRolledBack === true)
     return isSkipped ? this.before(earlier) : this.#throughRollbacks(earlier)
   }
 

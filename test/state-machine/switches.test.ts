@@ -56,3 +56,19 @@ await t.test(
     t.equal(harness.machine.featureLevel, 17)
   },
 )
+
+await t.test('no choice takes a rollback away, or a value that was signed to stay', async (t) => {
+  const harness = routineHarness({ level: 17 })
+  const repeated = new RoutineScene(harness, 'repeated')
+  repeated.allow()
+  const bad = repeated.set({ a: 5 })
+  for (const a of [0, 5]) repeated.use({ a })
+  t.same([repeated.rollBack(bad), repeated.value('a')], ['ROLLED_BACK', 1])
+
+  const kept = new RoutineScene(harness, 'kept')
+  kept.allow()
+  const ops = [{ action: 'put', path: kept.at('b'), value: 20 }] as const
+  const planned = kept.set({ a: 50, b: 50 }, { rollback: { plan: 'ops', ops } })
+  kept.use({ a: 0 }, { lasts: '1m' })
+  t.same([kept.rollBack(planned), kept.after(60_000)], ['ROLLED_BACK', [50, 20]])
+})

@@ -26,8 +26,7 @@ export function copyAsEmergency(
   const request = mergeRequests({ ...kept, dependsOn }, given)
   if (body.sponsor === undefined || given.ops.length > 0) return request
   // A pipeline's reason lists the commits, which approvers need. It does not say why they cannot wait.
-  const { reason: _reason, ...unexplained } = request
-  if (!given.reason?.trim()) return unexplained
+  if (!given.reason?.trim()) return request
   const origin = `Copied from change ${shortId(body.changeId)} by ${body.person}.`
   return { ...request, reason: [given.reason, origin, copy.reason ?? []].flat().join('\n') }
 }

@@ -39,8 +39,8 @@ export interface Observation {
   readonly service: readonly Standing[]
   /** Those of them whose problem came after it. */
   readonly failed: readonly Standing[]
-  /** The units of all services that are well with it. */
-  readonly wellAnywhere: number
+  /** The units of all services that are healthy with it. */
+  readonly healthyAnywhere: number
   readonly isLastStage: boolean
   /** True for a secret, a choice or an emergency. One that has run well needs no finding. */
   readonly isTrusted: boolean
@@ -68,7 +68,7 @@ export function findingOf(seen: Observation): Finding {
   return mayBeShared && nowMs < harmedAt + reportedWithinMs ? 'early' : found
 }
 
-/** Units with it fail or refuse it, and those without it are well. If there are none, a unit fails as it takes it. */
+/** Units with it fail or refuse it, and those without it are healthy. If there are none, a unit fails as it takes it. */
 function whileItGoesOut(seen: Observation, isProven: boolean): Finding | undefined {
   const { service, failed, isLastStage, history } = seen
   const from = firstHarmOf(failed) - togetherMs
@@ -84,17 +84,19 @@ function whileItGoesOut(seen: Observation, isProven: boolean): Finding | undefin
   const { length: unwell } = controls.filter(({ unit }) => isFailing(unit))
   if (unwell > controls.length * unwellShareMax) return 'alike'
 
-  // In the last stage, the units that are well with it outweigh one that vanishes or is new, and fewer that fail late.
+  // In the last stage, the units that are healthy with it outweigh one that vanishes or is new, and fewer that fail late.
   const { length: well } = service.filter(
-    (one) => isLastStage && (isWell(one) || (isTakingTurn(one.unit) && !isFailing(one.unit))),
+    (one) =>
+      isLastStage && (isHealthyWith(one) || (isTakingTurn(one.unit) && !isFailing(one.unit))),
   )
   const witnesses = failed.filter(
     (one) =>
-      well === 0 || (!isLost(one.unit) && (failsLate(one) ? failed.length > well : wasWell(one))),
+      well === 0 ||
+      (!isLost(one.unit) && (failsLate(one) ? failed.length > well : hasTakenIt(one))),
   )
   if (controls.length > 0) return witnesses.length > 0 ? 'sudden' : undefined
   // Some programs take a change by a restart, so the first ones to run it need not have run before.
-  const takesIt = (one: Standing): boolean => wasWell(one) || (!isProven && ranWithout(one))
+  const takesIt = (one: Standing): boolean => hasTakenIt(one) || (!isProven && ranWithout(one))
   return witnesses.some(takesIt) && !failed.some(failsLate) ? 'sudden' : undefined
 }
 
@@ -102,7 +104,7 @@ function whileItGoesOut(seen: Observation, isProven: boolean): Finding | undefin
 function afterItRanWell({
   service,
   failed,
-  wellAnywhere: well,
+  healthyAnywhere: well,
   otherCause,
   nowMs,
 }: Observation): Finding {
@@ -116,7 +118,7 @@ function afterItRanWell({
   const failing = having.filter(
     (one) =>
       keepsCrashing(one) ||
-      (isFailing(one.unit) && !isLost(one.unit) && (failsLate(one) || wasWell(one))),
+      (isFailing(one.unit) && !isLost(one.unit) && (failsLate(one) || hasTakenIt(one))),
   )
   if (!failed.some(ranWithout)) return 'new'
   if (failing.length <= well) return 'few'
@@ -127,7 +129,7 @@ function afterItRanWell({
   return 2 * lasting.length > failing.length + well ? 'lasting' : 'brief'
 }
 
-export const isWell = (one: Standing): boolean =>
+export const isHealthyWith = (one: Standing): boolean =>
   one.state === 'applied' && !one.unit.isSettling && !isFailing(one.unit) && !keepsCrashing(one)
 
 /** A unit with a leak looks well for minutes between its crashes. */
@@ -144,7 +146,7 @@ const ranWithout = ({ at = 0, unit }: Standing): boolean =>
   (troubleOf(unit)?.earliestRevision ?? 0) < at
 
 /** True if the unit had run other values before. One that dies of a change may never say that it got it. */
-function wasWell({ at = 0, unit }: Standing): boolean {
+function hasTakenIt({ at = 0, unit }: Standing): boolean {
   const revision = failedWithOf(unit)
   return troubleOf(unit)?.hasTakenChange === true || (revision > 0 && revision < at)
 }
@@ -154,7 +156,7 @@ export function hadRunWell(service: readonly Standing[], atMs: Ms): boolean {
   const firstAt = minOf(service.map(({ at = Infinity }) => at))
   return service.some((one) => {
     const { at = Infinity, unit } = one
-    if (isWell(one) && unit.revisionSince + provenMs <= atMs) return true
+    if (isHealthyWith(one) && unit.revisionSince + provenMs <= atMs) return true
     return [unit, ...endedRunsOf(unit)].some(
       (run) =>
         failsLate({ ...one, unit: run }) ||

@@ -24,6 +24,8 @@ export interface DeliveredChange {
   readonly addsValues?: boolean | undefined
   /** The log index of its rollback. */
   readonly rolledBackAt?: Revision | undefined
+  /** The paths that it wrote, if those may be fewer. A unit that reads none of them hears nothing of it. */
+  readonly restored?: readonly Path[] | undefined
   /** True if that was the planned end of a temporary change. */
   readonly isEnd?: boolean | undefined
   /** True if the nodes rolled it back because of the reports of units. */
@@ -93,10 +95,11 @@ export class Reach {
 
   /** Returns the revision that a unit reached at `at` must report. It hears nothing of a stage whose paths are overwritten. */
   dueAt({ reads }: Pick<KnownUnit, 'reads'>, at: Revision): Revision {
-    const { paths, overwritten, rolledBackAt } = this.change
-    if (rolledBackAt !== undefined || overwritten === undefined) return rolledBackAt ?? at
+    const { paths, overwritten, rolledBackAt, restored } = this.change
     const isRead = (path: Path): boolean =>
       reads.some((read) => (read.endsWith('/') ? path.startsWith(read) : path === read))
+    if (rolledBackAt !== undefined) return restored?.some(isRead) === false ? at : rolledBackAt
+    if (overwritten === undefined) return at
     return Math.min(at, maxOf(paths.filter(isRead).map((path) => overwritten[path] ?? at)))
   }
 

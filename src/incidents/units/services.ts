@@ -116,10 +116,16 @@ export class Service {
   }
 
   /** Replicas fail one after another, and the successor of the first may have started before the last one fails. */
-  #joinsLatest({ first, isRepeated }: Trouble): boolean {
+  #joinsLatest({ first, isRepeated, healthyMs }: Trouble): boolean {
     const { revision, since = Infinity } = this.#latestTrouble?.first ?? {}
     const gapMs = first.since - since
-    return !isRepeated && first.revision === revision && gapMs > 0 && gapMs <= patienceMs
+    return (
+      !isRepeated &&
+      healthyMs > 0 &&
+      first.revision === revision &&
+      gapMs > 0 &&
+      gapMs <= patienceMs
+    )
   }
 
   #troubleOf(entry: Entry, problem: Problem): Trouble {

@@ -11,7 +11,7 @@ import {
   firstHarmOf,
   hadRunWell,
   isLost,
-  isWell,
+  isHealthyWith,
   isOutweighed,
   recoveredWithinMs,
   unitForgottenAfterMs,
@@ -82,7 +82,7 @@ export class Doubts {
       this.add('trusted')
       return null
     }
-    const { length: wellAnywhere } = yield* filterInSteps(readers, isWell)
+    const { length: healthyAnywhere } = yield* filterInSteps(readers, isHealthyWith)
     for (const [key, failed] of failures) {
       const cause = failed[0] && outsideCauses.get(reportedServiceOf(failed[0].unit))
       const others = (cause?.changes ?? []).filter((one) => one !== reach)
@@ -93,7 +93,7 @@ export class Doubts {
       const kind = findingOf({
         service,
         failed,
-        wellAnywhere,
+        healthyAnywhere,
         isLastStage,
         isTrusted,
         otherCause,

@@ -52,6 +52,7 @@ export class RecentChanges {
         overwritten,
         addsValues,
         rolledBackAt: rollback?.index,
+        restored: rollback?.paths,
         isEnd: rollback?.isEnd,
       }
       const before = known.get(changeId)

@@ -100,7 +100,7 @@ export function deliveredChange(
     at,
     delivery: deliveryAt(activation, change),
     ...(reports && { reports }),
-    ...((change.kind === 'emergency' || change.standing !== undefined) && { isUrgent: true }),
+    ...((change.kind === 'emergency' || change.isChoice) && { isUrgent: true }),
     ...(stages !== undefined && addsValues(activation) && { addsValues: true }),
     ...overwrittenOf(context, change, activation),
     triggers,

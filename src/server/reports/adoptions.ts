@@ -80,7 +80,9 @@ export function reachOf(
       ? { delivery, paths, overwritten }
       : {
           delivery,
-          paths: rollback.paths,
+          // A rollback that leaves all its paths to a choice must still show as finished.
+          paths: rollback.paths.length === 0 && !rollback.isEnd ? paths : rollback.paths,
+          restored: rollback.paths,
           rolledBackAt: rollback.index,
           isEnd: rollback.isEnd,
           isByReports: rollback.isByReports,

@@ -119,6 +119,7 @@ export class IncidentSurvey implements IncidentNews {
         paths,
         overwritten,
         rolledBackAt: rollback?.index,
+        restored: rollback?.paths,
         isEnd: rollback?.isEnd,
       }
       const known = this.#episodes.get(changeId)?.change.reach

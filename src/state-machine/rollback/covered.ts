@@ -18,12 +18,12 @@ import { freezeObstacle, freezePathOf } from '../freezes.js'
 import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isTemporary } from '../state/change-index.js'
-import { lastWriter, type Write, contentAt } from '../state/config-tree.js'
+import { lastWriter, type Write, contentAt, isSame } from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { usableGrant, grantInForce } from './grant.js'
-import { overwrittenPaths, restoredBy, isSame } from './plan.js'
+import { overwrittenPaths, restoredBy } from './plan.js'
 import {
   checkPreviousRolledOut,
   checkNotLapsed,

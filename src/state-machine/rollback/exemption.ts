@@ -5,11 +5,10 @@ import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import type { Activation } from '../events.js'
 import { positionOf } from '../readers/rewrites.js'
 import { isUnderReview } from '../state/change-index.js'
-import { contentAfter, type Parts, contentAt } from '../state/config-tree.js'
+import { isSame, contentAfter, type Parts, contentAt } from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import { writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { isSame } from './plan.js'
 import { findUnfinishedBefore, findUnratifiedBefore, findTemporaryBefore } from './rests-on.js'
 
 export function onlyGoesBack(state: State, body: ProposeBody, partsOf: () => Parts): boolean {

@@ -18,11 +18,10 @@ import type { Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
-import type { Json } from '../../signing/json.js'
 import { oneWayAmong, weakens } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkSealedOps, checkValues } from '../check-values.js'
-import type { Activation, EntryContent, Grant } from '../events.js'
+import type { Activation, Grant } from '../events.js'
 import { refuse, type Refused } from '../refused.js'
 import { isUnfinished, isUnderReview, isTemporary } from '../state/change-index.js'
 import {
@@ -32,6 +31,7 @@ import {
   type Write,
   contentAt,
   restoringOp,
+  isSame,
 } from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
@@ -340,19 +340,6 @@ function conflict(state: State, paths: readonly Path[]): Refusal {
 
 function notInverse(text: (values: { path: Path }) => string, path: Path): Refusal {
   return refusal('BODY_INVALID', text({ path }), { field: 'ops', path })
-}
-
-/** Compares values, whether they are inline or detached. */
-export function isSame(a: EntryContent | undefined, b: EntryContent | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b
-  if (a.kind === 'detached' && b.kind === 'detached' && a.digest === b.digest) return true
-  return canonicalText(meaning(a)) === canonicalText(meaning(b))
-}
-
-function meaning(content: EntryContent): Json {
-  if (content.kind !== 'sealed') return { value: content.value }
-  const { ciphertext, keyReference } = content
-  return { ciphertext, keyReference }
 }
 
 /**

@@ -8,7 +8,7 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import type { Activation } from '../events.js'
 import { isUnderReview, isUnfinished, isRollingOut, isTemporary } from '../state/change-index.js'
-import { type Write, contentAt, restoringOp } from '../state/config-tree.js'
+import { type Write, contentAt, isSame, restoringOp } from '../state/config-tree.js'
 import {
   writeRowId,
   type WriteRow,
@@ -243,14 +243,16 @@ function findHolderBefore(state: State, path: Path, index: Revision): ChangeRow 
 }
 
 /**
- * Returns the paths that a rollback of the change leaves to later choices, so that it turns no switch back. The rollback of
- * a use spares no other use of its standing approval, or repeating a harmful value would protect it.
+ * Returns the paths that a rollback of the change leaves to later choices, so that it turns no switch back. It spares
+ * neither the change's own value nor another use of its standing approval, or one person could protect a harmful value.
  */
 export function sparedPaths(state: State, change: ChangeRow): readonly Path[] {
   const activation = state.activationOf(change)
   if (activation === undefined || !hasFeature(state.governance, 'sparedChoices')) return []
   return change.paths.filter((path) => {
     if (stillRestsOn(state, activation, path) || !isOnlyChosenSince(state, activation, path))
+      return false
+    if (isSame(state.entries.get(path)?.content, contentAt(state, path, activation.index)))
       return false
     const holder = findHolderBefore(state, path, Infinity)
     return holder?.isChoice === true && holder.standing !== change.standing
@@ -267,6 +269,7 @@ export function findUndoneUnderChoice(
   const over = state.changes.get(state.writes.get(writeRowId(path, index))?.changeId ?? '')
   const under = over?.isChoice && findHolderBefore(state, path, index)
   if (under?.closed === undefined || under.closed.index < index) return undefined
+  if (state.activationOf(under)?.grant?.stays.includes(path) === true) return undefined
   // Aborted rollouts and lapsed emergencies have rules of their own.
   const [unsettled] = unsettledBefore(state, path, index)
   return unsettled === undefined ? under : undefined

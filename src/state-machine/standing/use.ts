@@ -15,10 +15,9 @@ import { maxOf } from '../../base/lists.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import { signerBefore, contentText, settledAt, signedText } from '../readers/rewrites.js'
-import { isSame } from '../rollback/plan.js'
 import { findUnfinishedBefore, writeBefore, findTemporaryBefore } from '../rollback/rests-on.js'
 import { checkRequiredStages } from '../stages/required.js'
-import { contentAfter, contentAt } from '../state/config-tree.js'
+import { isSame, contentAfter, contentAt } from '../state/config-tree.js'
 import {
   approvedTier,
   checkInForce,

@@ -1,5 +1,6 @@
 import type { ChangeKind, Hex16, Hex32, Op, Revision, Path } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
+import { canonicalText } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import type { Activation, EntryContent, WrittenPath } from '../events.js'
 import { writeRowId, type WriteRow } from './records.js'
@@ -75,4 +76,17 @@ export function restoringOp(path: Path, content: EntryContent | undefined): Op {
       return { action: 'put', path, sealed: { ciphertext, keyReference } }
     }
   }
+}
+
+/** Compares values, whether they are inline or detached. */
+export function isSame(a: EntryContent | undefined, b: EntryContent | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b
+  if (a.kind === 'detached' && b.kind === 'detached' && a.digest === b.digest) return true
+  return canonicalText(meaning(a)) === canonicalText(meaning(b))
+}
+
+function meaning(content: EntryContent): Json {
+  if (content.kind !== 'sealed') return { value: content.value }
+  const { ciphertext, keyReference } = content
+  return { ciphertext, keyReference }
 }

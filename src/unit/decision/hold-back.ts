@@ -158,11 +158,9 @@ function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
     const origin = yield* ask('originOf', path, values.get(path))
     if (typeof origin === 'string' || !writes.has(origin)) continue
     const isBlamed = held.some(({ write }) => write.path === path)
-    const proven = yield* standInFor(search, origin, writes, 'before')
-    const standIn =
-      proven === 'unknown' && isBlamed
-        ? yield* standInFor(search, origin, writes, 'beforeRepeats')
-        : proven
+    let standIn = yield* standInFor(search, origin, writes, 'before')
+    if (standIn === 'unknown' && isBlamed)
+      standIn = yield* standInFor(search, origin, writes, 'beforeRepeats')
     if (standIn !== 'unknown') {
       edits.set(path, standIn.value)
       if ('group' in standIn) standIns.set(path, standIn)

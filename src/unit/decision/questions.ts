@@ -29,6 +29,8 @@ export interface PastWrite extends Omit<Delivered, 'deliveredAt'> {
   readonly base: number | undefined
   /** For a rollback or an end, the revision of the write that it undid. */
   readonly undoes?: number
+  /** True if its change was rolled back. That writes nothing at a path that an emergency or a choice has overwritten. */
+  readonly isRolledBack?: boolean
 }
 
 /** `unknown` means that no node can prove the write to this reader. */

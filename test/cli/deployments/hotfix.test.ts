@@ -140,11 +140,11 @@ for (const artifact of [image(1), 'shop.tar', await release(1)]) {
   )
 }
 
-await inNewCluster('it takes two humans and their reason', async (t) => {
+await inNewCluster('it takes two humans', async (t) => {
   await gate(prod(image(1)))
   t.match((await as('ci', `${hurry(id(0))} --model none`)).stderr, /AUTHOR_NOT_ALLOWED/)
-  t.match((await as('bob', `propose --like ${id(0)} --emergency`)).stderr, /needs a reason/)
-  await must('bob', hurry(id(0)))
+  // Without a reason of its own, the copy keeps the pipeline's.
+  await must('bob', `propose --like ${id(0)} --emergency`)
   for (const person of ['bob', 'ci']) t.not((await as(person, `approve ${id(1)}`)).exit, 0)
   t.match(await gate(prod(image(1))), { exit: 15 })
   await must('carol', `reject ${id(0)} --reason no`)

@@ -124,3 +124,12 @@ await t.test('a unit need not hear of a stage whose paths an emergency has overw
   t.same(stateOf('/prod/', 20), { pending: 1 }, 'it still gets the other path')
   t.end()
 })
+
+await t.test('a rollback that has written nothing for a unit is finished there', async (t) => {
+  const isComplete = (restored: readonly string[]): boolean => {
+    const change = { ...plainChange(10, '/prod/a', 20).change, restored }
+    return atOnce(adoptionOf(change, [unit('shop-1', { revision: 15 })], { isViewComplete: true }))
+      .isComplete
+  }
+  t.same([[], ['/other/a'], ['/prod/a']].map(isComplete), [true, true, false])
+})

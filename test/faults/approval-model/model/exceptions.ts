@@ -44,7 +44,7 @@ export const standingExceptions = {
   'a choice passes a freeze of detectors': since(17, 'a freeze by detectors stops no choice'),
   'a rollback must overwrite a choice': since(
     17,
-    'A rollback overwrites a later choice only if a quorum has signed its values, or if it undoes a use of the same approval.',
+    'A rollback overwrites a later choice only if a quorum has signed its values, if it undoes a use of the same approval, or if the choice repeats the value that it undoes.',
   ),
 
   // Temporary changes

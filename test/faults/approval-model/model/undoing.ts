@@ -36,12 +36,13 @@ export function* checkRestored({ ledger, change, written }: Case, plan?: Content
   }
 }
 
-/** A switch stays as it was set, unless the rollback undoes a use of that same switch. */
+/** A switch stays as it was set, unless the rollback undoes a use of that same switch, or that same value. */
 export function* checkSparesChoices({ ledger, government, change, written }: Case): Objections {
   for (const path of Object.keys(written)) {
     const later = ledger.writes.get(path)?.restsOn
     if (!later?.uses?.terms.choices || later.proposal.standing === change.proposal.standing)
       continue
+    if (isSame(ledger.writes.get(path)?.content, change.writes.get(path)?.content)) continue
     if (!government.excuses('a rollback overwrites choices'))
       yield ['rollback undoes a switch', path]
   }
@@ -50,6 +51,8 @@ export function* checkSparesChoices({ ledger, government, change, written }: Cas
 /** Notes the values that a rollback has left under a choice, so that they do not come back when that is undone. */
 export function leaveUnderChoices({ ledger, government, change, written }: Case): void {
   for (const [path, own] of change.writes) {
+    const { plan } = change.proposal
+    if (plan !== undefined && !(path in plan)) continue
     if (path in written || ledger.writes.get(path)?.restsOn === change) continue
     if (!government.excuses('a rollback overwrites choices')) own.isVoid = true
   }

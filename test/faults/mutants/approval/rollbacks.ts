@@ -105,7 +105,7 @@ export const rollbackMutants: readonly Mutant[] = [
     breaks: 'the reports of one service undo a change that mostly concerns others',
     source: 'rollback by detectors',
     file: 'src/node/units/conclusions.ts',
-    find: '!(yield* isOutweighed(witnesses, reach, reporters, situation.reads))',
+    find: '!(yield* isOutweighed(failure.failed, reach, reporters, situation.reads))',
     replace: 'true',
   },
 ]

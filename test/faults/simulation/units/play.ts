@@ -1,6 +1,7 @@
 /** Plays a history at its level. */
 import { simulateReaders } from './real/simulate-readers.js'
-import type { Outcome, Scenario } from './scenario.js'
+import type { Scenario } from './scenario.js'
+import type { Outcome } from './witness.js'
 import { simulateUnits } from './simulate-units.js'
 
 /** `patienceMs` is how long a real reader may lag. */

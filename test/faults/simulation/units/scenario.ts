@@ -5,7 +5,6 @@ import { natures, type Nature } from './natures.js'
 import { folderOf, readers, services, type Reader } from './real/readers.js'
 import { kinds, type Behaviour } from './sim-program.js'
 import { edits, faults, type Edit, type Fault, type Level } from './vocabulary.js'
-import type { Findings } from './witness.js'
 
 /** Lower feature levels have no services with a scope. */
 const featureLevelMin = 15
@@ -44,11 +43,6 @@ export interface Scenario extends Hosts, Founding {
   readonly seed: number
   readonly natures: readonly Nature[]
   readonly steps: readonly Step[]
-}
-
-export interface Outcome {
-  readonly findings: Findings
-  readonly story: readonly string[]
 }
 
 export function scenarioOf(seed: number, level: Level = 'virtual'): Scenario {

@@ -1,7 +1,7 @@
 /** Cuts a failing history down, and tells what is left. */
 import { play } from './play.js'
-import type { Outcome, Scenario } from './scenario.js'
-import type { Property } from './witness.js'
+import type { Scenario } from './scenario.js'
+import type { Property, Outcome } from './witness.js'
 
 /** Too short a wait for a real reader can only spoil the story of a fault that is known. */
 const patienceOfCutsMs = 300

@@ -3,11 +3,11 @@ import { SeededRandom } from '../../../support/random.js'
 import { differenceOf, hasOver, objectionTo, type Objection } from './at-rest.js'
 import { actionsOf } from './edits.js'
 import { has, paths } from './natures.js'
-import type { Outcome, Scenario } from './scenario.js'
+import type { Scenario } from './scenario.js'
 import { isBehindStop, SimHost, type World } from './sim-host.js'
 import { SimNode } from './sim-node.js'
 import { isFault, type Fault } from './vocabulary.js'
-import { Findings } from './witness.js'
+import { Findings, type Outcome } from './witness.js'
 
 /** A harmed replica that is gone stops the turns for 15 minutes, and a unit tries refused values again within 10. */
 const patienceMs = 40 * 60_000

@@ -8,8 +8,8 @@ import { edits, levels, type Level } from './vocabulary.js'
 
 /** Each has shown a fault at the virtual level. They describe other histories once the generator changes. */
 const telling = [
-  203, 221, 361, 573, 606, 613, 697, 992, 1001, 1868, 2915, 3586, 4081, 4985, 5151, 6155, 8007,
-  8297, 8730,
+  203, 221, 361, 573, 606, 613, 697, 992, 1001, 1782, 1868, 2313, 2915, 3586, 4081, 4985, 5151,
+  6155, 8007, 8297, 8730,
 ]
 
 const { FLEET_SEED: replay, FLEET_SEEDS: count, FLEET_LEVEL: only } = process.env

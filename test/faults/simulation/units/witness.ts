@@ -29,6 +29,11 @@ export class Findings {
   hasLostReports = false
 }
 
+export interface Outcome {
+  readonly findings: Findings
+  readonly story: readonly string[]
+}
+
 interface Parts {
   readonly scenario: Scenario
   readonly node: SimNode

@@ -103,3 +103,17 @@ await t.test(
     await check(t, [readers.shop, readers.mail], history, ['hidden earlier value'])
   },
 )
+
+await t.test(
+  'a value that was rolled back under a held-back choice does not stand in',
+  async (t) => {
+    const history: Action[] = [
+      write('shop/PORT=1 shop/limit=1'),
+      write('shop/PORT=2 shop/limit=2'),
+      write('shop/PORT=null', { kind: 'choice' }),
+      { word: 'rollback', index: 2 },
+      crash,
+    ]
+    await check(t, [readers.shop], history)
+  },
+)
