@@ -3,7 +3,7 @@ import { appliedByDefault, turnOf } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
-import { isFailing } from './accidents.js'
+import { isFailing, troubleOf } from './accidents.js'
 import { isAwaitingTurn, serviceOf } from './own-labels.js'
 import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
@@ -46,9 +46,12 @@ export function* explainQueues(
   for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
     const queued = service.filter(isQueued)
     if (!service.some(isOfNote)) continue
-    const { isStopped, isInVain } = yield* progressOf(reach, service, applied)
+    const { isStopped, isInVain, harmed } = yield* progressOf(reach, service, applied)
     if (isStopped && queued.length > 0) return stoppedTexts(reach, isInVain)
-    if (isStopped && !isInVain)
+    // A unit that the rollback has cured, or that has started since, was not healthy with the change.
+    const wasHealthy = ({ unit }: Standing): boolean =>
+      troubleOf(unit)?.hasTakenChange === true && (unit.cure?.revision ?? 0) < (rolledBackAt ?? 0)
+    if (isStopped && harmed.some(wasHealthy))
       return ['A unit that was healthy has failed with the old values.', undoText(reach)]
     const isBehindAnother = queued.some(
       ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),

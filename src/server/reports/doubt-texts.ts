@@ -10,7 +10,7 @@ const changesNamedMax = 3
 const texts: Readonly<Record<Doubt['kind'], string>> = {
   alike:
     'Units with and without this change fail alike, so it is not rolled back. Look at the services that they call, and whether the change overloads one.',
-  few: 'Most of the units that ran this change well report no failure, so it is not rolled back. Look at the hosts of those that are down.',
+  few: 'The units that are down are silent, new or a minority. That is no evidence against this change, so it is not rolled back. Look at their hosts.',
   brief:
     'The failing units had run this change well, so the cause may lie elsewhere. It is rolled back only if most of them fail for a minute.',
   trusted:

@@ -109,6 +109,24 @@ await t.test('a rollback harms the unit that takes it, and is undone', async (t)
   await services.untilShopIs('healthy')
 })
 
+await t.test(
+  'a rollback during an outage brings a retired value back, and is undone',
+  async (t) => {
+    const id = await propose('Next gateway', 'PAYMENTS_URL=https://next.internal')
+    await run(harness, 'show', id, '--wait=2m')
+    for (const number of [1, 2, 3]) services.faults.set(`shop-${number}`, 'the database is away')
+    const failed = async () => (await harness.client.adoption({ changeIds: [id] })).value[0]?.failed
+    await harness.until('the failure of all units', failed, (count) => count === 3, 120_000)
+    services.broken.set('PAYMENTS_URL', 'https://pay.internal')
+    await run(harness, 'rollback', id, '--as=dave')
+    const command = await offered('undo-rollback', id)
+    t.match((await typed('status')).stdout, 'the old values no longer work')
+    services.faults.clear()
+    await approve(harness, await run(harness, ...command))
+    await services.untilShopIs('healthy')
+  },
+)
+
 await t.test('two people change a setting in an emergency, and it is ratified', async (t) => {
   const section = 'Change a setting in an emergency'
   services.broken.set('POOL_SIZE', '10')

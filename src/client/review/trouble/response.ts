@@ -28,6 +28,19 @@ export function isRollbackHarmful({ change, incident }: ChangeFacts): boolean {
   return incident.failedWith === 'rollback' || incident.failedWith === 'both'
 }
 
+/** A unit needs about this long to restart with the old values and to pass its health check. */
+const recoveryMs = 30_000
+
+/** True if units go on failing after the rollback. The old values may have stopped working meanwhile. */
+export function isRollbackInVain(
+  { change: { state, closed, end }, adoption }: ChangeFacts,
+  nowMs: number,
+): boolean {
+  if (state !== 'ROLLED_BACK' || end?.state === 'ended' || adoption?.applied !== 0) return false
+  const { failing = 0, died = 0 } = adoption.states
+  return failing + died > 0 && nowMs >= (closed?.at ?? nowMs) + recoveryMs
+}
+
 function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
   const { changeId, closed, end, actions, review } = facts.change
   const [id, when] = [changeMark(changeId), ageMark(closed?.at ?? nowMs, nowMs)]
@@ -40,7 +53,9 @@ function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
     isUnratified ? ' The emergency had not been ratified.' : '',
     isRollbackHarmful(facts)
       ? phrase` ${{ as: 'warning', text: 'Units that were healthy have failed since the rollback.' }}`
-      : '',
+      : isRollbackInVain(facts, nowMs)
+        ? ' Units still fail, so the cause lies elsewhere, or the old values no longer work.'
+        : '',
   ]
 }
 

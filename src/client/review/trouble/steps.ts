@@ -16,7 +16,7 @@ import { escapeLine } from '../escape.js'
 import { rolloutCommand } from '../next-commands.js'
 import { plainWords } from '../plain-words.js'
 import { possibleActions } from '../possible-actions.js'
-import { canRollBack, isRollbackHarmful } from './response.js'
+import { canRollBack, isRollbackHarmful, isRollbackInVain } from './response.js'
 import { namesText, switchStep, whoText } from './switch-step.js'
 import type { ChangeFacts, Circumstances, TroubleFacts, TroubleStep } from './types.js'
 
@@ -39,7 +39,10 @@ export function findSteps(
   const steps = found.filter((one) => typeof one !== 'string')
   const obstacles = [...new Set(found.filter((one) => typeof one === 'string'))]
   const isStuck = obstacles.length === 0 && !steps.some(({ isAlone }) => isAlone)
-  const canUndo = steps.some(({ kind }) => ['rollback', 'undo-rollback', 'end'].includes(kind))
+  // Deleting the first values of a service cures nothing.
+  const canUndo =
+    !facts.changes.every(onlyAdds) &&
+    steps.some(({ kind }) => ['rollback', 'undo-rollback', 'end'].includes(kind))
   return {
     steps: canUndo ? steps : [...steps, ...emergencySteps(facts, circumstances)],
     obstacles: isStuck ? ['No rollback or switch applies here.'] : obstacles,
@@ -55,7 +58,8 @@ function* stepsOfChange(
   const { changeId, paths, wayBack: rollback } = change
   const id = shortId(changeId)
   const proposal = { target: changeId, isAlone: false }
-  if (isRollbackHarmful(facts) && adoption?.isOverwritten !== true) {
+  const mayNeedUndo = isRollbackHarmful(facts) || isRollbackInVain(facts, circumstances.nowMs)
+  if (mayNeedUndo && adoption?.isOverwritten !== true) {
     const command = `${rolloutCommand('rollback', changeId)} --undo`
     const text = 'This proposes the values that the rollback took away, for the usual approvals.'
     yield mayPropose('config', paths, circumstances)
@@ -114,10 +118,12 @@ function grantStep(
   }
 }
 
-function cautionText({ change: { activation }, opened }: ChangeFacts): string {
-  if (activation?.written.every((one) => one.previousModRevision === 0) === true)
-    return ' These settings had no values before, so that deletes them.'
-  const hasSecret = opened.body.ops.some((op) => 'sealed' in op)
+const onlyAdds = ({ change }: ChangeFacts): boolean =>
+  change.activation?.written.every((one) => one.previousModRevision === 0) === true
+
+function cautionText(facts: ChangeFacts): string {
+  if (onlyAdds(facts)) return ' These settings had no values before, so that deletes them.'
+  const hasSecret = facts.opened.body.ops.some((op) => 'sealed' in op)
   return hasSecret ? ' Check first that the earlier secret still works.' : ''
 }
 

@@ -33,12 +33,13 @@ export class Notes {
     this.changes.push({ ...proposal, index, kind, isStaged, writes: new Map(writes) })
   }
 
-  /** A rollback also overwrites later choices, which an end spares. */
+  /** `paths` are those that were written. Under a later choice that a rollback spares, the change's value is over too. */
   undo(change: Noted, paths: readonly string[], isEnd: boolean): void {
     const choices = this.changes
       .slice(change.index)
       .filter(({ kind }) => kind === 'choice' && !isEnd)
     for (const { writes } of [change, ...choices]) for (const path of paths) writes.delete(path)
+    for (const { writes } of choices) for (const path of writes.keys()) change.writes.delete(path)
     if (paths.length > 0) this.undoneAt = this.changes.length
   }
 

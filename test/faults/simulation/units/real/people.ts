@@ -169,7 +169,7 @@ export class People implements Past {
     const applied = this.cluster.harness.askRollback('bob', change.changeId)
     const written = applied.events.flatMap((one) => (one.kind === 'activated' ? one.written : []))
     const paths = written.map((entry) => entry.path)
-    this.notes.undo(change, paths, false)
+    if (outcome(applied) === 'ROLLED_BACK') this.notes.undo(change, paths, false)
     return outcome(applied)
   }
 
