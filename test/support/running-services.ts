@@ -137,7 +137,7 @@ export class RunningServices {
       },
       ...(validate && { validate }),
     })
-    valueOf = (setting) => config.get(setting)
+    valueOf = (setting) => new Map(config.list()).get(setting)
     config.on('problem', () => undefined)
     this.#units.push(config)
   }

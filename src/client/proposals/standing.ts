@@ -136,7 +136,8 @@ function whyTermsDiffer(
   { lasts, forms }: StandingApproval,
   request: ProposalRequest & { readonly replaces?: string },
 ): string | undefined {
-  if (request.emergency === true) return 'covers these values without an emergency'
+  if (request.emergency === true)
+    return 'needs no emergency for these values, unless it is suspended or frozen'
   if (request.rollback !== undefined) return 'covers no rollback plan of your own'
   if (lasts !== undefined) {
     const isLonger =

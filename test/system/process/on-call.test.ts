@@ -142,7 +142,9 @@ await t.test('two people change a setting in an emergency, and it is ratified', 
 await t.test('two people let a deployment through that waits', async (t) => {
   const section = 'Deploy a hotfix'
   const image = `registry.example/shop:2@sha256:${'ab'.repeat(32)}`
-  const gate = () => typed('gate', image, '--for=prod/shop', '--as=alice', '--wait=0', '--yes')
+  const receipt = `--receipt=${t.testdir()}/receipt.json`
+  const gate = () =>
+    typed('gate', image, '--for=prod/shop', '--as=alice', '--wait=0', '--yes', receipt)
   t.match(await gate(), { code: 15 })
   const [, waiting] = /Waiting: (\w+)/.exec((await typed(...next(section))).stderr) ?? []
   await follow(section, String((await follow(section, waiting))['changeId']))
