@@ -182,7 +182,9 @@ Running it again is safe: it finds the same change. Exit codes:
    16  the approval was revoked
    19  a newer version replaced this one, or the release was rolled back
   130  interrupted; the change stays open
-For a hotfix, a person runs: countersign propose --like CHANGE --emergency --reason "..."
+For a hotfix, a person runs:
+  countersign propose --like CHANGE --emergency --reason "..."
+
 See docs/deployments.md and docs/releases.md.`
 
 async function requestOf(
