@@ -1,10 +1,11 @@
 /** Runs the decision, and fetches the answers to its questions. One inquiry serves one snapshot, and remembers them. */
 import { decide } from './decision/decide.js'
 import type { Delivered, Questions } from './decision/questions.js'
-import type { Decision, Fault, Selection, Situation } from './decision/types.js'
+import { afterRejection } from './decision/record.js'
+import type { Apply, Decision, Fault, Selection, Situation } from './decision/types.js'
 import { Values } from './decision/values.js'
 import type { Ledger } from './ledger.js'
-import { lookUpMsMax, searchMsMax } from './limits.js'
+import { lookUpMsMax, refusalsMax, searchMsMax, startLookUps } from './limits.js'
 import type { Snapshot } from './mirror.js'
 import { isOwnWrite, PastWrites } from './past-writes.js'
 import type { Program } from './program.js'
@@ -63,7 +64,29 @@ export class Inquiry {
     this.#program.forgetChecks?.()
   }
 
-  async decide(situation: Situation): Promise<Decision> {
+  /** A unit without values ends if it finds none. So it asks again before it takes a node's silence for an answer. */
+  async decide(situation: Situation, signal: AbortSignal): Promise<Decision> {
+    for (let left = startLookUps.attemptsMax; ; left--) {
+      const decision = await this.#decideOnce(situation)
+      const isUnknown = this.isIncomplete && decision.target === undefined
+      if (!isUnknown || situation.health !== 'idle' || left === 1) return decision
+      await this.#clock.pause(startLookUps.pauseMs, signal)
+      if (signal.aborted) return decision
+    }
+  }
+
+  async *alternativesTo(action: Apply, situation: Situation): AsyncIterable<Values> {
+    let { record } = situation
+    for (let rejected = action, left = refusalsMax; left > 0; left--) {
+      record = afterRejection(record, rejected, { why: '', isBlamed: true })
+      const { target } = await this.#decideOnce({ ...situation, record, hasGivenUp: true })
+      if (target === undefined || target.values.equals(action.target.values)) return
+      yield target.values
+      rejected = { ...action, target }
+    }
+  }
+
+  async #decideOnce(situation: Situation): Promise<Decision> {
     this.isIncomplete = false
     this.#lookUpMs = 0
     return this.#run(situation).catch((thrown: unknown) => {

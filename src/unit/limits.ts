@@ -28,6 +28,8 @@ export const usualReportEveryMs = 2_000
 export const announceMsMax = 250
 /** Time for one call that asks for an earlier value. */
 export const lookUpMsMax = 5_000
+/** How a unit that has nothing to start with repeats such calls. They outlast an election or a node's restart. */
+export const startLookUps = { attemptsMax: 6, pauseMs: 1_000 }
 /** The pauses after which refused values are tried again. `standIn` is the longest while a temporary value stands in. */
 export const retryMs = { min: 10_000, standIn: 30_000, max: 600_000 }
 /** The pauses between the listings of a unit that has started from stored values from which no watch can go on. */

@@ -12,8 +12,8 @@ export interface Step extends Pick<Apply, 'reason'> {
   readonly wasRejected: boolean
   /** True if they only stand in for newer ones that could not be applied. */
   readonly isMakeshift: boolean
-  /** Works out what the unit would choose if the program rejected them. */
-  readonly alternative: () => Promise<Values | undefined>
+  /** Works out what the unit would choose if the program rejected them, and what if it rejected that too. */
+  readonly alternatives: () => AsyncIterable<Values>
 }
 
 export interface Rejection {

@@ -193,7 +193,7 @@ export class Unit {
       const inquiry = this.#inquire(program, isFirst)
       if (inquiry.snapshot !== last?.snapshot) await this.#learnRejections(program)
       const situation = this.#situation(program)
-      const decision = await inquiry.decide(situation)
+      const decision = await inquiry.decide(situation, this.#stop.signal)
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
       this.#keep(withOver(this.#record, decision.over))
       const { action } = decision
@@ -203,7 +203,7 @@ export class Unit {
       }
       await this.#turns.begin(action, situation.health === 'healthy')
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
-      if ((await this.#apply(program, situation, decision, action)) === 'later') return
+      if ((await this.#apply(program, inquiry, situation, decision, action)) === 'later') return
     }
   }
 
@@ -270,6 +270,7 @@ export class Unit {
 
   async #apply(
     program: Program,
+    inquiry: Inquiry,
     situation: Situation,
     decision: Decision,
     action: Apply,
@@ -286,11 +287,7 @@ export class Unit {
         (one) => one.kind === 'refused' && covers(one, values),
       ),
       isMakeshift: harmIn(decision) !== undefined,
-      alternative: async () => {
-        const record = afterRejection(this.#record, action, { why: '', isBlamed: true })
-        const other = await this.#inquiry?.decide({ ...situation, record, hasGivenUp: true })
-        return values.equals(other?.target?.values) ? undefined : other?.target?.values
-      },
+      alternatives: () => inquiry.alternativesTo(action, { ...situation, record: this.#record }),
     })
     if (typeof outcome === 'object') {
       const { error, isBlamed } = outcome

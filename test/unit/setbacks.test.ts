@@ -3,12 +3,13 @@ import t from 'tap'
 import { unwrittenEnd } from '../../src/approval/index.js'
 import type { PastWrite } from '../../src/unit/decision/questions.js'
 import { refusalBy, Values, type Ledger, type VersionedValue } from '../../src/unit/index.js'
-import { lookUpMsMax, retryMs } from '../../src/unit/limits.js'
+import { lookUpMsMax, retryMs, startLookUps } from '../../src/unit/limits.js'
+import { withReplicas, type AskReplicas } from '../../src/unit/replicas.js'
 import type { UnitOptions } from '../../src/unit/unit.js'
 import { testUnit } from './test-unit.js'
 
-/** It starts with `old` at `/a` and `/b`, which revision 10 has written. */
-async function listingUnit(options: Partial<UnitOptions> = {}) {
+/** It has listed `old` at `/a` and `/b`, which revision 10 has written. Like an edge, its ledger lists no changes. */
+async function newUnit(options: Partial<UnitOptions> = {}, heldByReplicas: readonly number[] = []) {
   const writes: PastWrite[] = []
   const values = new Map<string, VersionedValue>()
   const answer = <T>(found: T): Promise<T> =>
@@ -23,18 +24,29 @@ async function listingUnit(options: Partial<UnitOptions> = {}) {
     writesOf: (changeId) => answer(writes.filter((one) => one.changeId === changeId)),
     recentPaths: () => answer([]),
   }
-  const shop = testUnit(undefined, { ledger, contact: undefined, ...options })
-  function write(revision: number, set: Readonly<Record<string, string>>, undoes?: number): void {
+  const askReplicas: AskReplicas = () =>
+    Promise.all(heldByReplicas.map((revision) => ledger.writesOf(String(revision))))
+  const shop = testUnit(undefined, {
+    ledger: withReplicas(ledger, askReplicas),
+    contact: undefined,
+    ...options,
+  })
+  function write(
+    revision: number,
+    set: Readonly<Record<string, string | null>>,
+    undoes?: number,
+  ): void {
     const group: PastWrite[] = []
     for (const [path, text] of Object.entries(set)) {
-      const value = { value: text, revision }
+      const value = text === null ? null : { value: text, revision }
       const terms =
         undoes === undefined
           ? ({ kind: 'change' } as const)
           : ({ kind: 'rollback', undoes } as const)
       const [changeId, base] = [String(revision), values.get(path)?.revision ?? 0]
       group.push({ ...terms, path, changeId, revision, deliveredAt: revision, value, group, base })
-      values.set(path, value)
+      if (value === null) values.delete(path)
+      else values.set(path, value)
     }
     writes.unshift(...group)
   }
@@ -44,12 +56,48 @@ async function listingUnit(options: Partial<UnitOptions> = {}) {
     await shop.clock.pass(0)
   }
   await list(10, { '/a': 'old', '/b': 'old' })
-  await shop.start(false)
   const endAt = (revision: number, endsAt: number): void => {
     for (const one of writes) if (one.revision === revision) Object.assign(one, { endsAt })
   }
   return { ...shop, write, list, endAt, both: () => ['/a', '/b'].map(shop.valueAt) }
 }
+
+async function listingUnit(options: Partial<UnitOptions> = {}) {
+  const shop = await newUnit(options)
+  await shop.start(false)
+  return shop
+}
+
+await t.test('a new replica starts although its first look-ups get no answer', async (t) => {
+  for (const [downMs, expected] of [
+    [2_500, 'old'],
+    [9_000, undefined],
+  ] as const) {
+    const shop = await newUnit()
+    await shop.list(20, { '/a': 'bad' })
+    shop.world.isDown = true
+    const first = shop.start(false).then(() => shop.valueAt('/a'))
+    await shop.clock.pass(downMs)
+    shop.world.isDown = false
+    await shop.clock.pass(startLookUps.pauseMs)
+    t.equal(await first, expected, `after ${downMs} ms without a node`)
+  }
+})
+
+await t.test('behind an edge, its replicas point a new one to a refused deletion', async (t) => {
+  for (const [held, expected] of [
+    [[20], ['new', 'old']],
+    [[], [undefined, undefined]],
+  ] as const) {
+    const shop = await newUnit({}, held)
+    shop.world.check = (values) =>
+      Promise.resolve(values.get('/b') ? null : refusalBy(new Error('no'), values, '/'))
+    shop.write(20, { '/b': null })
+    await shop.list(30, { '/a': 'new' })
+    await shop.start(false)
+    t.same(shop.both(), expected)
+  }
+})
 
 await t.test(
   'a rollback that cannot be written is tried again, and not reported before',

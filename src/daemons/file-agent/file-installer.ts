@@ -220,17 +220,21 @@ export class FileInstaller implements Installer, Program {
   }
 
   /** True if the reload fails again with these files, although the service loads older ones. */
-  async #rejects({ values, alternative }: Step): Promise<boolean> {
+  async #rejects({ values, alternatives }: Step): Promise<boolean> {
     const loads = async (some: Values): Promise<boolean> => {
       await this.#install({ values: some, fallback: some })
       return this.#unloaded === undefined
     }
-    const older = await alternative()
-    if (older === undefined) return false
-    await delay(secondReloadMs)
-    if (await loads(values)) return false
-    if (await loads(older)) return true
-    await loads(values)
+    let isConfirmed = false
+    for await (const older of alternatives()) {
+      if (!isConfirmed) {
+        await delay(secondReloadMs)
+        if (await loads(values)) return false
+        isConfirmed = true
+      }
+      if (await loads(older)) return true
+    }
+    if (isConfirmed) await loads(values)
     return false
   }
 

@@ -63,10 +63,11 @@ await start(t, 'node').printed('"msg":"serving"')
 await change('--set-file=/sys/policies/live=rule.yaml')
 
 for (const service of ['probed', 'unprobed']) {
-  await t.test(`a rollback to a value that it has never tried: ${service}`, how, async (t) => {
+  await t.test(`a rollback to values that it has never tried: ${service}`, how, async (t) => {
     const [set, unit] = [`--set=/live/${service}`, `${service}-1`]
     await change(`${set}/size=small ${set}/mode=fast`)
     await change(`${set}/size=typo`)
+    await change(`${set}/size=second-typo`)
     const fix = await change(`${set}/size=large`)
     writeFileSync(at(`${unit}.up`), '')
     agent(t, unit, '', service === 'probed' ? { health: ['true'] } : {})
