@@ -195,6 +195,25 @@ await t.test(
   },
 )
 
+await t.test('a change that waits becomes an emergency without its stages', async (t) => {
+  const words =
+    '--as=alice --yes --title=Retries --set=/prod/payments/attempts=5 --stage=10%:5m --stage=100%:10m'
+  const waiting = await stage.countersign('propose', ...words.split(' '))
+  if (!waiting.ok) throw new Error(JSON.stringify(waiting))
+  const bob = await arrive(t, 'bob')
+  await bob.goto(new URL(`#/propose?like=${String(waiting.result['changeId'])}`, bob.url()).href)
+  await bob.getByLabel('Title').fill('Retries, now')
+  await bob.getByLabel('Reason').fill('Payments time out.')
+  await bob.getByLabel('Emergency').check()
+  await bob.getByRole('button', { name: 'Preview' }).click()
+  await bob.getByRole('button', { name: 'Sign and propose' }).click()
+  await bob.getByRole('heading', { name: 'Retries, now', level: 1 }).waitFor()
+  const copy = bob.url().slice(-32)
+  await stage.countersign('approve', copy, '--as=carol', '--yes')
+  const { kind, state, rollout } = (await stage.client.getChange(copy)).value
+  t.strictSame([kind, state, rollout], ['emergency', 'ACTIVE', undefined])
+})
+
 await t.test(
   'a restricted value is read and changed by its reader, and by nobody else',
   async (t) => {

@@ -6,6 +6,7 @@ import {
   type Proposal,
   type ProposalRequest,
   verifiedDocuments,
+  withoutOrdinaryTerms,
 } from '../../client/in-browser.js'
 import { escapeLine, timelyResult } from '../../client/review/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
@@ -45,17 +46,21 @@ interface Circumstances {
   readonly logTimeMs: number
   /** The open change that the form revises, if any. */
   readonly revises: OpenedChange | undefined
+  /** The change with whose values the form began, if any. */
+  readonly copies?: OpenedChange | undefined
 }
 
 /** `fixed` holds the fields that the form cannot edit, such as the stages of a copied change. */
 export async function prepare(
   draft: Draft,
   fixed: ProposalRequest,
-  { signer, logTimeMs, revises }: Circumstances,
+  { signer, logTimeMs, revises, copies }: Circumstances,
 ): Promise<Prepared> {
   const replaced = revises && (await stillCurrent(revises))
   const { edits, isEmergency, isManual } = draft
-  const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = fixed
+  const isHurried = isEmergency && copies?.change.kind === 'config'
+  const kept = isHurried ? withoutOrdinaryTerms(copies.opened, fixed) : fixed
+  const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = kept
   const reason = draft.reason.trim()
   const ticket = draft.ticket.trim()
   const lasts = draft.lasts.trim()

@@ -34,6 +34,7 @@ export function ProposalForm({
   edits,
   isFixed = false,
   revises,
+  copies,
   outlook,
   children,
 }: {
@@ -43,6 +44,7 @@ export function ProposalForm({
   readonly isFixed?: boolean
   /** The open change that gets a next revision. Without it, a new change is proposed. */
   readonly revises?: OpenedChange | undefined
+  readonly copies?: OpenedChange | undefined
   readonly outlook?: ComponentChildren
   readonly children?: ComponentChildren
 }) {
@@ -92,7 +94,7 @@ export function ProposalForm({
     setPreviewed({
       draft: asked,
       signer,
-      outcome: await settle(() => prepare(asked, fixed, { signer, logTimeMs, revises })),
+      outcome: await settle(() => prepare(asked, fixed, { signer, logTimeMs, revises, copies })),
     })
     setAsking(false)
   }

@@ -94,7 +94,11 @@ function Started({ query, clusterId }: { readonly query: Query; readonly cluster
       </PageHeader>
       <Answered answer={start}>
         {({ fixed, edits }) => (
-          <ProposalForm key={revises?.opened.contentDigest} {...{ fixed, edits, revises }} />
+          <ProposalForm
+            key={revises?.opened.contentDigest}
+            copies={revises ? undefined : earlier}
+            {...{ fixed, edits, revises }}
+          />
         )}
       </Answered>
     </>
