@@ -92,7 +92,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option(
       '--cache <dir>',
-      'keep the last values here, to start while the cluster is down (default: in the folder of `join`)',
+      'keep the last values here, to start while the cluster is down (default: in the folder of `join`; none with --once)',
     )
     .option('--trial', 'also try proposed changes with an isolated copy of the program')
     .option(
@@ -165,7 +165,7 @@ export function define(command: Command, open: OpenSession): void {
           identity: file === '' ? undefined : await readIdentities(session, file),
           identityOption: identityOption(session),
           reading: {
-            ...(await readingOf(session, { ...usual, ...options, cache })),
+            ...(await readingOf(session, { ...usual, ...options }, cache)),
             startWithinMs,
           },
           note: (line) => {
@@ -293,8 +293,12 @@ function actionOf(text: string): RunOptions['onChange'] {
   throw usage(`--on-change takes restart or a signal such as SIGHUP, and not "${text}".`)
 }
 
-async function readingOf(session: Session, options: Options): Promise<RunOptions['reading']> {
-  const { service, cache } = options
+async function readingOf(
+  session: Session,
+  options: Options,
+  cache: string | undefined,
+): Promise<RunOptions['reading']> {
+  const { service } = options
   if (service !== undefined && !isId(service)) {
     throw usage(`"${service}" is not the name of a service.`, 'Use a to z, 0 to 9 and "-".')
   }
@@ -309,11 +313,13 @@ async function readingOf(session: Session, options: Options): Promise<RunOptions
   }
   const unit = options.unit ?? service ?? readAs?.person
   const { audience } = session.options
+  // A service soon corrects old values. A job, such as a migration, would do its whole work with them.
+  const mayBeStale = options.once !== true || options.cache !== undefined
   return {
     cluster,
     ...readerOf({ ...options, ...(unit !== undefined && { unit }) }),
     ...(service !== undefined && { service }),
-    ...(cacheDir !== undefined && { cacheDir }),
+    ...(cacheDir !== undefined && mayBeStale && { cacheDir }),
     ...(readAs && {
       report: {
         key: readAs.signer,
