@@ -4,6 +4,7 @@ import { splitAddress } from '../base/address.js'
 import type { ErrorCode } from '../base/error-table.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
+import { ignoring } from '../base/failures.js'
 import { pushAll } from '../base/lists.js'
 import {
   auditMethods,
@@ -257,10 +258,23 @@ export function openClient(options: ConnectOptions): OpenedClient {
       return { value, revision }
     },
 
+    async pendingEnds(endsUnder, readOptions = {}) {
+      const request = { local: readOptions.local ?? false, endsUnder }
+      // A node of release 0.3 lacks this call.
+      const answer = await read(changesMethods.listStanding, request, readOptions).catch(
+        ignoring('MALFORMED_REQUEST'),
+      )
+      return { value: answer?.ends ?? [], revision: answer?.revision ?? 0 }
+    },
+
     async listStanding(readOptions = {}) {
       const request = { local: readOptions.local ?? false }
       try {
-        const { revision, ...value } = await read(changesMethods.listStanding, request, readOptions)
+        const {
+          revision,
+          ends: _ends,
+          ...value
+        } = await read(changesMethods.listStanding, request, readOptions)
         value.approvals.forEach(checkDocument)
         return { value, revision }
       } catch (thrown) {

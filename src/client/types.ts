@@ -25,6 +25,7 @@ import type {
   ServiceDetail,
   ServiceList,
   ServiceQuery,
+  PendingEnd,
   StandingList,
   WaitingFor,
 } from '../queries/index.js'
@@ -334,6 +335,8 @@ export interface CountersignClient {
   ): Promise<Read<WaitingFor>>
   /** The standing approvals with their state, and the temporary changes. A node of 0.3 or earlier has none. */
   listStanding(options?: ReadOptions): Promise<Read<StandingList>>
+  /** Says which earlier writes will return under a path or prefix, on the word of one node. Nodes before 0.5 name none. */
+  pendingEnds(prefix: string, options?: ReadOptions): Promise<Read<readonly PendingEnd[]>>
 
   /** Each service in each environment, trouble first. A node of 0.3 or earlier rejects with MALFORMED_REQUEST. */
   listServices(options?: ReadOptions): Promise<Read<ServiceList>>

@@ -56,3 +56,4 @@ export type { TrialState, TrialSummary, TrialView } from './changes/trials-view.
 export type { TrialSubject } from './changes/trial-subject.js'
 export type * from './fleet/types.js'
 export type { FleetInput } from './fleet/view.js'
+export { afterEndText, type PendingEnd } from './standing/pending-ends.js'

@@ -101,6 +101,7 @@ import type {
 import type { BlameRecord } from '../incidents/index.js'
 import { rolloutWaits, steerableChanges, type RolloutWait } from './changes/waiting-rollouts.js'
 import { standingViews } from './standing/standing-view.js'
+import { pendingEnds, type PendingEnd } from './standing/pending-ends.js'
 import { temporaryIds, temporaryListed } from './standing/temporary-list.js'
 import { hasEnded } from '../state-machine/state/change-index.js'
 
@@ -177,6 +178,7 @@ export interface MachineReads {
   temporaryIds(nowMs: number): Steps<readonly Hex16[]>
   /** Returns undefined unless the change has yet to end, or values that its end had to keep are still there. */
   temporary(changeId: Hex16): TemporaryListed | undefined
+  pendingEnds(isWanted: (path: Path) => boolean): Steps<readonly PendingEnd[]>
   /** Newest first. */
   rollbacks(query: RollbackQuery): readonly RolledBack[]
   /** Lists the activations, stages and rollbacks of a period. */
@@ -281,6 +283,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     rolloutWaits: (changeId) => rolloutWaits(current(), changeId),
     standingApprovals: (nowMs) => standingViews(current, nowMs),
     temporaryIds: (nowMs) => temporaryIds(current, nowMs),
+    pendingEnds: (isWanted) => pendingEnds(current, isWanted),
     temporary: (changeId) => temporaryListed(current(), changeId),
     waiting: (query) => waitingChanges(current(), query),
     rollbacks: (query) => latestRollbacks(current(), query),

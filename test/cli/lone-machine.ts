@@ -113,6 +113,11 @@ export async function loneMachine(
         value: atOnce(listStanding(() => machine.reads, Date.now())),
         revision: revision(),
       }),
+    pendingEnds: (prefix) =>
+      Promise.resolve({
+        value: atOnce(machine.reads.pendingEnds((path) => path.startsWith(prefix))),
+        revision: revision(),
+      }),
     listServices: () => Promise.reject(new Error('A lone machine hears of no units.')),
     getService: () => Promise.reject(new Error('A lone machine hears of no units.')),
     listIncidents: (query) =>

@@ -40,3 +40,10 @@ export { contentOf, emptyRefusal, isEmptyByMistake, renderFiles } from './render
 export { openStampKey, stampKeyFileOf } from './stamp.js'
 export type { TrialPlan } from './read-trial.js'
 export { readsChange } from './check/reads-change.js'
+export {
+  findLaterFault,
+  lastingAmong,
+  laterAdvice,
+  readLaterValues,
+  type LaterValues,
+} from './check/later-values.js'

@@ -20,6 +20,7 @@ import {
   coveringPaths,
   openWithAwaited,
   plainText,
+  readLaterValues,
   readLatestValues,
   shortened,
 } from '../file-agent/index.js'
@@ -57,6 +58,7 @@ export async function tryChange(options: TryOptions, changeId: string): Promise<
   const { change, opened, earlier } = await openWithAwaited(client, { ...author, changeId })
   const { required: isRequired, results } = requireTrial(change, author.person)
   const active = await readLatestValues(client, program.reading, author.person)
+  const later = await readLaterValues(client, program.reading, active, opened.body)
   const sign = (result: TrialResult, interim = false): Promise<SignedTrial> =>
     signResult(options, { opened, basedOn }, result, interim)
 
@@ -78,7 +80,7 @@ export async function tryChange(options: TryOptions, changeId: string): Promise<
   const result = await tryRevision(
     { program, observe, signal, isRequired, progress },
     opened,
-    active,
+    { active, later },
     earlier,
   )
     .catch((thrown: unknown): TrialResult => {

@@ -1,32 +1,62 @@
-/** Tries all values that a revision can bring into effect: its own, its rollback plan's, or a standing approval's choices. */
-import { isAtOrBelow } from '../../approval/index.js'
+/** Tries all values that a revision can bring into effect: its own, also after pending ends, its rollback plan's, or its choices. */
+import { isAtOrBelow, type Op } from '../../approval/index.js'
 import { counted } from '../../base/wording.js'
 import type { OpenedRevision } from '../../client/index.js'
 import { choiceName, choicesToTry, triedChoicesMax, type TriedChoices } from '../../risk/index.js'
-import { written } from '../file-agent/index.js'
+import {
+  findLaterFault,
+  lastingAmong,
+  laterAdvice,
+  written,
+  type LaterValues,
+} from '../file-agent/index.js'
 import { Trial, type TrialOptions, type TrialResult, type Values } from './trial.js'
 import { cannotTell } from './verdict.js'
 
 export async function tryRevision(
   options: TrialOptions,
   revision: OpenedRevision,
-  active: Values,
+  { active, later }: { readonly active: Values; readonly later: readonly LaterValues[] },
   /** The open changes that it depends on, in the order in which they would take effect. */
   earlier: readonly OpenedRevision[] = [],
 ): Promise<TrialResult> {
   const { ops, rollback } = revision.body
-  const before = earlier.reduce((values, each) => written(values, each, each.body.ops), active)
+  const adding = (own: readonly Op[]) => (values: Values) =>
+    written(
+      earlier.reduce((now, each) => written(now, each, each.body.ops), values),
+      revision,
+      own,
+    )
   // The values before it are not approved yet, so they cannot serve as the comparison.
   const trial = new Trial(options, active)
+  async function tryWrites(
+    subject: string,
+    own: readonly Op[],
+    ends: readonly LaterValues[],
+  ): Promise<TrialResult> {
+    const now = await trial.with(subject, adding(own)(active))
+    if (now.outcome !== 'pass') return now
+    const fault = await findLaterFault({ active, later: ends }, adding(own), (when, values) =>
+      trial.with(`${subject} ${when}`, values),
+    )
+    if (fault === undefined) return now
+    const { result, isBlamed } = fault
+    if (isBlamed) return { ...withoutPlaces(result), remarks: [laterAdvice, ...result.remarks] }
+    return { ...now, findings: [{ level: 'warning', message: result.sentence }, ...now.findings] }
+  }
   const choices = choicesToTry(ops)
   if (choices !== undefined) {
     return tryChoices(options, choices, (choice) =>
-      trial.with(choiceName(choice), written(before, revision, choice)),
+      tryWrites(choiceName(choice), choice, lastingAmong(later)),
     )
   }
-  const after = written(before, revision, ops)
-  const own = await trial.with(earlier.length === 0 ? 'this' : 'this and what it depends on', after)
+  const own = await tryWrites(
+    earlier.length === 0 ? 'this' : 'this and what it depends on',
+    ops,
+    later,
+  )
   if (own.outcome !== 'pass' || rollback?.ops === undefined) return own
+  const after = adding(ops)(active)
   const back = await trial.with('its rollback plan', written(after, revision, rollback.ops))
   if (back.outcome !== 'pass') return withoutPlaces(back)
   return { ...own, remarks: [...own.remarks, back.sentence] }

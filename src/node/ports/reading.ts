@@ -78,6 +78,7 @@ export interface ConfigReads extends Pick<
   | 'serviceDetail'
   | 'temporaryIds'
   | 'temporary'
+  | 'pendingEnds'
   | 'rolloutWaits'
   | 'rollbacks'
   | 'timeline'

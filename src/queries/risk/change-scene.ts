@@ -27,12 +27,13 @@ import { decodeParts, type ReadContext } from '../../state-machine/apply-context
 import type { Command } from '../../state-machine/commands.js'
 import type { EntryContent } from '../../state-machine/events.js'
 import { isChoice } from '../../state-machine/standing/use.js'
-import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
+import { contentAfter, contentAt, type Parts } from '../../state-machine/state/config-tree.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterFor, filterForReadersOf, shownByOps } from '../access/state-filters.js'
 import { findStoppedReaders, type StoppedReaders } from '../access/stopped-readers.js'
 import { listServices } from '../services.js'
+import { pendingEnds, type PendingEnd } from '../standing/pending-ends.js'
 import { first } from './surroundings.js'
 import { choicesToTry, type TriedChoice, type TriedChoices } from '../../risk/index.js'
 import { checkFiles } from '../../state-machine/files/check-files.js'
@@ -53,7 +54,7 @@ export type Writes = ReadonlyMap<Path, EntryContent | undefined>
 
 export interface ChangeScene {
   readonly digest: Hex32
-  /** Changes whenever any value or document does. */
+  /** Changes whenever any value or document does, or an emergency is ratified. */
   readonly stateMark: string
   /** True for an emergency, a rollback, a choice, and a change that locks out a key or a person. */
   readonly isUrgent: boolean
@@ -78,7 +79,9 @@ export interface ChangeScene {
   filters(): { readonly shown: ReadFilter; readonly author: ReadFilter }
   /** Returns the existing paths under a prefix, or undefined if there are more than `most`. */
   pathsUnder(prefix: string, most: number): Steps<readonly Path[] | undefined>
-  contentAt(path: Path): EntryContent | undefined
+  /** Gives the present content unless a revision is named. */
+  contentAt(path: Path, revision?: number): EntryContent | undefined
+  pendingEnds(isWanted: (path: Path) => boolean): Steps<readonly PendingEnd[]>
 }
 
 const pathsPerStep = 256
@@ -96,7 +99,7 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
   const choices = choicesToTry(body.ops)
   return {
     digest,
-    stateMark: state.writeIndex.latestActivations(1)[0] ?? '',
+    stateMark: `${state.writeIndex.latestActivations(1)[0] ?? ''} ${state.changeIndex.underReview.size}`,
     isUrgent:
       isChoice(state, body) ||
       body.kind === 'emergency' ||
@@ -141,7 +144,11 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
       }
       return undefined
     },
-    contentAt: (path) => current().state.entries.get(path)?.content,
+    contentAt: (path, revision) =>
+      revision === undefined
+        ? current().state.entries.get(path)?.content
+        : contentAt(current().state, path, revision),
+    pendingEnds: (isWanted) => pendingEnds(current, isWanted),
   }
 }
 

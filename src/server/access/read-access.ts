@@ -313,6 +313,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       const row = isChangeVisible(changeId) ? reads.temporary(changeId) : undefined
       return row && filteredEnd(row, access)
     },
+    pendingEnds: (isWanted) => reads.pendingEnds((path) => isWanted(path) && access.sees(path)),
     serviceList: (input) => reads.serviceList({ ...input, access }),
     serviceDetail: (input, query) => reads.serviceDetail({ ...input, access }, query),
     rollbacks: (query) => reads.rollbacks({ ...query, access }),

@@ -1,5 +1,11 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
-import { commandBytesMaxFor, durationText, limits, type Ms } from '../../approval/index.js'
+import {
+  commandBytesMaxFor,
+  durationText,
+  isAtOrBelow,
+  limits,
+  type Ms,
+} from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
@@ -131,7 +137,10 @@ export function changesService(
       const { value, firstRevision: revision } = await readInTurns(
         reads,
         how,
-        (now: () => ConfigReads) => encodeStanding(now, context.wallMs()),
+        (now: () => ConfigReads) =>
+          request.endsUnder === undefined
+            ? encodeStanding(now, context.wallMs())
+            : encodeEnds(now(), fields.prefix(request.endsUnder)),
       )
       return joined([...value, methods.listStanding.response.encode({ ...noStanding, revision })])
     }),
@@ -163,7 +172,12 @@ export function changesService(
   }
 }
 
-const noStanding = { approvals: [], temporary: [], revision: 0 }
+const noStanding = { approvals: [], temporary: [], ends: [], revision: 0 }
+
+function* encodeEnds(reads: ConfigReads, prefix: string): Steps<readonly Uint8Array[]> {
+  const ends = yield* reads.pendingEnds((path) => isAtOrBelow(path, prefix))
+  return [changesMethods.listStanding.response.encode({ ...noStanding, ends })]
+}
 
 function* encodeStanding(now: () => ConfigReads, nowMs: Ms): Steps<readonly Uint8Array[]> {
   const { approvals, temporary } = yield* listStanding(now, nowMs)

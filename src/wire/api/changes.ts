@@ -3,6 +3,7 @@ import type { Refusal } from '../../base/errors.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type {
   DiffView,
+  PendingEnd,
   PreviewView,
   WaitingListed,
   WaitingRollout,
@@ -190,6 +191,12 @@ const temporaryChange = message(() => v1.TemporaryChange, {
   ...temporaryFields,
 }) satisfies Converts<TemporaryListed>
 
+const pendingEnd = message(() => v1.PendingEnd, {
+  changeId: text,
+  until: optional(uint64),
+  returns: list(message(() => v1.ReturningWrite, { path: text, revision: uint64 })),
+}) satisfies Converts<PendingEnd>
+
 export const changesMethods = {
   propose: submit('Propose'),
   proposeStream,
@@ -236,10 +243,11 @@ export const changesMethods = {
   ),
   listStanding: unary(
     'Changes/ListStanding',
-    request(() => v1.ListStandingRequest, { local: flag }),
+    request(() => v1.ListStandingRequest, { local: flag, endsUnder: optional(text) }),
     answer(() => v1.ListStandingResponse, {
       approvals: list(standingApproval),
       temporary: list(temporaryChange),
+      ends: list(pendingEnd),
       revision: uint64,
     }),
   ),

@@ -147,6 +147,30 @@ await t.test('a rollback plan with its own values has to pass too', async (t) =>
   t.match(await resultOf(bad), { outcome: 'fail', text: /^After its rollback plan: .*a=bad/ })
 })
 
+await t.test('a change has to pass after the ends that are pending', async (t) => {
+  const set = (edit: string, ...more: string[]) => propose('--set', `/prod/shop/${edit}`, ...more)
+  const checked = async (id: string) => {
+    await once()
+    return resultOf(id)
+  }
+  const carry = async (id: string): Promise<void> => {
+    await once()
+    await approve(id)
+  }
+  const [a, b] = await Promise.all(
+    ['a', 'b'].map(async (name) => (await cs('get', `/prod/shop/${name}`)).stdout.trim()),
+  )
+  await carry(await set('a=8', '--set', '/prod/shop/b=3'))
+  await carry(await set('b=7', '--for', '2h'))
+  const after = /fails after the temporary change \w{8} ends/
+  t.match(await checked(await set('a=2')), { outcome: 'fail', text: after })
+  t.match(await checked(await set('a=2', '--for', '3h')), { outcome: 'fail', text: after })
+  t.match(await checked(await set('a=2', '--for', '1h')), { outcome: 'pass', text: after })
+  t.has(await checked(await set('a=2', '--set', '/prod/shop/b=7')), { text: 'validate passed.' })
+  t.has(await checked(await set('a=4')), { text: 'validate passed.' })
+  await carry(await set(`a=${a}`, '--set', `/prod/shop/b=${b}`))
+})
+
 await t.test('each choice of a standing approval has to pass', async (t) => {
   const allowing = (...choice: JsonObject[]) =>
     propose('--set', `/sys/standing/shop=${JSON.stringify(approvalOf(Date.now(), choice))}`)

@@ -1,12 +1,14 @@
 /** What a trial concludes from its runs. A table stands in for the program: the value of MODE picks what it does. */
 import t from 'tap'
 import { holdSealed } from '../../../src/client/held-sealed.js'
+import type { OpenedRevision } from '../../../src/client/index.js'
 import { writeFinding } from '../../../src/client/review/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
 import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
 import type { Sandbox } from '../../../src/daemons/trial/sandbox/index.js'
 import { Steps } from '../../../src/daemons/trial/steps.js'
-import { Trial, type TrialResult } from '../../../src/daemons/trial/trial.js'
+import { Trial, type TrialOptions, type TrialResult } from '../../../src/daemons/trial/trial.js'
+import { tryRevision } from '../../../src/daemons/trial/try-revision.js'
 import type { Json } from '../../../src/signing/index.js'
 
 const program = programOfExec({
@@ -205,4 +207,33 @@ await t.test('only a few logs are read, and those of errors first', async (t) =>
   const { steps } = await new Steps(sandbox, options).run('start')
   const read = steps[0]?.output.trim().split('\n')
   t.same([read?.length, read?.[0]], [32, '/logs/error.log'])
+})
+
+await t.test('a change fails after a pending end only if it is to blame', async (t) => {
+  const counts = { hosts: 0, certificates: 0, files: 0, folders: 0 }
+  const options: TrialOptions = {
+    program,
+    isRequired: true,
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    observe: ({ tried: { variables } }) =>
+      Promise.resolve({
+        ...modes[Number(variables['SOFT']) > Number(variables['HARD']) ? 'exits' : 'other'](),
+        standIns: { unseen: [], assumed: [], counts },
+      }),
+  }
+  const ops = [{ action: 'put', path: '/shop/SOFT', value: 50 }]
+  const revision = { body: { ops }, values: new Map() } as unknown as OpenedRevision
+  const fails = /^shop does not start with this after it ends/
+  const warns = { outcome: 'pass', findings: [{ level: 'warning', message: fails }] }
+  for (const [what, HARD, isCertain, expected] of [
+    ['it fits', 60, true, { outcome: 'pass', findings: { length: 0 } }],
+    ['it needs the temporary value', 20, true, { outcome: 'fail', sentence: fails }],
+    ['it may never meet that end', 20, false, warns],
+    ['the end fails without it too', 5, true, warns],
+  ] as const) {
+    const later = [{ when: 'after it ends', isCertain, values: valuesOf({ SOFT: 10, HARD }) }]
+    const active = valuesOf({ SOFT: 10, HARD: 90 })
+    t.match(await tryRevision(options, revision, { active, later }), expected, what)
+  }
 })

@@ -144,6 +144,20 @@ await t.test('values are tried as the service reads them', async (t) => {
   t.match(await env.said({ set: { '/prod/shop/db_host': null } }), `${stops}Nothing would be set`)
 })
 
+await t.test('a change is also tried after the ends that are pending', async (t) => {
+  const { harness, carry, said, rated } = cluster(exec, {}, 16)
+  carry(put({ mode: 'a' }))
+  harness.tick()
+  harness.tick(600 * minute)
+  carry({ set: { '/prod/shop/db_host': null }, lasts: '30d' })
+  t.match(await rated(put({ 'db/host': 'b' })), [
+    { message: /^shop could not start with this after the temporary change \w{8} ends: / },
+  ])
+  t.match(await said(put({ mode: 'b' })), /^It must also work after .* of \/prod\/shop\/db_host\.$/)
+  t.equal(await said(put({ db_host: 'b' })), '', 'what it overwrites does not return')
+  t.equal(await said(put({ mode: 'b' }, '/prod/other/')), '')
+})
+
 await t.test('a fault that is there already neither blames nor shields a change', async (t) => {
   for (const count of [1, 20]) {
     const { carry, said } = cluster(exec)

@@ -54,7 +54,7 @@ await t.test("the state of a standing approval follows the node's clock", (t) =>
     suspended: { by: 'alice' },
   })
   const { response } = changesMethods.listStanding
-  const answer = { ...list(), revision: 1 }
+  const answer = { ...list(), ends: [], revision: 1 }
   t.same(response.decode(response.encode(answer)), answer)
   t.end()
 })
@@ -167,6 +167,7 @@ await t.test('an outsider is not told of a choice at a restricted path', (t) => 
   const approval = scene.last
   const seen = () => [
     atOnce(listStanding(() => publicReads(reads), harness.now)),
+    atOnce(publicReads(reads).pendingEnds(() => true)),
     publicReads(reads).change(approval),
   ]
   const before = seen()

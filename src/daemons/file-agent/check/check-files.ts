@@ -1,8 +1,8 @@
 /** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isAtOrBelow } from '../../../approval/index.js'
-import { badInput } from '../../../base/failures.js'
+import { isAtOrBelow, type Op } from '../../../approval/index.js'
+import { badInput, ignoring } from '../../../base/failures.js'
 import type { OpenedRevision } from '../../../client/index.js'
 import type { ReportedFinding } from '../../../client/review/index.js'
 import type { Json } from '../../../signing/index.js'
@@ -26,6 +26,7 @@ import {
   type TriedChoices,
 } from '../../../risk/index.js'
 import { counted } from '../../../base/wording.js'
+import { findLaterFault, lastingAmong, laterAdvice, type LaterValues } from './later-values.js'
 import { readsChange } from './reads-change.js'
 
 type Values = ReadonlyMap<string, Json>
@@ -36,6 +37,7 @@ interface CheckSubject {
   readonly earlier: readonly OpenedRevision[]
   /** The active values. */
   readonly values: Values
+  readonly later: readonly LaterValues[]
 }
 
 export interface CheckOutcome {
@@ -67,15 +69,15 @@ export async function checkFiles(
   subject: CheckSubject,
 ): Promise<CheckOutcome> {
   const { plan } = context
-  const { change, earlier, values } = subject
+  const { change, values } = subject
   const { ops, rollback } = change.body
-  const before = earlier.reduce((now, each) => written(now, each, each.body.ops), values)
   const choices = choicesToTry(ops)
-  if (choices !== undefined) return checkChoices(context, subject, choices, before)
-  const after = written(before, change, ops)
-  const outcome = await checkValues(context, subject, after, before)
+  if (choices !== undefined)
+    return checkChoices(context, { ...subject, later: lastingAmong(subject.later) }, choices)
+  const outcome = await checkWrites(context, subject, ops)
   if (!outcome.passed) return outcome
   if (rollback?.ops !== undefined) {
+    const after = written(withEarlier(subject, values), change, ops)
     const back = await checkValues(context, subject, written(after, change, rollback.ops), after)
     if (!back.passed) return aboutOtherValues('After its rollback plan', back)
     return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
@@ -84,12 +86,42 @@ export async function checkFiles(
   return { ...outcome, text: `${outcome.text} The files of ${plan.service} use none of its paths.` }
 }
 
+const withEarlier = ({ earlier }: CheckSubject, values: Values): Values =>
+  earlier.reduce((now, each) => written(now, each, each.body.ops), values)
+
+async function checkWrites(
+  context: CheckContext,
+  subject: CheckSubject,
+  ops: readonly Op[],
+): Promise<CheckOutcome> {
+  const { change, values: active, later } = subject
+  const write = (values: Values): Values => written(withEarlier(subject, values), change, ops)
+  const after = write(active)
+  const now = await checkValues(context, subject, after, withEarlier(subject, active))
+  if (!now.passed) return now
+  const fault = await findLaterFault({ active, later }, write, async (when, values) => {
+    const its = await checkValues(context, subject, values, after).catch(ignoring('INPUT_INVALID'))
+    const outcome = its === undefined ? 'inconclusive' : its.passed ? 'pass' : 'fail'
+    return { outcome, when, its } as const
+  })
+  if (fault === undefined) return now
+  const { when, its } = fault.result
+  if (fault.isBlamed && its !== undefined)
+    return aboutOtherValues(`It fails ${when}. ${laterAdvice} The result`, its)
+  const message = `${its === undefined ? 'The check cannot tell what happens' : 'The check fails'} ${when}.`
+  const { findings = [], findingsTotal = 0 } = now
+  return {
+    ...now,
+    findings: [{ level: 'warning', message }, ...findings],
+    findingsTotal: findingsTotal + 1,
+  }
+}
+
 /** A use waits for no check, so each choice must pass now. */
 async function checkChoices(
   context: CheckContext,
   subject: CheckSubject,
   { tried, untried }: TriedChoices,
-  before: Values,
 ): Promise<CheckOutcome> {
   const { plan } = context
   const verdict = (passed: boolean, text: string): CheckOutcome => ({
@@ -108,10 +140,9 @@ async function checkChoices(
   if (read.length === 0) return verdict(true, `The files of ${plan.service} use none of its paths.`)
   let warned: CheckOutcome | undefined
   for (const ops of read) {
-    const after = written(before, subject.change, ops)
     const outcome = aboutOtherValues(
       `With ${plainText(choiceName(ops))}`,
-      await checkValues(context, subject, after, before),
+      await checkWrites(context, subject, ops),
     )
     if (!outcome.passed) return outcome
     if (outcome.findingsTotal !== undefined) warned ??= outcome

@@ -17,6 +17,7 @@ import { linkFor, type CheckPlan } from '../read-plan.js'
 import { checkFiles, type CheckOutcome } from './check-files.js'
 import type { Confinement } from './confined-command.js'
 import { appendFindings } from './findings.js'
+import { readLaterValues } from './later-values.js'
 import { Launcher } from './launcher.js'
 import { openWithAwaited } from './open-change.js'
 import { shortened } from './output-text.js'
@@ -245,7 +246,8 @@ export class Runner {
     const { change: before, opened, earlier } = await openWithAwaited(client, asked)
     if (!replaces && !this.#isWaiting(before)) return
     const { basedOn, values } = this.#snapshotAfter(how.seenAt)
-    const subject = { values: await values, change: opened, earlier }
+    const later = await readLaterValues(client, readingOf(plan), await values, opened.body)
+    const subject = { values: await values, later, change: opened, earlier }
     const checked = await checkFiles(
       { plan, variables, keyText, launcher: this.#launcher, signal },
       subject,

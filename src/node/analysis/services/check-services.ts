@@ -32,6 +32,7 @@ import {
 import { checkSecret, checkUnplacedSecret, type Sealed } from './check-secrets.js'
 import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
+import { findLaterValues, type LaterValues } from './later-values.js'
 import { untrustedShare, weightMax } from './limits.js'
 import { StoredValues, type Contents } from './stored-values.js'
 import { prepareDryRuns, performDryRun, type DryRun } from './dry-run.js'
@@ -49,6 +50,7 @@ export interface CheckOptions {
 
 export interface Checked {
   readonly faults: readonly Fault[]
+  readonly warnings: readonly string[]
   /** True if the limits left something unchecked. */
   readonly isPartial: boolean
 }
@@ -63,10 +65,11 @@ interface View {
   readonly dryRuns: Map<string, readonly Cause[]>
 }
 
-/** The change, the change followed by its rollback plan, or one choice of a standing approval. */
+/** The change, the change followed by its rollback plan or by pending ends, or one choice of a standing approval. */
 interface Round {
   readonly writes: Writes
   readonly isInPlan: boolean
+  readonly later?: LaterValues
   readonly views: Map<string, View>
 }
 
@@ -103,16 +106,20 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
       (content) => content !== undefined && content.kind !== 'sealed',
     )
   const reached: (readonly [KnownReader, readonly FileInput[]])[] = []
+  const reads = new Set<string>()
   await turns.run(
     eachInSteps(readers, (reader) => {
       if (isRetired(reader, scene)) return
-      const inputs = inputsOf(reader, scene).filter(
-        (one) => !(isPlain && one.as === 'any') && isReached(one),
-      )
+      const all = inputsOf(reader, scene)
+      if (isTrusted && !isOfDocuments && all.some(isReached))
+        for (const { from } of all) reads.add(from)
+      const inputs = all.filter((one) => !(isPlain && one.as === 'any') && isReached(one))
       if (isOfDocuments || inputs.length > 0) reached.push([reader, inputs])
     }),
   )
-  if (reached.length === 0 && !isOfDocuments) return { faults, isPartial: false }
+  const ends = await turns.run(findLaterValues(scene, [...reads]))
+  const warnings = ends.map(({ warning }) => warning)
+  if (reached.length === 0 && !isOfDocuments) return { faults, warnings, isPartial: false }
 
   const filters = await turns.run(paced(() => scene.filters()))
   const stored = new StoredValues(scene, isTrusted ? 1 : untrustedShare)
@@ -132,7 +139,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
       }
     }
     const isCut = check.isSpent || scene.choices.untried.length > 0
-    return { faults, isPartial: isCut || stored.isPartial || check.isPartial }
+    return { faults, warnings, isPartial: isCut || stored.isPartial || check.isPartial }
   }
   const rounds: Round[] = [{ writes: scene.writes, isInPlan: false, views: new Map() }]
   if (scene.planned.size > 0 && !isOfDocuments) {
@@ -142,6 +149,8 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
       views: new Map(),
     })
   }
+  for (const later of ends)
+    rounds.push({ writes: scene.writes, isInPlan: false, later, views: new Map() })
   if (isOfDocuments && isTrusted)
     pushAll(faults, await turns.run(findStrandedSecrets(scene, stored, filters.shown)))
   for (const [reader, inputs] of reached) {
@@ -152,7 +161,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
       for (const round of rounds) pushAll(faults, await check.run(reader, input, round))
     }
   }
-  return { faults, isPartial: stored.isPartial || check.isPartial }
+  return { faults, warnings, isPartial: stored.isPartial || check.isPartial }
 }
 
 /** A service with a scope is tried as an environment until a unit says how it reads. */
@@ -207,14 +216,14 @@ class InputCheck {
       ...(await turns.run(this.#findSecretFaults(reader, input, view))),
       ...causes.map((cause): Fault => ({ ...cause, who, certainty })),
     ]
-    return faults.map((fault) => ({ ...fault, isInPlan: round.isInPlan }))
+    return faults.map((fault) => ({ ...fault, isInPlan: round.isInPlan, when: round.later?.when }))
   }
 
   /** Returns undefined if the change leaves this input as it is. */
   *#viewOf(
     { person }: KnownReader,
     from: string,
-    { writes, views, isInPlan }: Round,
+    { writes, views, isInPlan, later }: Round,
   ): Steps<View | undefined> {
     const { scene } = this.#options
     const hiddenBy = (rights: ReaderRights): readonly Restriction[] =>
@@ -243,12 +252,21 @@ class InputCheck {
       if (!isNew && sees(was, path)) before.set(path, content)
       if (sees(is, path)) after.set(path, content)
     })
-    yield* eachInSteps(writes, ([path, content]) => {
-      const isRead =
-        layouts.includes(path) ||
+    const isRead = (path: Path): boolean =>
+      (layouts.includes(path) ||
         listOfPart(path) === from ||
-        (from.endsWith('/') ? path.startsWith(from) : path === from)
-      if (!isRead || isSystemPath(path) || !sees(is, path)) return
+        (from.endsWith('/') ? path.startsWith(from) : path === from)) &&
+      !isSystemPath(path) &&
+      sees(is, path)
+    // An end comes with or without the change, which is therefore not to blame for it.
+    yield* eachInSteps(later?.ended ?? [], ([path, content]) => {
+      for (const contents of isRead(path) ? [before, after] : []) {
+        if (content === undefined) contents.delete(path)
+        else contents.set(path, content)
+      }
+    })
+    yield* eachInSteps(writes, ([path, content]) => {
+      if (!isRead(path)) return
       if (content === undefined) after.delete(path)
       // A plan that restores today's value is not to blame for it.
       else if (!isInPlan || JSON.stringify(content) !== JSON.stringify(before.get(path)))

@@ -20,6 +20,8 @@ export interface Fault extends Cause {
    */
   readonly certainty: 'certain' | 'likely' | 'if-environment' | 'if-running'
   readonly isInPlan?: boolean
+  /** Names the pending end after which it shows. */
+  readonly when?: string | undefined
   /** Names the choice of a standing approval that has this fault. */
   readonly choice?: string
   /** The service starts, but without what the change writes. */
@@ -63,10 +65,11 @@ export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
 }
 
 function findingOf(
-  { certainty, isInPlan, choice, isUnused, path, why, advice }: Fault,
+  { certainty, isInPlan, when, choice, isUnused, path, why, advice }: Fault,
   who: string,
 ): Finding {
-  const what = isInPlan === true ? "this change's rollback plan" : (choice ?? 'this')
+  const subject = isInPlan === true ? "this change's rollback plan" : (choice ?? 'this')
+  const what = when === undefined ? subject : `${subject} ${when}`
   const head = {
     certain: `${who} could not start with ${what}`,
     likely: `${who} might not start with ${what}`,

@@ -28,6 +28,7 @@ interface ServiceReviewOptions {
 
 interface Review {
   readonly findings: readonly Finding[]
+  readonly warnings?: readonly string[]
   /** Why some services were not checked. */
   readonly gap?: string
 }
@@ -82,7 +83,9 @@ export class ServiceReview implements ServiceReviewPort {
     const unproven = others.findings
       .filter(({ message }) => trusted.findings.every((one) => one.message !== message))
       .map((one): Finding => ({ ...one, severity: 'low' }))
-    return [...trusted.findings, ...unproven].map(startWarningOf).concat(trusted.gap ?? [])
+    return [...trusted.findings, ...unproven]
+      .map(startWarningOf)
+      .concat(trusted.warnings ?? [], trusted.gap ?? [])
   }
 
   /** Returns undefined also if there is no reader to care for. */
@@ -121,7 +124,8 @@ export class ServiceReview implements ServiceReviewPort {
     const runAside = isTrusted && !scene.isUrgent ? performDryRun : undefined
     this.#running[whose] += 1
     const review = checkServices({ scene, readers, isTrusted, turns, runAside })
-      .then(async ({ faults, isPartial }): Promise<Review> => ({
+      .then(async ({ faults, warnings, isPartial }): Promise<Review> => ({
+        warnings,
         findings: [
           ...findingsOf(faults),
           ...(isTrusted && scene.choices ? await turns.run(checkChoiceFiles(scene)) : []),

@@ -134,6 +134,7 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
     return services.map(({ name }) => atOnce(reads.serviceDetail(fleet, { name })))
   },
   temporaryIds: (reads, _, { machine }) => atOnce(reads.temporaryIds(machine.logTime)),
+  pendingEnds: (reads) => atOnce(reads.pendingEnds(() => true)),
   temporary: byChange((reads, id) => reads.temporary(id)),
   rollbacks: (reads) => reads.rollbacks(page),
   timeline: (reads) => atOnce(reads.timeline({ ...always, ...page })),
