@@ -108,7 +108,9 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { ...options, adoption: found.adoption }),
-    isBrief && retreats.has(word) ? [] : warningLines(change, style),
+    isBrief && retreats.has(word) && change.end?.state !== 'running'
+      ? []
+      : warningLines(change, style),
     ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
     // A standing approval is suspended, and never rolled back.

@@ -58,7 +58,7 @@ export async function tryChange(options: TryOptions, changeId: string): Promise<
   const { change, opened, earlier } = await openWithAwaited(client, { ...author, changeId })
   const { required: isRequired, results } = requireTrial(change, author.person)
   const active = await readLatestValues(client, program.reading, author.person)
-  const later = await readLaterValues(client, program.reading, active, opened.body)
+  const later = await readLaterValues(client, program.reading, active, { opened, earlier })
   const sign = (result: TrialResult, interim = false): Promise<SignedTrial> =>
     signResult(options, { opened, basedOn }, result, interim)
 

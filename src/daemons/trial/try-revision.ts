@@ -8,6 +8,7 @@ import {
   lastingAmong,
   laterAdvice,
   written,
+  writtenBy,
   type LaterValues,
 } from '../file-agent/index.js'
 import { Trial, type TrialOptions, type TrialResult, type Values } from './trial.js'
@@ -21,12 +22,7 @@ export async function tryRevision(
   earlier: readonly OpenedRevision[] = [],
 ): Promise<TrialResult> {
   const { ops, rollback } = revision.body
-  const adding = (own: readonly Op[]) => (values: Values) =>
-    written(
-      earlier.reduce((now, each) => written(now, each, each.body.ops), values),
-      revision,
-      own,
-    )
+  const before = writtenBy(earlier, active)
   // The values before it are not approved yet, so they cannot serve as the comparison.
   const trial = new Trial(options, active)
   async function tryWrites(
@@ -34,9 +30,10 @@ export async function tryRevision(
     own: readonly Op[],
     ends: readonly LaterValues[],
   ): Promise<TrialResult> {
-    const now = await trial.with(subject, adding(own)(active))
+    const write = (values: Values): Values => written(values, revision, own)
+    const now = await trial.with(subject, write(before))
     if (now.outcome !== 'pass') return now
-    const fault = await findLaterFault({ active, later: ends }, adding(own), (when, values) =>
+    const fault = await findLaterFault({ before, later: ends }, write, (when, values) =>
       trial.with(`${subject} ${when}`, values),
     )
     if (fault === undefined) return now
@@ -56,7 +53,7 @@ export async function tryRevision(
     later,
   )
   if (own.outcome !== 'pass' || rollback?.ops === undefined) return own
-  const after = adding(ops)(active)
+  const after = written(before, revision, ops)
   const back = await trial.with('its rollback plan', written(after, revision, rollback.ops))
   if (back.outcome !== 'pass') return withoutPlaces(back)
   return { ...own, remarks: [...own.remarks, back.sentence] }

@@ -13,6 +13,8 @@ import { stillRestsOn } from '../../state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../state-machine/rollback/grant.js'
 import { warnOfCopies } from './copy-warnings.js'
 import { warnOfSchemas } from './schema-warnings.js'
+import { isTemporary } from '../../state-machine/state/change-index.js'
+import { warnOfEarlyEnd } from '../standing/early-end-warning.js'
 import { warnOfStanding } from '../standing/standing-warnings.js'
 import { warnOfTemporary } from '../standing/temporary-warnings.js'
 import { firstFew } from '../../base/wording.js'
@@ -21,7 +23,10 @@ export function warnOfSideEffects(
   context: ReadContext,
   change: ChangeRow,
 ): { readonly warnings?: readonly string[] } {
-  if (!isOpen(change)) return {}
+  if (!isOpen(change)) {
+    const warnings = isTemporary(change) ? warnOfEarlyEnd(context.state, change) : []
+    return warnings.length === 0 ? {} : { warnings }
+  }
   const { state, reader } = context
   const { ops, target, stages } = reader.body(change)
   // Nothing is sealed yet for a service that the change adds, and its own sentences name its folders.

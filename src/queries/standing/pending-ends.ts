@@ -14,6 +14,7 @@ import {
 import { isTemporary, isUnderReview } from '../../state-machine/state/change-index.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import { findReturning } from '../../state-machine/temporary/returning.js'
 
 export interface PendingEnd {
   readonly changeId: Hex16
@@ -44,8 +45,8 @@ export function* pendingEnds(
   const { temporary, underReview } = current().state.changeIndex
   const paths = new Set<Path>()
   for (const changeId of [...temporary, ...underReview]) {
-    const own = yield* paced(() => current().state.changes.get(changeId)?.paths ?? [])
-    for (const path of own) if (isWanted(path)) paths.add(path)
+    const own = yield* paced(() => returningPaths(current(), changeId, isWanted))
+    for (const path of own) paths.add(path)
     yield own.length
   }
   const ends = new Map<Hex16, Ending & { readonly returns: PendingEnd['returns'][number][] }>()
@@ -64,6 +65,19 @@ export function* pendingEnds(
     ...withinLimit(sorted.filter(({ until }) => until !== undefined)),
     ...withinLimit(sorted.filter(({ until }) => until === undefined)),
   ]
+}
+
+/** An earlier value stays away if, for example, a newer schema refuses it. */
+function returningPaths(
+  context: ReadContext,
+  changeId: Hex16,
+  isWanted: (path: Path) => boolean,
+): readonly Path[] {
+  const change = context.state.changes.get(changeId)
+  const paths = change?.paths.filter(isWanted) ?? []
+  if (paths.length === 0 || !isTemporary(change)) return paths
+  const kept = new Set(findReturning(context, change).kept?.paths)
+  return paths.filter((path) => !kept.has(path))
 }
 
 interface Ending {

@@ -161,13 +161,26 @@ await t.test('a change has to pass after the ends that are pending', async (t) =
     ['a', 'b'].map(async (name) => (await cs('get', `/prod/shop/${name}`)).stdout.trim()),
   )
   await carry(await set('a=8', '--set', '/prod/shop/b=3'))
-  await carry(await set('b=7', '--for', '2h'))
+  const sale = await set('b=7', '--for', '2h')
   const after = /fails after the temporary change \w{8} ends/
+  t.match(await checked(await set('a=2', '--depends-on', sale)), { outcome: 'fail', text: after })
+  await carry(sale)
   t.match(await checked(await set('a=2')), { outcome: 'fail', text: after })
   t.match(await checked(await set('a=2', '--for', '3h')), { outcome: 'fail', text: after })
   t.match(await checked(await set('a=2', '--for', '1h')), { outcome: 'pass', text: after })
   t.has(await checked(await set('a=2', '--set', '/prod/shop/b=7')), { text: 'validate passed.' })
   t.has(await checked(await set('a=4')), { text: 'validate passed.' })
+  const brief = await set('a=2', '--for', '1h')
+  await carry(brief)
+  t.match(await checked(await propose('--extend', sale, '--for', '1m')), {
+    outcome: 'fail',
+    text: /its own end/,
+  })
+  t.match(await checked(await propose('--extend', sale, '--for', '90m')), { outcome: 'pass' })
+  t.match(
+    (await cs('withdraw', sale, '--as', 'bob')).stderr,
+    `without its values: ${brief.slice(0, 8)}`,
+  )
   await carry(await set(`a=${a}`, '--set', `/prod/shop/b=${b}`))
 })
 

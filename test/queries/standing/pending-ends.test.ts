@@ -24,6 +24,14 @@ const stories: readonly (readonly [string, (scene: RoutineScene) => unknown, end
     (s) => ['1h', '2h'].map((lasts) => s.set({ a: lasts }, { lasts })),
     1,
   ],
+  [
+    'a newer schema keeps it',
+    (s) => [
+      s.set({ a: 5 }, { lasts: '1h' }),
+      s.document('schemas', { paths: [s.at('a')], schema: { minimum: 3 } }, { kind: 'schema' }),
+    ],
+    0,
+  ],
   ['an extension', (s) => ['3h', '2h'].map((lasts) => s.set({ a: 2 }, { lasts })), 1],
   ['a part is overwritten', (s) => [s.set({ a: 2, b: 2 }, { lasts: '1h' }), s.set({ b: 3 })], 1],
   [

@@ -15,7 +15,7 @@ import { inFolder, variablesFor } from './folder.js'
 import { findWithheldFiles, isWithheld } from './foreign-files.js'
 import { noChange, type Launch, type Launcher } from './launcher.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
-import { written } from './open-change.js'
+import { written, writtenBy } from './open-change.js'
 import { cleanLines, plainText, shortened } from './output-text.js'
 import { readSarif } from './read-sarif.js'
 import { render, renderAfter, type Rendered } from './render.js'
@@ -69,7 +69,7 @@ export async function checkFiles(
   subject: CheckSubject,
 ): Promise<CheckOutcome> {
   const { plan } = context
-  const { change, values } = subject
+  const { change, earlier, values } = subject
   const { ops, rollback } = change.body
   const choices = choicesToTry(ops)
   if (choices !== undefined)
@@ -77,7 +77,7 @@ export async function checkFiles(
   const outcome = await checkWrites(context, subject, ops)
   if (!outcome.passed) return outcome
   if (rollback?.ops !== undefined) {
-    const after = written(withEarlier(subject, values), change, ops)
+    const after = written(writtenBy(earlier, values), change, ops)
     const back = await checkValues(context, subject, written(after, change, rollback.ops), after)
     if (!back.passed) return aboutOtherValues('After its rollback plan', back)
     return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
@@ -86,20 +86,18 @@ export async function checkFiles(
   return { ...outcome, text: `${outcome.text} The files of ${plan.service} use none of its paths.` }
 }
 
-const withEarlier = ({ earlier }: CheckSubject, values: Values): Values =>
-  earlier.reduce((now, each) => written(now, each, each.body.ops), values)
-
 async function checkWrites(
   context: CheckContext,
   subject: CheckSubject,
   ops: readonly Op[],
 ): Promise<CheckOutcome> {
-  const { change, values: active, later } = subject
-  const write = (values: Values): Values => written(withEarlier(subject, values), change, ops)
-  const after = write(active)
-  const now = await checkValues(context, subject, after, withEarlier(subject, active))
+  const { change, earlier, later } = subject
+  const before = writtenBy(earlier, subject.values)
+  const write = (values: Values): Values => written(values, change, ops)
+  const after = write(before)
+  const now = await checkValues(context, subject, after, before)
   if (!now.passed) return now
-  const fault = await findLaterFault({ active, later }, write, async (when, values) => {
+  const fault = await findLaterFault({ before, later }, write, async (when, values) => {
     const its = await checkValues(context, subject, values, after).catch(ignoring('INPUT_INVALID'))
     const outcome = its === undefined ? 'inconclusive' : its.passed ? 'pass' : 'fail'
     return { outcome, when, its } as const

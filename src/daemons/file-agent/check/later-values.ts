@@ -6,13 +6,13 @@ import {
   isLayoutPath,
   listOfPart,
   type CheckOutcome,
-  type ProposeBody,
 } from '../../../approval/index.js'
 import { mapInGroups } from '../../../base/map-in-groups.js'
-import { valueOf, type CountersignClient } from '../../../client/index.js'
-import { afterEndText } from '../../../queries/index.js'
+import { valueOf, type CountersignClient, type OpenedRevision } from '../../../client/index.js'
+import { afterEndText, type PendingEnd } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import { rememberedPrefix, type Reading } from '../layouts-above.js'
+import { written, writtenBy } from './open-change.js'
 
 type Values = ReadonlyMap<string, Json>
 
@@ -20,34 +20,88 @@ export interface LaterValues {
   readonly when: string
   /** False if the change may never meet them: it ends first, or people ratify an emergency. */
   readonly isCertain: boolean
-  /** They lack the change. */
+  /** They lack the change, and have what is left of those that it depends on. */
   readonly values: Values
+  /** Set if the change brings an end forward: what that leaves. */
+  readonly afterOwnEnd?: Values
+}
+
+interface End extends Omit<PendingEnd, 'returns'> {
+  /** Undefined deletes the path. */
+  readonly returning: readonly (readonly [string, Json | undefined])[]
 }
 
 export async function readLaterValues(
-  client: Pick<CountersignClient, 'pendingEnds' | 'history'>,
+  client: CountersignClient,
   reading: Reading,
   active: Values,
-  { lasts }: Pick<ProposeBody, 'lasts'>,
+  {
+    opened,
+    earlier,
+  }: { readonly opened: OpenedRevision; readonly earlier: readonly OpenedRevision[] },
 ): Promise<readonly LaterValues[]> {
-  const ownEnd = lasts === undefined ? Infinity : Date.now() + durationMs(lasts)
+  const nowMs = Date.now()
+  const endOf = ({ body: { lasts } }: OpenedRevision): number =>
+    lasts === undefined ? Infinity : nowMs + durationMs(lasts)
+  const planned = earlier
+    .filter((one) => endOf(one) < Infinity)
+    .map((one): End => ({ changeId: one.body.changeId, until: endOf(one), returning: [] }))
+  const timeOf = ({ until = Number.MAX_VALUE }: End): number => until
+  const ends = [...(await readEnds(client, reading, active)), ...planned].sort(
+    (a, b) => timeOf(a) - timeOf(b),
+  )
+  const after = (over: readonly End[]): Values => {
+    const values = new Map(active)
+    for (const [path, value] of over.flatMap(({ returning }) => returning)) {
+      if (value === undefined) values.delete(path)
+      else values.set(path, value)
+    }
+    return writtenBy(
+      earlier.filter(({ body }) => over.every(({ changeId }) => changeId !== body.changeId)),
+      values,
+    )
+  }
+  const certain = ends.filter(({ until = Infinity }) => until < endOf(opened))
+  const later = ends.map((end, at) => ({
+    when: afterEndText(end),
+    isCertain: at < certain.length,
+    values: after(ends.slice(0, at + 1)),
+  }))
+
+  // An extension repeats the present values, and replaces their end with its own.
+  const own = new Set(opened.body.ops.map(({ path }) => path))
+  const replaced = ends.find(({ returning }) => returning.some(([path]) => own.has(path)))
+  if (replaced?.until === undefined || certain.includes(replaced)) return later
+  const repeated = written(active, opened, opened.body.ops)
+  if (
+    !replaced.returning.every(([path]) => isDeepStrictEqual(repeated.get(path), active.get(path)))
+  )
+    return later
+  const [values, afterOwnEnd] = [after(certain), after([...certain, replaced])]
+  return [
+    ...later.slice(0, certain.length),
+    { when: 'after its own end', isCertain: true, values, afterOwnEnd },
+  ]
+}
+
+async function readEnds(
+  client: CountersignClient,
+  reading: Reading,
+  active: Values,
+): Promise<readonly End[]> {
   const isRead = ({ path }: { readonly path: string }): boolean =>
     isLayoutPath(path) || reading.reads.some((from) => isAtOrBelow(listOfPart(path) ?? path, from))
-  const later: LaterValues[] = []
-  for (const end of (await client.pendingEnds(rememberedPrefix(reading, active))).value) {
-    const returning = await mapInGroups(end.returns.filter(isRead), async ({ path, revision }) => {
+  const { value: pending } = await client.pendingEnds(rememberedPrefix(reading, active))
+  const ends: End[] = []
+  for (const { returns, ...end } of pending) {
+    const returning = await mapInGroups(returns.filter(isRead), async ({ path, revision }) => {
       if (revision === 0) return [path, undefined] as const
       const [write] = (await client.history(path, { before: revision + 1, limit: 1 })).value
       return [path, write && valueOf(write.content)] as const
     })
-    const values = new Map(later.at(-1)?.values ?? active)
-    for (const [path, value] of returning) {
-      if (value === undefined) values.delete(path)
-      else values.set(path, value)
-    }
-    later.push({ when: afterEndText(end), isCertain: (end.until ?? Infinity) < ownEnd, values })
+    ends.push({ ...end, returning })
   }
-  return later
+  return ends
 }
 
 /** A standing approval has many choices and lasts for months, so it is tried only with the values that stay. */
@@ -60,16 +114,16 @@ export interface LaterFault<Result> {
   readonly isBlamed: boolean
 }
 
-/** `write` adds the change to some values. It has passed with the active ones. */
+/** `write` adds the change to some values. It has passed with `before`. */
 export async function findLaterFault<Result extends { readonly outcome: CheckOutcome }>(
-  { active, later }: { readonly active: Values; readonly later: readonly LaterValues[] },
+  { before, later }: { readonly before: Values; readonly later: readonly LaterValues[] },
   write: (values: Values) => Values,
   attempt: (when: string, values: Values) => Promise<Result>,
 ): Promise<LaterFault<Result> | undefined> {
   let doubt: LaterFault<Result> | undefined
-  for (const [at, { when, isCertain, values }] of later.entries()) {
-    const changed = write(values)
-    if (isDeepStrictEqual(changed, write(later[at - 1]?.values ?? active))) continue
+  for (const [at, { when, isCertain, values, afterOwnEnd }] of later.entries()) {
+    const changed = afterOwnEnd ?? write(values)
+    if (isDeepStrictEqual(changed, write(later[at - 1]?.values ?? before))) continue
     const result = await attempt(when, changed)
     if (result.outcome === 'pass') continue
     if (result.outcome === 'fail' && isCertain && (await attempt(when, values)).outcome === 'pass')
@@ -79,4 +133,5 @@ export async function findLaterFault<Result extends { readonly outcome: CheckOut
   return doubt
 }
 
-export const laterAdvice = 'Set the values that it needs in this change too, or let it end sooner.'
+export const laterAdvice =
+  'Set the values that it needs in this change too, or change when it ends.'

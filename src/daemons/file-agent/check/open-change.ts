@@ -52,3 +52,6 @@ export function written(values: Values, opened: OpenedRevision, ops: ProposeBody
   }
   return result
 }
+
+export const writtenBy = (changes: readonly OpenedRevision[], values: Values): Values =>
+  changes.reduce((now, each) => written(now, each, each.body.ops), values)

@@ -246,7 +246,7 @@ export class Runner {
     const { change: before, opened, earlier } = await openWithAwaited(client, asked)
     if (!replaces && !this.#isWaiting(before)) return
     const { basedOn, values } = this.#snapshotAfter(how.seenAt)
-    const later = await readLaterValues(client, readingOf(plan), await values, opened.body)
+    const later = await readLaterValues(client, readingOf(plan), await values, { opened, earlier })
     const subject = { values: await values, later, change: opened, earlier }
     const checked = await checkFiles(
       { plan, variables, keyText, launcher: this.#launcher, signal },
