@@ -7,6 +7,7 @@ import type { CountersignError } from '../../base/errors.js'
 import {
   deploymentValue,
   readDeploymentValue,
+  readReference,
   releaseDigest,
   shortDigest,
   type Deployment,
@@ -89,7 +90,10 @@ export function define(command: Command, open: OpenSession): void {
       '--again <change>',
       'ask again after this change was rejected, withdrawn, revoked or superseded; several with commas',
     )
-    .option('--name <text>', 'name of the artifact (default: that of the image or file)')
+    .option(
+      '--name <text>',
+      'name of the artifact; a newer build with this name replaces one that waits (default: that of the image or file, but then a file replaces none)',
+    )
     .option('--repository <url>', 'where its source is (default: from the CI system)')
     .option(
       '--commit <hash>',
@@ -222,7 +226,8 @@ async function subjectOf(
     const artifact = await readArtifactOrPlan(session, given, options.plan)
     const warning = await mistakeIn(session.resolve(given), given)
     if (warning !== null) createLog(session.environment).note(escapeLine(warning))
-    return digestSubject(deploymentOf(artifact, options, run))
+    const hasVersions = options.name !== undefined || readReference(given).kind === 'digest'
+    return digestSubject(deploymentOf(artifact, options, run), hasVersions)
   }
   if (options.name !== undefined)
     throw usage('A release has no name.', 'Use --title instead of --name.')
@@ -242,7 +247,7 @@ async function secondOf(
   if (options.manifest)
     return subjectOf(session, await loadSecondManifest(session, file, options), options)
   const [deployment] = first.images
-  return deployment && digestSubject({ ...deployment, target })
+  return deployment && digestSubject({ ...deployment, target }, first.hasVersions)
 }
 
 function deploymentOf(

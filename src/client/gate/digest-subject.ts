@@ -13,7 +13,7 @@ import {
   type DeploymentKey,
 } from '../deployments/index.js'
 import type { CountersignClient } from '../index.js'
-import { revocationIn } from '../review/index.js'
+import { revocationIn, splitTag } from '../review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
 import type { Subject } from './subject.js'
 import { planTitle, titleFor } from './titles.js'
@@ -24,12 +24,13 @@ export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>)
   return { target, digest, path, check: (entry) => checkDeployment(entry, requested) }
 }
 
-export function digestSubject(deployment: Deployment): Subject {
+export function digestSubject(deployment: Deployment, hasVersions: boolean): Subject {
   const { plan } = deployment
   return {
     ...digestClaim(deployment),
     title: plan === undefined ? titleFor('Deploy', deployment) : planTitle(deployment.target, plan),
     name: deployment.artifact,
+    hasVersions,
     images: [deployment],
     status: (identity, expired) => readStatus(identity, deployment, expired),
     asksFor: (change, clusterId) => asksFor(change, clusterId, deployment),
@@ -58,8 +59,7 @@ async function newerVersion(
   return []
 }
 
-/** The name without its registry, tag and version: `till` for `registry.example/till:7` and for `till-1.4`. */
+/** The name without its registry and tag: `till` for `registry.example/till:7`. */
 function productOf(artifact: string): string {
-  const words = artifact.replace(/^.*\/|:[^/]*$/g, '').split(/[-_.+ ]/)
-  return words.filter((word, at) => at === 0 || !/\d/.test(word)).join('-')
+  return splitTag(artifact).name.replace(/^.*\//, '')
 }

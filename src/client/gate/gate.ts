@@ -114,7 +114,7 @@ export class Gate {
   constructor(
     context: GateContext,
     { second, ...request }: GateRequest,
-    versions = new Versions(context, second !== undefined),
+    versions = new Versions(context, second !== undefined, request.subject.hasVersions),
   ) {
     this.#context = context
     this.#request = request

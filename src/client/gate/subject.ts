@@ -11,6 +11,8 @@ export interface Subject extends Claim {
   readonly title: string
   /** With the path, it goes into the id of the change. It is the same in all runs of a job. */
   readonly name: string
+  /** False for a file that the caller has not named. Nothing says that it makes another file needless. */
+  readonly hasVersions: boolean
   /** The digests that it runs. */
   readonly images: readonly Deployment[]
   /** An approval up to the revision `expired` counts as absent. */

@@ -10,6 +10,7 @@ import {
   areDifferentBuilds,
   buildIn,
   groupLinked,
+  hasLowerVersion,
   replacedComment,
   versionKey,
   type Build,
@@ -43,8 +44,10 @@ export class Versions {
   readonly #context: VersionContext
   /** The command has `--then`. */
   readonly isLinking: boolean
+  readonly #hasVersions: boolean
 
-  constructor(context: VersionContext, isLinking: boolean) {
+  constructor(context: VersionContext, isLinking: boolean, hasVersions = true) {
+    this.#hasVersions = hasVersions
     this.#context = context
     this.isLinking = isLinking
   }
@@ -70,7 +73,7 @@ export class Versions {
   ): Promise<readonly Version[]> {
     const { client } = this.#context
     const key = versionKey(own)
-    if (key === undefined) return []
+    if (key === undefined || !this.#hasVersions) return []
     const query = {
       prefix: prefixOf(own),
       author: own.person,
@@ -150,7 +153,10 @@ export class Versions {
     const rivals = await this.rivalsOf(own, states)
     const before = goesBack ? openedIndex : own.askedIndex
     return this.replace(
-      rivals.filter(({ askedIndex }) => askedIndex < before),
+      rivals.filter(
+        ({ askedIndex, build }) =>
+          askedIndex < before && (goesBack || !hasLowerVersion(own.build, build)),
+      ),
       changeId,
     )
   }

@@ -12,7 +12,14 @@ import { signedRating } from './risk-texts.js'
 import { groupSameEdits } from './same-edits.js'
 import { shownReport } from './shown-report.js'
 import { findSourceFailure } from './source-texts.js'
-import { areDifferentBuilds, buildIn, deploymentIn, versionKey } from './versions.js'
+import {
+  areDifferentBuilds,
+  buildIn,
+  deploymentIn,
+  hasLowerVersion,
+  versionKey,
+  type Build,
+} from './versions.js'
 import { trialWarning } from './trial-texts.js'
 import { shownTrials } from './trials.js'
 
@@ -69,12 +76,16 @@ function whyFutile(
   const stranded = whyStranded(change)
   if (stranded !== undefined) return escapeLine(stranded)
   const digest = deploymentIn(body)
+  // Without a registry or a tag, the name may be that of a file, and two files called `up.sql` are both needed.
+  if (digest !== null && !/[/:]/.test(digest.artifact)) return undefined
+  const own = buildIn(digest)
+  const isNewer = (other: Build): boolean =>
+    areDifferentBuilds(own, other) && !hasLowerVersion(other, own)
   const newer = versions.findLast(
     (other) =>
       other.change.openedIndex > change.openedIndex &&
       other.opened.body.person === body.person &&
-      (digest === null ||
-        areDifferentBuilds(buildIn(digest), buildIn(deploymentIn(other.opened.body)))),
+      (digest === null || isNewer(buildIn(deploymentIn(other.opened.body)))),
   )
   return newer && `Change ${shortId(newer.change.changeId)} is a newer version of it.`
 }

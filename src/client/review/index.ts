@@ -9,6 +9,8 @@ export {
   replacedComment,
   replacementOf,
   strandedComment,
+  hasLowerVersion,
+  splitTag,
   versionKey,
   withdrawalComment,
   type Build,

@@ -3,7 +3,7 @@ import type { Hex16, ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { approvedBy, type Deployment } from '../deployments/index.js'
+import { approvedBy, readReference, type Deployment } from '../deployments/index.js'
 import { verifiedComment } from './objections.js'
 
 type Writes = Pick<ProposeBody, 'ops'>
@@ -48,12 +48,26 @@ export function areDifferentBuilds(one: Build, other: Build): boolean {
   return hasCommits ? one.commit !== other.commit : one.name !== other.name
 }
 
-/** Drops the version from an image's tag or a file's name: `shop:1.4-arm64` is `shop:1.5-arm64`, but not `shop:1.5-amd64`. */
+/** Any name that is not an image's with a tag stays whole, whatever digits it has. */
+export function splitTag(artifact: string): { readonly name: string; readonly tag: string } {
+  const match = readReference(artifact).kind === 'tag' ? /^(.*):([^/]*)$/.exec(artifact) : null
+  return { name: match?.[1] ?? artifact, tag: match?.[2] ?? '' }
+}
+
+/** A fix of 1.4 may be built after 1.5, and is still no newer version of it. */
+export function hasLowerVersion(one: Build, other: Build): boolean {
+  const [ours = [], theirs = []] = [one, other].map(({ name = '' }) =>
+    /^v?(\d+(?:\.\d+)+)(?:-|$)/.exec(splitTag(name).tag)?.[1]?.split('.').map(Number),
+  )
+  const differences = ours.map((number, at) => number - (theirs[at] ?? number))
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0
+}
+
+/** The variants of an image wait side by side: `shop:1.4-arm64` is `shop:1.5-arm64`, but not `shop:1.5-amd64`. */
 function productOf(artifact: string): string {
-  const [name = ''] = /^.*(?=:[^/]*$)|^.*\/.*|^[^-_.+ ]*/.exec(artifact) ?? []
-  const words = artifact
-    .slice(name.length)
-    .split(/[-_.+: ]/)
+  const { name, tag } = splitTag(artifact)
+  const words = tag
+    .split(/[-_.]/)
     .filter((word) => !/^(?:(?:v|rc|alpha|beta)?\d*|g?[0-9a-f]{6,})$/i.test(word))
   return [name, ...words.map((word) => word.replace(/\d+/g, ''))].join(' ')
 }

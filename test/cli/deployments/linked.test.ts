@@ -158,6 +158,39 @@ await inNewCluster(
   },
 )
 
+const threeFiles = {
+  'with numbers': ['V7__users.sql', 'V8__users.sql', 'V9__users.sql'],
+  'with one name': ['up.sql', 'up.sql', 'up.sql'],
+}
+for (const [what, files] of Object.entries(threeFiles)) {
+  await inNewCluster(`files ${what} wait side by side, and are all reviewed`, async (t) => {
+    for (const [at, file] of files.entries()) {
+      await writeFile(inFolder(file), `step ${at}`)
+      const where = at === 0 ? '--for staging/shop' : targets
+      t.match(await gate(`${file} ${where} --commit 111111${at}`), { exit: 15 })
+    }
+    await review()
+    await stand()
+    t.equal(states(), 'ACTIVE ACTIVE ACTIVE ACTIVE ACTIVE')
+  })
+}
+
+await inNewCluster('a file replaces one to which the caller gave the same name', async (t) => {
+  for (const [at, name] of ['shop', 'shop', 'step-1', 'step-2'].entries()) {
+    await writeFile(inFolder(`build-${at}.tar`), `build ${at}`)
+    await gate(`build-${at}.tar --for prod/shop --name ${name} --commit 111111${at}`)
+  }
+  t.equal(states(), 'WITHDRAWN OPEN OPEN OPEN')
+})
+
+await inNewCluster('neither another image nor a lower version replaces one', async (t) => {
+  for (const name of ['shard-1', 'shard-2'])
+    await gate(`${imageOf(name).replace('registry.example/', '')} --for prod/shop`)
+  for (const name of ['shop:1.9.0', 'shop:1.10.0', 'shop:1.9.1']) await prod(name)
+  await review()
+  t.equal(states(), 'ACTIVE ACTIVE WITHDRAWN ACTIVE ACTIVE')
+})
+
 await inNewCluster(
   'an approved digest goes on, but its job fails if a newer one has overtaken it',
   async (t) => {
