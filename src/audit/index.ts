@@ -147,3 +147,4 @@ export {
 } from './leaf.js'
 export { hashOfLeaf } from './frozen/activation-leaf.js'
 export { policyOfNodes } from './frozen/nodes-policy.js'
+export { isGoverning } from './receipt/lineage.js'

@@ -167,6 +167,7 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
     olderReader: optional(flag),
     readers: optional(list(readerFinding)),
     trialPrograms: optional(list(trialProgram)),
+    olderReaders: optional(list(readerFinding)),
   }),
   vitals: under('report', vitalsReport),
   /** Another process dials from `address` and claims to be the receiver's node. */

@@ -1,4 +1,5 @@
 /** The part of the cluster's verdict that is about its readers (docs/monitoring.md#readers-that-cannot-follow). */
+import { hasFeature } from '../../approval/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { findShortage } from './disk-verdict.js'
 import { escapeLine } from './escape.js'
@@ -103,12 +104,16 @@ function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
 const restrictedCure =
   'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/following.md#skipped-changes).'
 
+const olderCure =
+  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/large-changes.md#if-an-older-reader-has-stopped).'
+
 function explain(
   { kind, revision = 0, level, disk }: ReaderFinding,
   featureLevel: number,
 ): readonly [what: string, detail: string] {
   const knows = `It knows feature levels up to ${level ?? 0}, and the cluster is at ${featureLevel}.`
   const isTooOld = level !== undefined && level < featureLevel
+  const cure = hasFeature(featureLevel, 'temporaryChanges') ? ` ${olderCure}` : ''
   switch (kind) {
     case 'refusing':
       return [
@@ -158,13 +163,13 @@ function explain(
     case 'older':
       return [
         'runs an older version',
-        `${knows} Upgrade it ${isTooOld ? 'soon: a change that uses a newer feature can stop it, and keep it from starting' : 'before you raise the level beyond that'}.`,
+        `${knows} Upgrade it ${isTooOld ? 'soon: a change that uses a newer feature can stop it, and keep it from starting' : 'before you raise the level beyond that'}.${cure}`,
       ]
     default:
       return isTooOld
         ? [
             `runs an older version, and cannot follow beyond index ${revision}`,
-            `${knows} Upgrade it.`,
+            `${knows} Upgrade it.${cure}`,
           ]
         : [
             `cannot follow beyond index ${revision}`,

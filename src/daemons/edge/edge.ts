@@ -103,6 +103,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     follower.readers = () => [
       ...findOwnTroubles(status(), unreadable.problem !== null, disk.usage),
       ...sightings.current(),
+      ...sightings.older(),
     ]
     const api: Api | null =
       grpc &&

@@ -13,7 +13,9 @@ export function auditService(
   context: ReaderContext,
   node: ReaderPort,
 ): UntypedServiceImplementation {
-  const getReceipt = unary(context, auditMethods.getReceipt, async (request, { peer }) => {
+  const getReceipt = unary(context, auditMethods.getReceipt, async (request, caller) => {
+    const { peer } = caller
+    noteIfOlder(context, caller, () => callerOf(context, peer))
     const level = fields.receiptLevel(request.level)
     const how = { level, consistency: fields.consistency(request) }
     const { changeId, lineage = false, moreChangeIds = [] } = request
@@ -35,10 +37,7 @@ export function auditService(
     return { receipt, moreReceipts: await receiptFiles(context, node, more, receipt.length) }
   })
   return {
-    getReceipt(...[call, callback]: Parameters<typeof getReceipt>) {
-      noteIfOlder(context, call)
-      getReceipt(call, callback)
-    },
+    getReceipt,
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async (request, { peer }) => {
       const { known, size, olderReader, readers } = request
       if (readers) context.sightings?.passedOn(callerOf(context, peer), readers)

@@ -34,7 +34,14 @@ import {
   readPaced,
   listStanding,
 } from '../reading/index.js'
-import { warnedChange, warnedPreview, withServiceWarnings, type Fleet } from '../reports/index.js'
+import {
+  firstRefusal,
+  warnedChange,
+  warnedPreview,
+  withChecks,
+  withServiceWarnings,
+  type Fleet,
+} from '../reports/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,
@@ -58,8 +65,9 @@ export function changesService(
   reader: ReaderIdentity,
 ): UntypedServiceImplementation {
   const methods = changesMethods
-  const { firstValues } = context.units
-  const checkedNode = (): typeof node => firstValues?.before(node) ?? node
+  const { olderReaders, firstValues } = context.units
+  const checks = [olderReaders, firstValues].filter((check) => check !== undefined)
+  const checkedNode = (): typeof node => withChecks(node, checks)
   const submitting = (name: keyof typeof typesOf): ReturnType<typeof unary> =>
     unary(
       context,
@@ -163,8 +171,7 @@ export function changesService(
       const warned = isReviewed ? await withServiceWarnings(context.units, value, command) : value
       const diff = await turns.run(encodeDiff(value))
       const tier = readReport(risk)?.tier ?? 'low'
-      const refusal =
-        isAccepted && firstValues && (await turns.run(firstValues.refusalOf(command, tier)))
+      const refusal = isAccepted && (await turns.run(firstRefusal(checks, command, tier)))
       const result = refusal ? ({ kind: 'refused', refusal } as const) : warned.result
       const preview = { ...explainedPreview({ ...warned, result }, context.wallMs()), diff: [] }
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])

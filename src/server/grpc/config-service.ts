@@ -10,7 +10,7 @@ import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
 import { listPage } from './list-page.js'
 import { receiptSet } from './more-receipts.js'
-import { observeWatch } from './observe-readers.js'
+import { callerOf, noteIfOlder, observeWatch } from './observe-readers.js'
 import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
 
@@ -48,6 +48,11 @@ export function configService(
         bytesMax: context.pageBytesMax,
       }
       const level = fields.watchReceipts(request.receipts)
+      if (level !== null)
+        noteIfOlder(context, caller, () => ({
+          ...callerOf(context, caller.peer),
+          prefix: query.prefix,
+        }))
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readInTurns(node, how, listPage(node.versions, query))
       const { entries, next, changeIds } = value

@@ -116,6 +116,7 @@ export function unary<Request, Response>(
     // grpc-js reports every finished call as cancelled, even after a successful response.
     const caller: Caller = {
       peer,
+      userAgent: () => call.metadata.get('user-agent')[0],
       isOver: () => call.cancelled,
       whenOver: (then) => (call.cancelled ? then() : void call.once('cancelled', then)),
       disconnect: () => context.cut?.(peer),

@@ -6,6 +6,7 @@ import type { CountersignError } from '../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { readVerifiedLevel, type ReaderFinding } from '../../wire/index.js'
 import type { ReaderIdentity } from '../access/index.js'
+import type { Caller } from '../reading/index.js'
 import { addressOf, type ServiceContext } from './handlers.js'
 import { isRestricted } from './prove-batch.js'
 import type { StreamRequest, WatchObserver } from './watches.js'
@@ -28,21 +29,28 @@ export function callerOf({ reader }: ReaderContext, peer: string): Who {
   return { host: addressOf(peer), ...(person !== null && { person, isFault: true }) }
 }
 
-/** Call it for each call that wants receipts. Returns the level of an older reader, and notes it while the call lasts. */
-export function noteIfOlder(context: ReaderContext, call: Call, who: Who = {}): number | undefined {
+/** Call it for each call that wants receipts. Returns the level of an older reader. */
+export function noteIfOlder(
+  context: ReaderContext,
+  caller: Pick<Caller, 'peer' | 'userAgent'>,
+  who: () => Who,
+): number | undefined {
   const { onOlderReader, sightings } = context
-  const named = readVerifiedLevel(call.metadata.get('user-agent')[0])
+  const named = readVerifiedLevel(caller.userAgent?.())
   // Version 0.2 names no level, but nor does a program with a gRPC client of its own.
   if (named >= readersLevel || (named === 0 && onOlderReader === undefined)) return undefined
   const level = named === 0 ? unnamedLevel : named
-  const peer = call.getPeer()
-  const finding = { ...callerOf(context, peer), ...who, kind: 'older', level, isFault: false }
-  const note = (): void => {
-    if (!hasFeature(named, 'largeChanges')) onOlderReader?.(peer)
-    sightings?.note(finding)
-  }
-  note()
-  const timer = setInterval(note, repeatMs).unref()
+  if (!hasFeature(named, 'largeChanges')) onOlderReader?.(caller.peer)
+  sightings?.note({ ...who(), kind: 'older', level, isFault: false })
+  return level
+}
+
+/** A watch can be quiet for hours, so an older reader is noted again for as long as it lasts. */
+function noteWhileOlder(context: ReaderContext, call: Call, who: Who): number | undefined {
+  const caller = { peer: call.getPeer(), userAgent: () => call.metadata.get('user-agent')[0] }
+  const level = noteIfOlder(context, caller, () => who)
+  if (level === undefined) return undefined
+  const timer = setInterval(() => noteIfOlder(context, caller, () => who), repeatMs).unref()
   // grpc-js reports every finished call as cancelled.
   call.once('cancelled', () => clearInterval(timer))
   return level
@@ -57,11 +65,9 @@ export function observeWatch(
   const { sightings } = context
   const { prefix, consumer, reader, afterRevision, everyStage, recheck = false } = request
   const peer = call.getPeer()
-  const who = {
-    ...callerOf(context, peer),
-    ...definedFields({ name: consumer, isEdge: everyStage }),
-  }
-  const level = noteIfOlder(context, call, who)
+  const what = definedFields({ name: consumer, isEdge: everyStage })
+  const who = { ...callerOf(context, peer), ...what }
+  const level = noteWhileOlder(context, call, { ...who, prefix })
   const attempt = sightings?.attempt(
     who,
     JSON.stringify([peer, prefix, consumer, reader?.unit, afterRevision]),

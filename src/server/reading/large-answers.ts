@@ -10,6 +10,7 @@ export interface Caller {
   isOver(): boolean
   whenOver(callback: () => void): void
   disconnect(): void
+  userAgent?(): unknown
 }
 
 export interface SlotLimits {

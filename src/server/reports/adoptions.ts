@@ -21,6 +21,7 @@ import type { ReaderFinding } from '../../wire/index.js'
 import type { TrialDispatcher } from '../trials/index.js'
 import { explainDoubts } from './doubt-texts.js'
 import type { FirstValuesCheck } from './first-values.js'
+import type { OlderReadersCheck } from './older-readers.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
 import { adoptionsMax } from './limits.js'
 import { explainSuspects } from './suspects.js'
@@ -38,6 +39,7 @@ export interface Fleet extends UnitsPort {
   readonly trials?: TrialDispatcher | undefined
   readonly turnTimes?: TurnTimes
   readonly firstValues?: FirstValuesCheck
+  readonly olderReaders?: OlderReadersCheck | undefined
   readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]

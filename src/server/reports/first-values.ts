@@ -14,20 +14,19 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
 import { isWaiting, Reach } from '../../incidents/index.js'
-import type { NodePort, UnitsPort } from '../../node/ports/index.js'
+import type { UnitsPort } from '../../node/ports/index.js'
 import type { ChangeView, MachineReads } from '../../queries/index.js'
 import { payloadWord, type Envelope } from '../../signing/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { decodeProposal } from './decode-proposal.js'
+import type { SubmitCheck } from './submit-checks.js'
 
 export type FirstValuesReads = Pick<MachineReads, 'firstValues' | 'isInEmptyScope' | 'preview'>
-type Submitter = Pick<NodePort, 'submit'>
 
 const firstNewPath = '"base":[{"modRevision":0,"path":"'
 
-export class FirstValuesCheck {
+export class FirstValuesCheck implements SubmitCheck {
   readonly #fleet: Pick<UnitsPort, 'units'>
   readonly #reads: FirstValuesReads
 
@@ -36,26 +35,9 @@ export class FirstValuesCheck {
     this.#reads = reads
   }
 
-  /** Puts the check in front of the node, for one call or stream. Its messages keep their order. */
-  before(node: Submitter): Submitter {
-    let checking: Promise<unknown> | undefined
-    return {
-      submit: async (command) => {
-        if (checking === undefined && !this.#mayApply(command)) return node.submit(command)
-        const check = (): Promise<Refusal | null> => turns.run(this.refusalOf(command, 'low'))
-        const checked = checking?.then(check, check) ?? check()
-        checking = checked
-        const found = await checked
-        if (checking === checked) checking = undefined
-        if (found === null) return node.submit(command)
-        return { kind: 'refused', refusal: found, index: 0, repeated: false }
-      },
-    }
-  }
-
   /** Returns null for all that the state machine refuses, so only somebody who may propose learns about the units. */
   *refusalOf(command: Command, tier: Tier): Steps<Refusal | null> {
-    if (command.kind !== 'submit' || !this.#mayApply(command)) return null
+    if (command.kind !== 'submit' || !this.mayApply(command)) return null
     const { result, rules } = yield* paced(() => this.#reads.preview(command))
     const stages = result.kind === 'accepted' ? requiredPlan(rules, tier) : undefined
     const body = stages && decodeProposal(command.envelope)
@@ -78,7 +60,7 @@ export class FirstValuesCheck {
     envelope: Envelope,
     { rules, tier }: Pick<ChangeView, 'rules' | 'tier'>,
   ): Steps<readonly string[]> {
-    if (!this.#mayApply({ kind: 'submit', envelope, detached: [] })) return []
+    if (!this.mayApply({ kind: 'submit', envelope, detached: [] })) return []
     const body = requiredPlan(rules, tier === 'none' ? 'low' : tier) && decodeProposal(envelope)
     const first = body && (yield* paced(() => this.#reads.firstValues(body)))
     if (!first || !(yield* this.#isRead(body, first.folder))) return []
@@ -88,7 +70,7 @@ export class FirstValuesCheck {
   }
 
   /** Every proposal passes here, so it is not decoded. Its canonical bytes list the written paths first, under `base`. */
-  #mayApply(command: Command): boolean {
+  mayApply(command: Command): boolean {
     if (command.kind !== 'submit' || payloadWord(command.envelope.type) !== 'propose') return false
     const bytes = toBuffer(command.envelope.body)
     const from = bytes.indexOf(firstNewPath) + firstNewPath.length

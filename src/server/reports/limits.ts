@@ -36,5 +36,9 @@ export const sightingMs = 20_000
 export const sightingSourcesMax = 100
 /** One source cannot fill the verdict. */
 export const sightingsPerSourceMax = 20
+/** The prefixes of older readers that a server passes on. The replicas of a service count once. */
+export const olderReadersMax = 1000
+/** All callers without a key are one source. */
+export const olderReadersPerSourceMax = 250
 /** Enough for every watch of a server to fail at once. */
 export const attemptsKeptMax = 20_000

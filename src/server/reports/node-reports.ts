@@ -15,6 +15,7 @@ import { IncidentSurvey, type SurveyReads } from './incident-survey.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
 import { Listening, reportTickMs } from './listening.js'
+import { OlderReadersCheck, type OlderReadersReads } from './older-readers.js'
 import { ReaderSurvey } from './reader-survey.js'
 import { ReportRelay } from './relay.js'
 import type { Sightings } from './sightings.js'
@@ -26,7 +27,9 @@ export interface NodeReportsOptions extends Pick<
   'deliveries' | 'doubts' | 'review' | 'signalProblems' | 'trials'
 > {
   readonly present: PresentState
-  readonly reads: SurveyReads & FirstValuesReads & DeliveryReads
+  readonly reads: SurveyReads & FirstValuesReads & DeliveryReads & OlderReadersReads
+  /** Readers of version 0.3 refuse the genesis of a newer cluster, so there a caller can only pretend to be one. */
+  readonly mayHaveOlderReaders?: boolean
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
@@ -48,6 +51,7 @@ interface Outgoing {
   bytes: number
   olderReader?: true
   readers?: readonly ReaderFinding[]
+  olderReaders?: readonly ReaderFinding[]
   trialPrograms?: readonly TrialProgram[]
 }
 
@@ -59,6 +63,7 @@ export class NodeReports implements Fleet {
   readonly trials: Fleet['trials']
   readonly incidents: IncidentSurvey
   readonly firstValues: FirstValuesCheck
+  readonly olderReaders: OlderReadersCheck | undefined
   readonly intake: ReportIntake
   readonly sightings: Sightings
   readonly turnTimes = new TurnTimes()
@@ -87,6 +92,12 @@ export class NodeReports implements Fleet {
     this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
     this.incidents = new IncidentSurvey(this, options.reads)
     this.firstValues = new FirstValuesCheck(this, options.reads)
+    if (options.mayHaveOlderReaders === true)
+      this.olderReaders = new OlderReadersCheck(
+        () => this.#survey.olderReaders,
+        options.reads,
+        () => clock.wallMs(),
+      )
     this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({
@@ -186,9 +197,12 @@ export class NodeReports implements Fleet {
     // A node that cannot read its state keeps the last lists.
     await turns.run(this.incidents.update(this.#listening.now())).catch(() => undefined)
     await turns.run(this.#survey.update()).catch(() => undefined)
-    const { own } = this.#survey
-    if (own.length === 0) return
-    for (const peer of this.#options.peers.ids()) this.#to(peer).readers = own
+    const { own, ownOlder } = this.#survey
+    if (own.length + ownOlder.length === 0) return
+    for (const peer of this.#options.peers.ids()) {
+      this.#to(peer).readers = own
+      this.#to(peer).olderReaders = ownOlder
+    }
     this.#flushSoon()
   }
 
@@ -243,10 +257,11 @@ export class NodeReports implements Fleet {
     }
     const news = {
       missed: [...outgoing.missed],
-      ...definedFields(outgoing, ['olderReader', 'readers', 'trialPrograms']),
+      ...definedFields(outgoing, ['olderReader', 'olderReaders', 'readers', 'trialPrograms']),
     }
     if (this.#options.peers.send(peer, { envelopes, ...news })) {
       delete outgoing.olderReader
+      delete outgoing.olderReaders
       delete outgoing.readers
       delete outgoing.trialPrograms
       outgoing.reports.splice(0, envelopes.length)
@@ -258,7 +273,8 @@ export class NodeReports implements Fleet {
 
   /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
   #received(from: string, passed: PassedReports): void {
-    if (passed.readers) this.#survey.heard(from, passed.readers)
+    if (passed.readers ?? passed.olderReaders)
+      this.#survey.heard(from, passed.readers ?? [], passed.olderReaders)
     if (passed.trialPrograms) this.trials?.hear(passed.trialPrograms)
     if (passed.olderReader) this.#olderReaderSeenMs.set(from, this.#options.clock.wallMs())
     if (this.#incomingBytes > waitingReportBytesMax) return

@@ -7,7 +7,8 @@ import { selectFindings } from '../../client/review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
-import { Sightings } from './sightings.js'
+import { olderReadersMax } from './limits.js'
+import { isOlder, Sightings } from './sightings.js'
 import { StoppedUnits } from './stopped-units.js'
 
 /** Comparing every unit with the latest changes is the costly part. */
@@ -28,6 +29,9 @@ export class ReaderSurvey {
   /** What this node has seen in calls. Every node has the reports of units, so those need not be passed on. */
   own: readonly ReaderFinding[] = []
   all: readonly ReaderFinding[] = []
+  /** The older readers with their prefixes. The verdict has no paths, and only a few readers. */
+  ownOlder: readonly ReaderFinding[] = []
+  olderReaders: readonly ReaderFinding[] = []
   readonly #fleet: Fleet
   readonly #present: PresentState
   readonly #nowMs: () => number
@@ -35,7 +39,11 @@ export class ReaderSurvey {
   readonly #units = new StoppedUnits()
   readonly #ofPeers = new Map<
     string,
-    { readonly list: readonly ReaderFinding[]; readonly atMs: number }
+    {
+      readonly list: readonly ReaderFinding[]
+      readonly older: readonly ReaderFinding[]
+      readonly atMs: number
+    }
   >()
   #trackedAtMs = Number.NEGATIVE_INFINITY
   #olderEdgeAtMs = Number.NEGATIVE_INFINITY
@@ -64,8 +72,17 @@ export class ReaderSurvey {
     return older && this.#nowMs() - older.atMs < olderReaderMs ? older.reader : undefined
   }
 
-  heard(peer: string, list: readonly ReaderFinding[]): void {
-    this.#ofPeers.set(peer, { list: list.slice(0, peerListMax), atMs: this.#nowMs() })
+  /** A node of version 0.4 sends only `list`. */
+  heard(
+    peer: string,
+    list: readonly ReaderFinding[],
+    older: readonly ReaderFinding[] = list,
+  ): void {
+    this.#ofPeers.set(peer, {
+      list: list.slice(0, peerListMax),
+      older: older.slice(0, olderReadersMax).filter(isOlder),
+      atMs: this.#nowMs(),
+    })
   }
 
   *update(): Steps<void> {
@@ -74,12 +91,15 @@ export class ReaderSurvey {
     for (const [peer, { atMs }] of this.#ofPeers)
       if (nowMs - atMs > peerListMs) this.#ofPeers.delete(peer)
     this.own = this.sightings.current()
+    this.ownOlder = this.sightings.older()
+    this.olderReaders = [
+      ...this.ownOlder,
+      ...[...this.#ofPeers.values()].flatMap(({ older }) => older),
+    ]
     const ofPeers = [...this.#ofPeers.values()].flatMap(({ list }) => list)
     this.all = selectFindings([...ofPeers, ...this.own, ...ofUnits])
     if (this.all.some(isOlderEdge)) this.#olderEdgeAtMs = nowMs
-    const reader = this.all.find(
-      ({ level }) => level !== undefined && !hasFeature(level, 'standingApprovals'),
-    )
+    const reader = this.all.find(isOlder)
     if (reader !== undefined) this.#older = { reader, atMs: nowMs }
   }
 

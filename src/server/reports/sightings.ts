@@ -1,10 +1,17 @@
 /** What a node or an edge has recently seen of readers that cannot follow, or are old. Any caller can add to it. */
 import { isIP } from 'node:net'
-import { isId } from '../../approval/index.js'
+import { isId, isPath, readersLevel } from '../../approval/index.js'
 import { selectFindings } from '../../client/review/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
-import { attemptsKeptMax, sightingMs, sightingSourcesMax, sightingsPerSourceMax } from './limits.js'
+import {
+  attemptsKeptMax,
+  olderReadersMax,
+  olderReadersPerSourceMax,
+  sightingMs,
+  sightingSourcesMax,
+  sightingsPerSourceMax,
+} from './limits.js'
 
 type Caller = Pick<ReaderFinding, 'person' | 'host'>
 
@@ -31,10 +38,14 @@ const kindsAtEdges: readonly string[] = [
 /** An edge repeats what it sees every five seconds. */
 const passedOnMs = 12_000
 
+export const isOlder = ({ level = readersLevel }: ReaderFinding): boolean => level < readersLevel
+
 export class Sightings {
   readonly #nowMs: () => number
   readonly #anonymous: Room = { bySource: new Map(), attempts: new Map() }
   readonly #identified: Room = { bySource: new Map(), attempts: new Map() }
+  /** By the person on whose word they rest. Callers without a key share the empty name. */
+  readonly #older: Room['bySource'] = new Map()
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs
@@ -46,8 +57,13 @@ export class Sightings {
 
   /** Takes an edge's word for itself and its readers. That word is worth no more than the edge's own identity. */
   passedOn(edge: Caller, findings: readonly ReaderFinding[]): void {
-    for (const one of findings.slice(0, sightingsPerSourceMax)) {
-      const { kind, person, name, host = '', disk } = one
+    const taken = [
+      ...findings.filter(({ kind }) => kind !== 'older').slice(0, sightingsPerSourceMax),
+      ...findings.filter(({ kind }) => kind === 'older').slice(0, olderReadersPerSourceMax),
+    ]
+    for (const one of taken) {
+      const { kind, person, name, host = '', disk, prefix = '/' } = one
+      if (prefix !== '/' && !isPath(prefix.replace(/\/$/, ''))) continue
       if (host === '' && kindsOfEdges.includes(kind)) {
         const isFault = edge.person !== undefined
         this.#keep(
@@ -85,21 +101,39 @@ export class Sightings {
 
   /** Returns as many as a verdict shows, and forgets those that have not been seen again. */
   current(): readonly ReaderFinding[] {
-    const nowMs = this.#nowMs()
-    const found: ReaderFinding[] = []
-    for (const { bySource } of [this.#identified, this.#anonymous]) {
-      for (const [source, sightings] of bySource) {
-        for (const [key, { finding, untilMs }] of sightings) {
-          if (nowMs < untilMs) found.push(finding)
-          else sightings.delete(key)
-        }
-        if (sightings.size === 0) bySource.delete(source)
-      }
-    }
-    return selectFindings(found)
+    const rooms = [this.#identified, this.#anonymous]
+    return selectFindings(rooms.flatMap(({ bySource }) => this.#sweep(bySource)))
   }
 
-  #keep(from: Caller, finding: ReaderFinding, forMs: number): void {
+  /** Returns each older reader with each prefix that it reads. */
+  older(): readonly ReaderFinding[] {
+    return this.#sweep(this.#older).slice(-olderReadersMax)
+  }
+
+  #sweep(bySource: Room['bySource']): readonly ReaderFinding[] {
+    const nowMs = this.#nowMs()
+    const found: ReaderFinding[] = []
+    for (const [source, sightings] of bySource) {
+      for (const [key, { finding, untilMs }] of sightings) {
+        if (nowMs < untilMs) found.push(finding)
+        else sightings.delete(key)
+      }
+      if (sightings.size === 0) bySource.delete(source)
+    }
+    return found
+  }
+
+  #keepOlder({ person: source = '' }: Caller, finding: ReaderFinding, forMs: number): void {
+    const sightings = this.#older.get(source) ?? new Map<string, Sighting>()
+    const key = JSON.stringify([finding.person, finding.prefix, finding.isEdge])
+    putLast(sightings, key, { finding, untilMs: this.#nowMs() + forMs }, olderReadersPerSourceMax)
+    putLast(this.#older, source, sightings, olderReadersMax)
+  }
+
+  #keep(from: Caller, seen: ReaderFinding, forMs: number): void {
+    if (seen.kind === 'older' && isOlder(seen)) this.#keepOlder(from, seen, forMs)
+    // Everybody may see the verdict, so it names no path.
+    const { prefix: _prefix, ...finding } = seen
     const { bySource } = this.#roomOf(from)
     const { kind, person, host, name, isEdge, isFault } = finding
     // Old readers that follow may be many, and must not push out those that have stopped, or old edges.

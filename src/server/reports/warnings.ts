@@ -29,6 +29,7 @@ import type { Envelope } from '../../signing/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { Fleet } from './adoptions.js'
 import { decodeProposal } from './decode-proposal.js'
+import { warnOfLevel } from './level-warnings.js'
 import { warnOfPart } from './part-warnings.js'
 import { arrivalAt } from './arrival.js'
 
@@ -45,6 +46,8 @@ export function* warnedChange(
   // The page uses a standing approval without a preview, so the approval keeps its warning.
   const ahead = change.standingApproval === undefined ? open : revisions.at(-1)
   const part = open && partOf(change.changeId) && decodeProposal(open.envelope)
+  const systemOps =
+    open && change.kind !== 'config' ? (decodeProposal(open.envelope)?.ops ?? []) : []
   const warnings = [
     ...(change.warnings ?? []),
     ...(part ? yield* warnOfPart(now, port, part) : []),
@@ -52,11 +55,10 @@ export function* warnedChange(
     ...(open && port.firstValues
       ? yield* port.firstValues.warningsAbout(open.envelope, change)
       : []),
-    ...(ahead ? warnOfOlderReaders(now(), port, ahead.envelope, rules) : []),
+    ...(ahead ? yield* warnOfOlderReaders(now, port, ahead.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
-    ...(open && change.kind !== 'config'
-      ? warnOfOwnVeto(now(), decodeProposal(open.envelope)?.ops ?? [], rules)
-      : []),
+    ...(yield* warnOfLevel(now, systemOps)),
+    ...warnOfOwnVeto(now(), systemOps, rules),
   ]
   const tried = open && port.trials ? yield* port.trials.withRunners(change) : change
   const { document } = change.standingApproval ?? {}
@@ -77,7 +79,8 @@ export function* warnedPreview(
   const warnings = [
     ...(preview.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
-    ...warnOfOlderReaders(now(), port, envelope, rules),
+    ...(yield* warnOfOlderReaders(now, port, envelope, rules)),
+    ...(yield* warnOfLevel(now, ops)),
     ...warnOfOwnVeto(now(), ops, rules),
     ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
   ]
@@ -109,20 +112,21 @@ function warnOfRollout({ explanation }: PreviewView): readonly string[] {
   })
 }
 
-function warnOfOlderReaders(
-  reads: ConfigReads,
+function* warnOfOlderReaders(
+  now: () => ConfigReads,
   port: Fleet,
   envelope: Envelope,
   rules: readonly EffectiveRule[],
-): readonly string[] {
+): Steps<readonly string[]> {
   const nodes = port.olderReadersAt()
-  const reader = port.readerBeforeStanding()
-  const body = nodes.length === 0 && reader === undefined ? null : decodeProposal(envelope)
+  const recent = port.readerBeforeStanding()
+  const body = nodes.length === 0 && recent === undefined ? null : decodeProposal(envelope)
   if (body === null) return []
+  const reader = (port.olderReaders && (yield* port.olderReaders.endangeredBy(body))) ?? recent
   const warning = reader && warnOfRoutineChange(body, readerName(reader))
   if (warning !== undefined) return [warning]
   if (nodes.length === 0) return []
-  const why = whyOlderReadersStop(body, envelope.body.length, rules, reads.status())
+  const why = whyOlderReadersStop(body, envelope.body.length, rules, now().status())
   return why === null ? [] : [`${olderReadersText(nodes)} ${why}`]
 }
 

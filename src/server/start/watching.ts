@@ -1,3 +1,4 @@
+import { readersLevel } from '../../approval/index.js'
 import { durationMs } from '../../approval/index.js'
 import { caches } from '../../base/caches.js'
 import { turns } from '../../base/turns.js'
@@ -105,7 +106,7 @@ function findSignalProblems(
 }
 
 async function startUnits(
-  { config }: NodeParts,
+  { config, genesis }: NodeParts,
   { node, machine }: Engine,
   detected: Pick<Fleet, 'signalProblems' | 'doubts'>,
   stopOrder: StopOrder,
@@ -117,6 +118,7 @@ async function startUnits(
     reads: machine.reads,
     clock: node.clock,
     peers: node.peerReports,
+    mayHaveOlderReaders: genesis.featureLevel < readersLevel,
     review: node.serviceReview,
     trials: new TrialDispatcher({
       node,

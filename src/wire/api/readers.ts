@@ -15,4 +15,5 @@ export const readerFinding = message(() => countersign.v1.ReaderFinding, {
   revision: optional(uint64),
   level: optional(number),
   disk: optional(diskUsage),
+  prefix: optional(text),
 }) satisfies Converts<ReaderFinding>

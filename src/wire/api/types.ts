@@ -269,4 +269,5 @@ export interface ReaderFinding {
   readonly revision?: number
   readonly level?: number
   readonly disk?: DiskUsage
+  readonly prefix?: string
 }

@@ -4,6 +4,7 @@ import { waitingLabel } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit } from '../../../src/incidents/index.js'
 import { FirstValuesCheck } from '../../../src/server/reports/first-values.js'
+import { withChecks } from '../../../src/server/reports/submit-checks.js'
 import type { Command } from '../../../src/state-machine/index.js'
 import { listed, unit } from '../../incidents/units/fleet.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
@@ -19,10 +20,13 @@ function nodeWith(units: readonly KnownUnit[], rules = withRollouts()) {
   harness.carry(joiningShop(harness), approvers)
   const check = new FirstValuesCheck({ units: () => listed(units) }, harness.machine.reads)
   const submitted: Command[] = []
-  const node = check.before({
-    submit: (command) =>
-      Promise.resolve({ kind: 'accepted', index: submitted.push(command), repeated: false }),
-  })
+  const node = withChecks(
+    {
+      submit: (command) =>
+        Promise.resolve({ kind: 'accepted', index: submitted.push(command), repeated: false }),
+    },
+    [check],
+  )
   const send = (command: Command = harness.proposeCommand(first)) => node.submit(command)
   return { harness, check, submitted, send }
 }

@@ -199,6 +199,22 @@ await t.test(
   },
 )
 
+await t.test('all older readers are kept with their prefixes, until they are gone', async (t) => {
+  const { survey, after } = setup()
+  const older = { kind: 'older', level: 15, host: '127.0.0.1' }
+  const services = Array.from({ length: 50 }, (_, at) => ({
+    ...older,
+    person: `shop-${at}`,
+    prefix: `/prod/shop-${at}/`,
+  }))
+  survey.sightings.passedOn({ person: 'west' }, services)
+  for (let at = 0; at < 2000; at++) survey.sightings.note({ ...older, prefix: `/prod/${at}/` })
+  t.notMatch(JSON.stringify(after(1)), '/prod/', 'the verdict names no path')
+  t.equal(survey.olderReaders.filter(({ through }) => through === 'west').length, 50)
+  after(sightingMs)
+  t.same(survey.olderReaders, [])
+})
+
 await t.test(
   'an older reader of another node is remembered for the reviews of ten minutes',
   async (t) => {
