@@ -38,7 +38,7 @@ interface NewFeature {
   readonly paths: readonly Path[]
   /** Anybody can claim to be old. That must not be enough to disarm a kill switch, or to hold up everyday work. */
   readonly needsKey: boolean
-  /** Whoever reads this path has stopped already, so refusing would not help them. */
+  /** A reader of this path has stopped already, so refusing would not help it. */
   readonly stoppedAt?: Path
   readonly alternative: string
 }
