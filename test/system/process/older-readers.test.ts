@@ -1,76 +1,71 @@
 // @slow
-/** Readers that name feature level 15 use a follower or an edge, and the leader refuses what would stop them. */
-import { readFile } from 'node:fs/promises'
+/** Readers that name no feature level, as those of version 0.2, use a node and an edge. */
+import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { runProgram, type Finished } from '../../../cluster/harness/program.js'
+import { runProgram } from '../../../cluster/harness/program.js'
 import { startServer } from '../../../cluster/harness/server-process.js'
 import { channelOptions } from '../../../src/client/connections.js'
 import { connect } from '../../../src/client/index.js'
 
-await t.test(
-  'an older reader behind an edge stops author and approver, until it is gone',
-  async (t) => {
-    const initOptions = () => Promise.resolve(['--example', '--feature-level', '15'])
-    const stage = await ProcessCluster.open({ initOptions })
-    t.teardown(() => stage.close())
-    const { directory, client, cluster } = stage
-    const { nodes, ca } = cluster.file
-    const as = (person: string, line: string): Promise<Finished> =>
-      runProgram([...line.split(' '), '--as', person, '--yes', '--dir', directory], {
-        cwd: directory,
-      })
-    const debug = (service: string): string =>
-      `--title Debug --set /prod/${service}/log=debug --for 1h`
-    await stage.carry('First', { '/prod/web/log': 'info' })
-    await stage.carry('Raise', { '/sys/cluster/featureLevel': 17 })
-    await as('alice', `propose ${debug('web')}`)
-    const [waiting] = (await client.listChanges({ states: ['OPEN'] })).value
-    const approve = (): Promise<Finished> => as('bob', `approve ${waiting?.changeId ?? ''}`)
+await t.test('people are warned of older readers, and an import suits them', async (t) => {
+  const initOptions = () => Promise.resolve(['--example', '--feature-level', '14'])
+  const stage = await ProcessCluster.open({ initOptions })
+  t.teardown(() => stage.close())
+  const { directory, client } = stage
+  const { nodes, ca } = stage.cluster.file
+  const [first = '', second = '', third = ''] = nodes.map((node) => node.client)
+  const said = async (line: string): Promise<string> => {
+    const { stdout, stderr } = await runProgram([...line.split(' '), '--dir', directory], {
+      cwd: directory,
+    })
+    return stdout + stderr
+  }
+  const known = async () => (await client.status(third)).olderReadersAt ?? []
+  const changeId = await stage.carry('First', { '/prod/a': 1 })
+  await client.receipt(changeId)
+  t.notMatch(await said('status'), 'version 0.2', 'a reader of this build does not count')
 
-    const { leaderId } = await client.status()
-    const { id = '', client: follower = '' } = nodes.find((node) => node.id !== leaderId) ?? {}
-    const own = path.join(directory, 'nodes', id, 'certificate')
-    const edge = await startServer<{ readonly grpc: string }>([
-      'edge',
-      `--dir=${directory}`,
-      '--as=carol',
-      `--join=${follower}`,
-      '--http=127.0.0.1:0',
-      `--grpc=${follower.replace(/\d+$/, '0')}`,
-      `--certificate=${own}.pem`,
-      `--certificate-key=${own}.key.pem`,
-    ])
-    t.teardown(() => edge.kill('SIGKILL'))
-    channelOptions['grpc.primary_user_agent'] = 'countersign-level/15'
-    const genesis = await readFile(path.join(directory, 'genesis.json'))
-    const old = connect({ addresses: [edge.grpc], ca, local: true, trust: { genesis } })
-    t.teardown(() => old.close())
-    const watching = (async (): Promise<void> => {
-      for await (const { kind } of old.watch({ prefix: '/prod/web/', consumer: 'web' }))
-        t.comment(kind)
-    })().catch(() => undefined)
+  const own = path.join(directory, 'nodes', 'node-2', 'certificate')
+  const edge = await startServer<{ readonly grpc: string }>([
+    'edge',
+    '--dir',
+    directory,
+    '--join',
+    second,
+    '--http',
+    '127.0.0.1:0',
+    '--grpc',
+    second.replace(/\d+$/, '0'),
+    '--certificate',
+    `${own}.pem`,
+    '--certificate-key',
+    `${own}.key.pem`,
+  ])
+  t.teardown(() => edge.kill('SIGKILL'))
+  delete channelOptions['grpc.primary_user_agent']
+  const direct = connect({ addresses: [first], ca })
+  const behindEdge = connect({ addresses: [edge.grpc], ca, deadlineMs: 60_000 })
+  t.teardown(() => [direct, behindEdge].forEach((each) => each.close()))
+  for (const each of [direct, behindEdge]) await each.receipt(changeId, { local: true })
+  t.same(await stage.until('both are known', known, (ids) => ids.length > 1), ['node-1', 'node-2'])
+  t.match(await said('status'), /Raising[^]*version 0.2 or older have recently used node-1, node-2/)
+  const raise = await said('propose --as alice --title Raise --set /sys/cluster/featureLevel=15')
+  t.match(raise, /warning: Verifying readers.*After this raise/)
+  t.match(raise, 'not reversible: /sys/cluster/featureLevel')
+  await stage.carry('Raise', { '/sys/cluster/featureLevel': 15 })
 
-    const preview = (): Promise<Finished> => as('alice', `preview ${debug('web')}`)
-    await stage.until('the leader knows the reader', preview, ({ stdout }) =>
-      stdout.includes('would be refused'),
-    )
-    const refused = { code: 4, stderr: /reader \(web\) at .*behind the edge carol/ }
-    t.match(await as('alice', `propose ${debug('web')}`), refused)
-    t.match(await approve(), refused)
-    t.match(await as('alice', `propose ${debug('web2')}`), { code: 0 })
-    await stage.carry('Ordinary', { '/prod/web/port': 2 })
+  const lines = Array.from({ length: 260 }, (_, n) => `POOL_${n}=${n}\n`)
+  await writeFile(path.join(directory, 'a.env'), lines.join(''))
+  const line = 'import a.env --below /prod/b/ --as alice'
+  t.match(await said(line), /3 separate changes[^]*version 0.2.*--per-change 2500/)
+  t.match(await said(`${line} --per-change 2500 --yes`), /261 paths[^]*a change of this size/)
+  const [open] = (await client.listChanges({ states: ['OPEN'] })).value
+  t.match(await said(`approve ${open?.changeId ?? ''} --as bob`), 'a change of this size')
 
-    old.close()
-    await watching
-    await edge.kill('SIGKILL')
-    await stage.until(
-      'the reader is forgotten',
-      preview,
-      ({ stdout }) => stdout.includes('would be accepted'),
-      120_000,
-    )
-    t.match(await approve(), { code: 0 })
-  },
-)
+  await stage.carry('Raise again', { '/sys/cluster/featureLevel': 16 })
+  const warning = /runs version 0.3 or older.*stop at a temporary change/
+  const temporary = () => said('propose --as alice --title Try --set /prod/c=1 --for 2h')
+  t.match(await stage.until('the review warns', temporary, (text) => warning.test(text)), warning)
+})
