@@ -44,18 +44,29 @@ export {
   stepsOfItems,
 } from './settings/sealed-parts.js'
 export { setMember, spellingOf, type Spelling } from './settings/spelling.js'
-export { jsonOf, laidOut, layoutPathsOver, spellingAt, treeAt, treeOf } from './settings/tree.js'
+export {
+  isEmptyMapping,
+  jsonOf,
+  laidOut,
+  layoutPathsOver,
+  spellingAt,
+  treeAt,
+  treeOf,
+  withoutFilledMappings,
+} from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
 export { parseTyped, readValues, type Reading } from './settings/read-values.js'
 export type { ConfigurationFile, FileSetting, Unread } from './settings/flat-settings.js'
 export { readManifest } from './kubernetes/read-manifest.js'
 export { summarizePlan } from './infrastructure-plan.js'
 export { configMapNameOf } from './settings/write/write-configmap.js'
-export { variablesOf } from './settings/write/write-env.js'
+export { flatVariableName, variablesOf } from './settings/write/write-env.js'
 export {
   lineWriters,
   quotedFor,
   quotedTreeFor,
   writeSettings,
 } from './settings/write/write-settings.js'
+export { isDataFile, readOneValue } from './settings/read-one-value.js'
+export { expansionsIn } from './settings/expansions.js'
 export { readDelivered } from './settings/read-delivered.js'

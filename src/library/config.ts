@@ -4,7 +4,14 @@ import { copyJson } from '../base/copy-json.js'
 import { CountersignError } from '../base/errors.js'
 import { isObject } from '../base/unknown-json.js'
 import { hasPlaceholder, openWithParts } from '../formats/settings/sealed-parts.js'
-import { jsonOf, treeAt, treeOf, withPartsJoined } from '../formats/settings/tree.js'
+import {
+  isEmptyMapping,
+  jsonOf,
+  treeAt,
+  treeOf,
+  withoutFilledMappings,
+  withPartsJoined,
+} from '../formats/settings/tree.js'
 import { canonicalText, type Json } from '../signing/index.js'
 import { freshText, type Freshness, type FreshnessEvents } from '../client/follow/index.js'
 import { sealedIn } from '../client/held-sealed.js'
@@ -174,7 +181,7 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   list(prefix = ''): ReadonlyMap<string, Json> {
     const all = this.pathOf(prefix)
-    const found = [...withPartsJoined(this.stored(), all)].filter(
+    const found = [...withPartsJoined(withoutFilledMappings(this.stored()), all)].filter(
       ([path]) => path.startsWith(all) && !isLayoutPath(path),
     )
     return new Map(found.map(([path, value]) => [path.slice(all.length), copyJson(value)]))
@@ -182,7 +189,7 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   tree(name = ''): Json {
     const path = this.pathOf(name)
-    const values = this.stored()
+    const values = withoutFilledMappings(this.stored())
     if (path.endsWith('/')) return jsonOf(treeOf(path, values))
     const value = treeAt(path, values)
     return jsonOf(value === undefined ? treeOf(`${path}/`, values) : value)
@@ -200,7 +207,7 @@ export class HeldConfig implements Config, FreshnessEvents {
       // The path of a name with a slash is known only while it is set.
       const before = path
       path = this.#settingPathOf(name)
-      const isMapping = takesMapping(fallback) && this.#heldAt(path) === undefined
+      const isMapping = takesMapping(fallback) && isEmptyMapping(this.#heldAt(path)?.value ?? {})
       const isChanged =
         path !== before ||
         paths.some((one) => one === path || (isMapping && one.startsWith(`${path}/`)))

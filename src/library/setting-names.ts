@@ -1,7 +1,7 @@
 /** Finds a setting by the name that it has in an imported file. `import` escapes names, and stores a mapping as a folder. */
 import { isLayoutPath, isPath, segmentsOfName } from '../approval/index.js'
 import { hasPlaceholder, joinParts } from '../formats/settings/sealed-parts.js'
-import { jsonOf, layoutPathsOver, treeOf } from '../formats/settings/tree.js'
+import { isEmptyMapping, jsonOf, layoutPathsOver, treeOf } from '../formats/settings/tree.js'
 import type { Json } from '../signing/index.js'
 import type { VersionedValue } from '../unit/index.js'
 
@@ -38,6 +38,7 @@ export class SettingNames {
   /** Returns a value with its parts in it. They stay sealed, as the secrets of a folder do. */
   valueAt(path: string): VersionedValue | undefined {
     const held = this.#values.get(path)
+    if (isEmptyMapping(held?.value) && !this.#pathsIn(path).every(isLayoutPath)) return undefined
     if (held === undefined || !hasPlaceholder(held.value)) return held
     const joined = this.#joined.get(held) ?? {
       ...held,

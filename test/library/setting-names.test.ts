@@ -107,3 +107,16 @@ await t.test('the provider evaluates an imported flag, and names it when it chan
   await set(`flags/${'é'.repeat(40)}`, 0)
   for (const key of ['ui:beta', 'ui~3Abeta/otherwise', 'é'.repeat(40)]) t.ok(changed.has(key), key)
 })
+
+await t.test('an empty mapping gives way to a setting beneath it, and comes back', async (t) => {
+  const { config, set } = open()
+  await set('limits', {})
+  const seen: unknown[] = []
+  config.watch('limits', {}, (value) => seen.push(value))
+  await set('limits/cpu', 2)
+  t.strictSame([config.get('limits'), config.tree('limits')], [{ cpu: 2 }, { cpu: 2 }])
+  t.match(config.tree(), { limits: { cpu: 2 } })
+  t.notOk(config.list().has('limits'))
+  await set('limits/cpu')
+  t.strictSame(seen, [{}, { cpu: 2 }, {}])
+})

@@ -5,7 +5,6 @@ import { changeLimits, isPath, isSystemPath, type ProposeBody } from '../../appr
 import { definedFields } from '../../base/defined-fields.js'
 import { pushAll } from '../../base/lists.js'
 import { readLevel, type ProposedOp } from '../../client/index.js'
-import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
 import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
@@ -15,6 +14,7 @@ import { mergeRequests, type ChangeRequest, type Deployment } from '../../client
 import {
   Fields,
   inFormat,
+  isDataFile,
   isRawMap,
   momentText,
   ParseError,
@@ -23,18 +23,18 @@ import {
   parseTyped,
   readBytes,
   readDocument,
+  readOneValue,
   readSchemaFile,
   readTextFile,
   readValues,
   remarksOn,
-  textOf,
   valueAt,
   policyAsSigned,
   type RawValue,
 } from '../../formats/index.js'
 import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
-import { findOpeningFence, pasteFaultInJson } from '../../base/pasted-text.js'
+import { pasteFaultInJson } from '../../base/pasted-text.js'
 import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../client/import/index.js'
 import { fitToCluster } from '../policies/schema-level.js'
@@ -235,12 +235,11 @@ async function fromOptions(
       const { document, origin } = await readPolicyFile(file)
       await warnOfOrigin(session, path.posix.basename(at), origin)
       ops.push({ action: 'put', path: at, value: document })
-    } else if (!isData(file)) ops.push(put(at, await textIn(file, name, remarks)))
-    else if (at.startsWith('/sys/schemas/')) {
+    } else if (!isDataFile(file) || !at.startsWith('/sys/')) {
+      ops.push(put(at, await readOneValue(file, name, remarks)))
+    } else if (at.startsWith('/sys/schemas/')) {
       ops.push({ action: 'put', path: at, value: await schemaIn(name, session) })
-    } else if (at.startsWith('/sys/')) {
-      ops.push({ action: 'put', path: at, value: await readDocument(file) })
-    } else ops.push(put(at, await dataIn(file)))
+    } else ops.push({ action: 'put', path: at, value: await readDocument(file) })
   }
   remark(session, remarks)
   const { services, ...end } = await splitFor(options, session)
@@ -302,27 +301,6 @@ const looksLikeData = /^\s*(['‘]?[[{]|["“])/
 
 const jsonAdvice =
   'JSON needs double quotes and no trailing comma. If a string is meant, use --set-string.'
-
-async function textIn(file: string, name: string, remarks: string[]): Promise<string> {
-  const bytes = await readBytes(file)
-  const text = textOf(bytes, file)
-  const fence = /\.(md|markdown)$/i.test(name) ? undefined : findOpeningFence(text)
-  if (fence !== undefined) remarks.push(`${name}, line ${fence.line}: ${fence.why}.`)
-  if (text === '') remarks.push(`${name} is empty, so the value is an empty string.`)
-  else if (!Buffer.from(text).equals(bytes)) {
-    remarks.push(
-      `${name} is stored with plain line ends and no byte order mark. \`countersign import --format text\` keeps every byte.`,
-    )
-  }
-  return withoutLastBreak(text)
-}
-
-/** A generator that fails leaves an empty file, which must not become the value null. */
-async function dataIn(file: string): Promise<RawValue> {
-  const written = await readValues(file)
-  if (written !== null || /^\s*null\b/m.test(await readTextFile(file))) return written
-  throw badInput(`${file} is empty.`, 'Write a value into it. For null, use --set <path>=null.')
-}
 
 async function schemaIn(name: string, session: Session): Promise<Json> {
   const read = await readSchemaFile(session.resolve(name), name)
@@ -390,9 +368,6 @@ function typed(text: string, at = ''): RawValue {
 
 const documentAt = (at: string, value: Json): Json =>
   at.startsWith('/sys/policies/') ? policyAsSigned(value) : value
-
-const isData = (file: string): boolean =>
-  ['.json', '.yaml', '.yml'].includes(path.extname(file).toLowerCase())
 
 function parseAssert(text: string): ChangeRequest['asserts'][number] {
   const match = /^(.+)@(\d{1,15})$/.exec(text)

@@ -1,8 +1,6 @@
-import path from 'node:path'
 import type { Command } from 'commander'
 import {
   defaultsOf,
-  describesMapping,
   featureLevelMax,
   hasFeature,
   limits,
@@ -17,18 +15,11 @@ import {
 import { failure } from '../../base/failures.js'
 import { atOnce } from '../../base/steps.js'
 import { counted } from '../../base/wording.js'
-import type { Json } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
-import {
-  formatOf,
-  readDelivered,
-  readDocument,
-  readSchemaFile,
-  readValues,
-  valueAt,
-} from '../../formats/index.js'
+import { readSchemaFile } from '../../formats/index.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
+import { readGiven } from './schema-given.js'
 import { requireLevel } from './schema-level.js'
 import { remarkOnSchema } from './schema-remarks.js'
 import { findStored, type CheckedValue } from './schema-subjects.js'
@@ -66,20 +57,21 @@ export function define(command: Command, open: OpenSession): void {
       )
       const { sealed } = stored
       for (const text of stored.warnings) output.warn(escapeLine(`${file} ${text}`))
-      const isChart = defaultsOf(document.schema) !== undefined
-      // Where the cluster has only single values, a file will become one too.
-      const isImported =
-        describesMapping(document.schema) &&
-        (isChart || stored.files.length > 0 || stored.values.length === 0)
-      const given: CheckedValue[] = []
+      const given: Checked[] = []
       for (const from of options.value ?? []) {
-        const at = session.resolve(from)
-        const isSettings = isImported && formatOf(at) !== undefined
-        given.push({ from, value: await (isSettings ? readDelivered(at, isChart) : readValue(at)) })
+        const { value, other } = await readGiven(session.resolve(from), document, stored)
+        const own = checkValue(document, { from, value }, level)
+        given.push(own)
+        if (other === undefined) continue
+        const passes = checkValue(document, { from, value: other.value }, level).faults.length === 0
+        if (passes === (own.faults.length === 0)) continue
+        output.warn(
+          `${escapeLine(from)} would ${passes ? 'pass' : 'fail'} with \`${other.command}\`, which gives a word such as 2.0 another type. Write it as 2 or as "2.0", and both agree.`,
+        )
       }
       const ofStored = stored.values.map((each) => checkValue(document, each, level))
       const checked = [
-        ...given.map((each) => checkValue(document, each, level)),
+        ...given,
         ...ofStored,
         ...stored.files.map((each) => checkFile(document, each)),
       ]
@@ -132,12 +124,6 @@ const passing = (count: number): string =>
     : count === 1
       ? 'the one value passes'
       : `all ${count} values pass`
-
-/** Reads YAML and JSON as `propose --set-file` does. */
-async function readValue(file: string): Promise<Json> {
-  const isData = ['.json', '.yaml', '.yml'].includes(path.extname(file).toLowerCase())
-  return isData ? valueAt('', await readValues(file)) : readDocument(file)
-}
 
 interface Checked {
   readonly steps: number

@@ -24,7 +24,7 @@ export interface CheckedValue {
   readonly value: Json
 }
 
-interface Stored {
+export interface Stored {
   readonly values: readonly CheckedValue[]
   readonly files: readonly StoredFile[]
   readonly sealed: number

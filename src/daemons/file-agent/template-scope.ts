@@ -12,6 +12,7 @@ import {
   requireScalar,
   treeAt,
   treeOf,
+  withoutFilledMappings,
   type RawValue,
 } from '../../formats/index.js'
 import type { Secrets } from '../../formats/settings/deliver.js'
@@ -123,7 +124,7 @@ function layoutsOver(values: Values, from: string): readonly Entry[] {
 /** Returns the values under a prefix, keyed by the rest of their path (numbers first), or undefined if there are none. */
 function below(values: Values, prefix: string): Found | undefined {
   const all = [...values].filter(([path]) => path.startsWith(prefix))
-  const settings = all
+  const settings = withoutFilledMappings(all)
     .filter(([path]) => !isLayoutPath(path) && listOfPart(path) === listOfPart(prefix))
     .map(([path]): Entry => [path, joined(values, path)])
   if (settings.length === 0) return undefined

@@ -5,6 +5,7 @@ import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
 import {
   formatOf,
+  isEmptyMapping,
   lineWriters,
   treeAt,
   treeOf,
@@ -66,7 +67,7 @@ function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
   let line = 0
   return lineWriters[format](tree).flatMap(({ text, place, isVerbatim }) => {
     let [path, depth] = [file.from.replace(/\/$/, ''), 0]
-    while (!values.has(path) && depth < place.length)
+    while ((!values.has(path) || isEmptyMapping(values.get(path))) && depth < place.length)
       path = pathOfName(path, String(place[depth++]))
     line = isVerbatim === true ? line + 1 : 0
     const found = {

@@ -10,7 +10,7 @@ import type { SettingsFormat } from './formats.js'
 import type { RawValue } from './raw-value.js'
 import { listOfPart, requireParts, requireScalar } from './sealed-parts.js'
 import { refuseHiddenLines, refuseHiddenNames, requireText, type Secrets } from './secret-guards.js'
-import { layoutPathsOver, treeAt, treeOf } from './tree.js'
+import { isEmptyMapping, layoutPathsOver, treeAt, treeOf } from './tree.js'
 import { Undeliverable } from './undeliverable.js'
 import { Unwritable, type Place } from './write/places.js'
 import { configMapNameOf } from './write/write-configmap.js'
@@ -148,7 +148,9 @@ function withFullBlame(
 /** Returns the path of the value that holds this place of the tree, or else of its folder. */
 function pathAt(from: string, place: Place, values: Values): string {
   let path = from
-  for (const step of place) if (!values.has(path)) path = pathOfName(path, String(step))
+  for (const step of place) {
+    if (!values.has(path) || isEmptyMapping(values.get(path))) path = pathOfName(path, String(step))
+  }
   return path
 }
 

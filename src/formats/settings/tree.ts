@@ -18,6 +18,7 @@ import {
   type Layouts,
 } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
+import { isObject } from '../../base/unknown-json.js'
 import type { Json } from '../../signing/index.js'
 import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
 import { joinParts, listOfPart } from './sealed-parts.js'
@@ -46,7 +47,7 @@ export function foldersOf(prefix: string, values: Values, leafOf: LeafOf): RawMa
   const top: Branch = { path: prefix.replace(/\/$/, ''), children: new Map() }
   const start = `${top.path}/`
   const layouts = new Map<string, Layout>()
-  for (const [path, value] of withPartsJoined(values, start)) {
+  for (const [path, value] of withPartsJoined(withoutFilledMappings(values), start)) {
     if (isLayoutPath(path)) addLayout(layouts, path, value)
     else if (path.startsWith(start)) branchAt(top, path.slice(start.length)).value = value
   }
@@ -63,6 +64,23 @@ export function treeAt(path: string, values: Values): RawValue | undefined {
     else if (wanted.has(at)) addLayout(layouts, at, value)
   }
   return found === undefined ? undefined : laidOut(found, placeOf(path, layouts))
+}
+
+export const isEmptyMapping = (value: unknown): boolean =>
+  isObject(value) && Object.keys(value).length === 0
+
+/** An empty mapping is stored as a value only because it has no names yet, so it gives way to a setting beneath it. */
+export function withoutFilledMappings<Value>(
+  values: Iterable<readonly [path: string, value: Value]>,
+): readonly (readonly [path: string, value: Value])[] {
+  const all = [...values]
+  if (!all.some(([, value]) => isEmptyMapping(value))) return all
+  const folders = new Set<string>()
+  for (const [path] of all) {
+    if (isLayoutPath(path) || listOfPart(path) !== undefined) continue
+    for (const { index } of path.matchAll(/\//g)) folders.add(path.slice(0, index))
+  }
+  return all.filter(([path, value]) => !folders.has(path) || !isEmptyMapping(value))
 }
 
 /** Puts the parts into their values. They are settings of their own only for a reader `from` among the parts. */

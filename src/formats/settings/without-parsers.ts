@@ -2,7 +2,7 @@
 export { settingsFormats } from './formats.js'
 export { isRawMap, Plain, plainWord, type RawMap, type RawValue } from './raw-value.js'
 export { fillGaps, gapsIn, hasPlaceholder, requireParts } from './sealed-parts.js'
-export { treeAt, treeOf } from './tree.js'
+export { treeAt, treeOf, withoutFilledMappings } from './tree.js'
 export { placeText, type Place, type PlacedLine } from './write/places.js'
 export { lineWriters } from './write/write-settings.js'
 export { fitsYamlBlock } from './write/write-yaml.js'

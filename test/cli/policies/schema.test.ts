@@ -170,6 +170,52 @@ await t.test('the command and the cluster agree about an imported values file', 
   t.match((await cs('schema', 'check', 'other.yaml')).stderr, '/prod/shop/: port is missing')
 })
 
+await t.test('schema check reads each format as the command that proposes it', async (t) => {
+  const write = (name: string, text: string) => writeFile(path.join(workingDirectory, name), text)
+  const schema = '{type: object, properties: {n: {type: number}, s: {type: string}}}'
+  await write('one.yaml', `{paths: [/prod/one], schema: ${schema}}`)
+  await write('many.yaml', `{paths: [/prod/many], schema: ${schema}}`)
+  for (const name of ['one', 'many']) await carry('--set-file', `/sys/schemas/${name}=${name}.yaml`)
+  await carry('--set', '/prod/one={}')
+  await carry('--set', '/prod/many/x=1')
+  const lines = { yaml: 'K: V', json: '{"K": V}', toml: 'K = V', env: 'K=V', txt: 'K: V' }
+  for (const [ending, line] of Object.entries(lines)) {
+    for (const name of ['n', 's']) {
+      const file = `value.${ending}`
+      await write(file, line.replace('K', name).replace('V', '1.50'))
+      const check = async (...words: readonly string[]) =>
+        (await cs('schema', 'check', ...words, '--value', file)).exit
+      const { exit } = await cs(
+        'propose',
+        '--set-file',
+        `/prod/one=${file}`,
+        '--as',
+        'bob',
+        '--title',
+        't',
+        '--yes',
+      )
+      t.equal(await check('one.yaml'), exit, `${name} in ${file}`)
+      if (['yaml', 'json'].includes(ending)) t.equal(await check('one.yaml', '--offline'), exit)
+      if (ending === 'txt') continue
+      const imported = await cs(
+        'import',
+        file,
+        '--below',
+        '/prod/many/',
+        '--as',
+        'bob',
+        '--dry-run',
+      )
+      t.equal(await check('many.yaml'), imported.exit, `${name} in an imported ${file}`)
+    }
+  }
+  t.match(
+    (await cs('schema', 'check', 'one.yaml', '--offline', '--value', 'value.yaml')).stderr,
+    'would fail with `import`',
+  )
+})
+
 await t.test('schema check and drift name the values that they may not read', async (t) => {
   const readers = { paths: ['/prod/till/own/**'], people: [], groups: ['operators'] }
   await carry('--set', '/prod/till/port=80')

@@ -256,3 +256,11 @@ await t.test('a tag finds a setting by its name in the imported file', async (t)
   for (const slip of ['/s/*', '/s/../a', '/s//a'])
     t.throws(() => render(`{{ ${slip} or 1 }}`), /not a path/)
 })
+
+await t.test('a loop leaves out an empty mapping that has a setting beneath it', async (t) => {
+  const filled = new Map<string, Json>([
+    ['/a/limits', {}],
+    ['/a/limits/cpu', 2],
+  ])
+  t.equal(parseTemplate('{{ each /a/ }}{{ name }};{{ end }}', 'x').render(filled), 'limits/cpu;')
+})

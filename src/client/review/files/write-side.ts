@@ -12,6 +12,7 @@ import {
   plainWord,
   treeAt,
   treeOf,
+  withoutFilledMappings,
   type PlacedLine,
   type RawMap,
   type RawValue,
@@ -64,6 +65,8 @@ export function writeSide(side: Side, syntax: Syntax): readonly WrittenLine[] | 
       ([path, slot]) => [path, 'value' in slot ? withLabels(path, slot.value) : true] as const,
     ),
   ]
+  // A mapping that has given way has no line, and would be taken for the setting of the lines beneath it.
+  if (withoutFilledMappings(values).length < values.length) return undefined
   try {
     const tree = slots.has(top) ? (treeAt(top, values) ?? null) : treeOf(prefix, values)
     if (!showsExactly(syntax, tree)) return undefined
