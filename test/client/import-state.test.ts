@@ -2,6 +2,7 @@
 import { cp, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { verdictOf } from '../../src/client/import/verdicts.js'
 import { FileBase } from '../../src/client/import/file-base.js'
 import {
   deriveTagKey,
@@ -36,7 +37,8 @@ await t.test('the recorded base tells the two sides apart', async (t) => {
       isTyped: true,
     }
     const before = { kind: 'value', value: inCluster } as const
-    t.equal(base.changedIn({ path: setting.path, modRevision: 1, before }, setting), expected)
+    const pairs = base.look({ path: setting.path, modRevision: 1, before }, setting)
+    t.equal(verdictOf({ ...pairs, willReturn: false, wasPrinted: false }), expected)
   }
 })
 

@@ -8,6 +8,7 @@ import {
   maskSecrets,
   type Choosing,
   type Conflict,
+  type Doubt,
   type Side,
   type Traced,
 } from '../../client/import/index.js'
@@ -56,33 +57,41 @@ export function choosingOf(
       return (path) => nearestFirst.find(([place]) => asFolder(path).startsWith(place))?.[1]
     },
     async ask(conflicts, secrets) {
-      if (!mayAsk(session)) throw undecided(conflicts)
-      const sides: Side[] = []
-      for (const conflict of conflicts) {
-        const key = conflict.map(({ item }) => `${item.path} ${item.modRevision}`).join()
-        const side = answers.get(key) ?? (await askForSide(session, conflict, secrets))
-        answers.set(key, side)
-        sides.push(side)
+      if (!mayAsk(session)) throw undecided(conflicts, secrets)
+      for (const [key, alike] of groupedBy(conflicts, questionOf)) {
+        if (!answers.has(key)) answers.set(key, await askForSide(session, alike, secrets))
       }
-      return sides
+      return conflicts.flatMap((conflict) => answers.get(questionOf(conflict)) ?? [])
     },
   }
 }
 
 const asFolder = (path: string): string => path.replace(/\/?$/, '/')
 
+/** The settings that one change has added or removed need one answer, however many they are. */
+function questionOf(conflict: Conflict): string {
+  const [{ item, doubt, writes }] = conflict
+  if (doubt === undefined || doubt === 'maybe edited')
+    return conflict.map((one) => `${one.item.path} ${one.item.modRevision}`).join()
+  return [doubt, writes[0]?.modRevision, item.before === undefined].join()
+}
+
 async function askForSide(
   { output, environment }: Session,
-  conflict: Conflict,
+  alike: readonly Conflict[],
   secrets: ReadonlySet<string>,
 ): Promise<Side> {
   const diff = maskSecrets(
     maskSealed(
-      conflict.map(({ item }) => item),
+      alike.flat().map(({ item }) => item),
       secrets,
     ),
   )
-  output.note('', escapeLine(conflictText(conflict)), diffLines(diff, output.remarkStyle))
+  output.note(
+    '',
+    questionTexts(alike, secrets).map(escapeLine),
+    diffLines(diff, output.remarkStyle),
+  )
   for (;;) {
     const answer = await environment.ask(
       'Use the value of the file (+) or of the cluster (-)? [file/cluster] ',
@@ -94,20 +103,49 @@ async function askForSide(
   }
 }
 
+const doubtTexts: Readonly<Record<Doubt, string>> = {
+  rollback: 'That was no edit of the file.',
+  emptied:
+    'Little or nothing of the file would be left. If its service was renamed, correct --below.',
+  'other file': 'That may come from another file.',
+  shared: 'Other files have settings there too, and it is not known which file is meant.',
+  unrelated: 'Nothing shows that the file belongs to this prefix, so check --below.',
+  'maybe edited': 'The file is not older than that, so this may be your own edit.',
+  'kept out': 'The file has no secrets so far.',
+}
+
+function questionTexts(
+  conflicts: readonly Conflict[],
+  secrets: ReadonlySet<string>,
+): readonly string[] {
+  return [...groupedBy(conflicts, questionOf).values()].flatMap((alike) => {
+    const one = alike.flat().find(({ doubt }) => doubt !== undefined)
+    if (one?.doubt === undefined) return alike.map(conflictText)
+    const isGone = one.item.before === undefined
+    const paths = alike.flat().flatMap(({ item }) => (!item.before === isGone ? item.path : []))
+    const what = isGone ? `has ${namesOf(paths)}, deleted` : `lacks ${namesOf(paths)}, set`
+    const loss =
+      isGone && paths.some((path) => secrets.has(path))
+        ? ' The file may have the only copy of a secret that you can read.'
+        : ''
+    return `The file ${what} in the cluster by ${lastWriterOf(one)}. ${doubtTexts[one.doubt]}${loss}`
+  })
+}
+
 function conflictText(conflict: Conflict): string {
   const { path } = conflict[0].item
-  const one = conflict.find(({ changedIn }) => changedIn !== 'file') ?? conflict[0]
+  const one = conflict.find(({ verdict }) => verdict !== 'file') ?? conflict[0]
   const writer = lastWriterOf(one)
   const lost = conflict.find(
     ({ item }) => item.before?.kind === 'sealed' && item.after === undefined,
   )
-  if (lost !== undefined && one.changedIn !== 'both')
+  if (lost !== undefined && one.verdict !== 'both')
     return `The file's value at ${path} would delete the secret at ${lost.item.path}.`
-  if (conflict.every(({ changedIn }) => changedIn === 'cluster'))
+  if (conflict.every(({ verdict }) => verdict === 'cluster'))
     return `A secret at ${path} was deleted by ${writer}. The file may have the only copy that you can read.`
-  if (one.changedIn === 'file')
+  if (one.verdict === 'file')
     return `The file has a placeholder or a reference at ${path}, which would replace the sealed secret.`
-  if (one.changedIn !== 'unknown') return `${path} was changed both in the file and by ${writer}.`
+  if (one.verdict !== 'unknown') return `${path} was changed both in the file and by ${writer}.`
   return one.isUncertain
     ? `The secret at ${one.item.path} cannot be compared with the sealed value of ${writer}.`
     : `The file has another value at ${path} than ${writer}, and it is not known which is newer.`
@@ -115,10 +153,11 @@ function conflictText(conflict: Conflict): string {
 
 const conflictsShownMax = 10
 
-function undecided(conflicts: readonly Conflict[]): Error {
+function undecided(conflicts: readonly Conflict[], secrets: ReadonlySet<string>): Error {
   const paths = conflicts.map(([{ item }]) => item.path)
-  const texts = conflicts.slice(0, conflictsShownMax).map(conflictText)
-  if (texts.length < paths.length) texts.push(`There are ${paths.length - texts.length} more.`)
+  const all = questionTexts(conflicts, secrets)
+  const texts = all.slice(0, conflictsShownMax)
+  if (texts.length < all.length) texts.push(`There are ${all.length - texts.length} more.`)
   const name = paths.length === 1 ? shellWord(paths.join()) : 'NAME'
   const mayAgree = conflicts.flat().some(({ isUncertain }) => isUncertain)
   const next = [

@@ -6,21 +6,18 @@ import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
-import { readPolicies, readReadership } from '../../client/changes/index.js'
 import {
   findCarriedMarks,
   maskSecrets,
-  maskSealed,
-  asSealed,
+  findDrift,
+  isDrift,
   compareFiles,
   refuseUnreadable,
   saveComparison,
   type FileComparison,
-  planLayouts,
-  readInheritedLayout,
+  readLayoutRules,
   temporaryLines,
 } from '../../client/import/index.js'
-import { readLevel } from '../../client/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../client/review/index.js'
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
 import {
@@ -52,31 +49,13 @@ export function define(command: Command, open: OpenSession): void {
       await warnOfStoredSecrets(session, comparison.entries, { copy })
       await warnOfUnreadable(session, placing.below)
       const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
-      const certain = divergences.filter(({ isUncertain, willAgree }) => !isUncertain && !willAgree)
-      const returning = new Set(
-        divergences.flatMap(({ item, willAgree }) => (willAgree ? item.path : [])),
-      )
-      const values = maskSealed(
-        certain.map(({ item }) => item),
-        base.secrets,
-      )
       const order = await orderOf(session, options)
-      const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
-      const layouts = planLayouts({
-        settings: settings.filter(({ path }) => !returning.has(path)),
-        allSettings: settings,
-        entries,
-        differences: asSealed(values, base.secrets),
-        order,
-        governed,
-        level,
-        inherited: await readInheritedLayout(client, placing.below),
-        readership: await readReadership(client),
-      })
-      const differences = [...values, ...layouts.differences, ...layouts.blocked]
+      const drift = findDrift(comparison, await readLayoutRules(client, placing.below, order))
+      const { values, notCompared } = drift
+      const differences = [...values, ...drift.layouts]
       if (differences.length === 0 && order.asked !== false) base.settleForm(settings)
       await saveComparison(copy, comparison)
-      output.note(layouts.remarks.map(escapeLine))
+      output.note(drift.remarks.map(escapeLine))
       const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))
       const effects =
         differences.length === 0 ? [] : layoutEffects(deliveredEdits(differences), active)
@@ -97,7 +76,7 @@ export function define(command: Command, open: OpenSession): void {
         same,
         differences: plainJson(shown),
         sealed: entries.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
-        notCompared: divergences.flatMap(({ item, isUncertain }) => (isUncertain ? item.path : [])),
+        notCompared,
         ...(comparison.temporary.size > 0 && { temporary: [...comparison.temporary.keys()] }),
         leftOut: leftOut.map(({ file, why }) => ({ file, why })),
       }
@@ -112,7 +91,9 @@ export function define(command: Command, open: OpenSession): void {
       if (result.notCompared.length > 0) {
         const text = `These secrets cannot be compared here, and may differ: ${namesOf(result.notCompared)}.`
         if (differences.length === 0)
-          throw new CountersignError('SECRET_NOT_COMPARED', text, { details: result })
+          throw new CountersignError('SECRET_NOT_COMPARED', `${text} ${restAgrees}`, {
+            details: result,
+          })
         output.note(text)
       }
       if (differences.length === 0) {
@@ -121,7 +102,7 @@ export function define(command: Command, open: OpenSession): void {
         ])
         return
       }
-      output.note(diffLines(shown, output.remarkStyle), originLines(certain))
+      output.note(diffLines(shown, output.remarkStyle), originLines(divergences.filter(isDrift)))
       const count =
         values.length === 0
           ? 'their order or spelling'
@@ -129,6 +110,9 @@ export function define(command: Command, open: OpenSession): void {
       throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
     })
 }
+
+const restAgrees =
+  'All else agrees. To check only the rest, let a job without a key accept exit code 4: any drift ends with 1.'
 
 const origins = {
   file: 'edited in the files',
@@ -138,9 +122,7 @@ const origins = {
 
 function originLines(divergences: FileComparison['divergences']): readonly string[] {
   return Object.entries(origins).flatMap(([origin, words]) => {
-    const paths = divergences.flatMap(({ item, changedIn }) =>
-      changedIn === origin ? item.path : [],
-    )
+    const paths = divergences.flatMap(({ item, verdict }) => (verdict === origin ? item.path : []))
     return paths.length === 0 ? [] : `${words}: ${namesOf(paths)}`
   })
 }
@@ -150,4 +132,5 @@ In the diff, "-" is the active value and "+" is the value in the file. A path on
 Another order of names is a difference too.
 A temporary value is no difference if the file has the value that will return.
 Secrets are compared, and not shown. A sealed value that is in no file does not count.
-Exit codes: 0 no drift, 1 drift. Any other code means that the comparison failed.`
+Exit codes: 0 no drift, 1 drift, 4 no drift apart from secrets that cannot be compared.
+Any other code means that the comparison failed.`

@@ -21,6 +21,7 @@ import { escapeLine, flatLines } from '../terminal-text.js'
 import { quotaLines } from './import-quota.js'
 import type { PreparedImport } from './prepare-import.js'
 import { findingsOfMarks, overwriteMarks, type ShownTrial } from '../../client/review/index.js'
+import { leftOutText } from './placing-options.js'
 import { writerLines } from './choose-side.js'
 
 export interface ProposedChange {
@@ -75,7 +76,10 @@ export async function reportOf(
     sealedWaiting: plan.waitingIn
       .flatMap(({ writes }) => writes)
       .flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])),
-    changedInCluster: plan.staying.map(({ item }) => item.path),
+    changedInCluster: plan.staying
+      .map(({ item }) => item.path)
+      .filter((path) => !plan.passedOver.includes(path)),
+    ...(plan.passedOver.length > 0 && { notCompared: plan.passedOver }),
     overwrites: plan.overwrites.map(({ path, write, undoes }) => ({
       path,
       changeId: write.changeId,
@@ -106,6 +110,22 @@ export async function reportOf(
 
 const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })
 
+/** Says why nothing is proposed. The files match only if `drift` says so too. */
+export function idleText({ waiting, same, drift }: ImportPlan, { leftOut }: ImportRequest): string {
+  if (drift === undefined)
+    return `${counted(waiting, 'path waits', 'paths wait')} for approval already`
+  const { values, layouts, notCompared } = drift
+  const differing =
+    values.length > 0 ? `at ${namesOf(values.map(({ path }) => path))}` : 'in order or spelling'
+  const text =
+    values.length + layouts.length > 0
+      ? `the cluster still differs from the files ${differing}`
+      : notCompared.length > 0
+        ? `${counted(notCompared.length, 'secret')} could not be compared, and the rest agrees`
+        : `${counted(same, 'path already matches', 'paths already match')} the files`
+  return text + leftOutText(leftOut)
+}
+
 export function doneLines({ changes, withdrawn }: ImportProgress): readonly string[] {
   return [
     ...withdrawn.map(({ change }) => `change ${change.changeId}  WITHDRAWN`),
@@ -129,11 +149,24 @@ export function approvalLines({ changes }: ImportProgress): readonly string[] {
 }
 
 export function planLines(
-  { overtaken, rivals, staying: all, comparison, kept, remarks, stringRemarks }: ImportPlan,
+  {
+    overtaken,
+    rivals,
+    staying: all,
+    passedOver,
+    comparison,
+    kept,
+    remarks,
+    stringRemarks,
+  }: ImportPlan,
   detail: Detail,
 ): readonly string[] {
-  const staying = all.filter(({ item }) => !comparison.temporary.has(item.path))
+  const staying = all.filter(
+    ({ item }) => !comparison.temporary.has(item.path) && !passedOver.includes(item.path),
+  )
   return flatLines([
+    passedOver.length > 0 &&
+      `warning: these secrets stay as they are sealed, and the files may have others: ${namesOf(passedOver)}. If you have edited one, add --use-file NAME.`,
     limitRemarks(remarks, detail, 5),
     limitRemarks(stringRemarks, detail, 1),
     overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),

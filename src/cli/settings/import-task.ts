@@ -1,5 +1,5 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
-import { limits, listOfPart } from '../../approval/index.js'
+import { hasFeature, limits, listOfPart } from '../../approval/index.js'
 import {
   earlierChanges,
   findCarriedMarks,
@@ -12,7 +12,7 @@ import { falseAlarmsIn } from '../../risk/index.js'
 import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
 import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
-import type { Session } from '../session.js'
+import { mayAsk, type Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import type { SingleChange } from './prepare-changes.js'
@@ -67,6 +67,11 @@ export async function readTask(
   const { sealFor, sealedFor } = sealTargetsOf(session, placing.below, options.sealSecrets)
   // A wrong name is refused even if the files have no secret today.
   if (options.sealSecrets !== undefined) await sealFor()
+  const copy = await openCopy(session, place, options)
+  const isUnattended = !mayAsk(session)
+  const isPipeline = copy.place === undefined || options.model !== undefined
+  // Version 0.3 sealed without tags, so not even the authors of its secrets can compare them.
+  const mayHaveOldSecrets = !hasFeature(foundedAt, 'sealedParts')
   const request: ImportRequest = {
     settings,
     leftOut,
@@ -85,7 +90,9 @@ export async function readTask(
     sealFor,
     sealedFor,
     retry: options.retry ?? [],
-    copy: await openCopy(session, place, options),
+    copy,
+    isUnattended,
+    passesOverSecrets: isUnattended && (isPipeline || mayHaveOldSecrets),
     choosing: choosingOf(session, placing.below, options),
   }
   const asked = await lookUpRequesters(session, client, requesters)

@@ -23,6 +23,7 @@ import { fieldTerms, overwriteMarks, needText, plainText } from '../../client/re
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
+  expansionNotes,
   ImportIds,
   opOf,
   pullRequestTool,
@@ -61,7 +62,10 @@ interface PrepareOptions {
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
-  readonly plan: Pick<ImportPlan, 'entries' | 'readership' | 'open' | 'overwrites' | 'overtaken'>
+  readonly plan: Pick<
+    ImportPlan,
+    'entries' | 'readership' | 'open' | 'overwrites' | 'overtaken' | 'comparison'
+  >
   readonly rolledBack: readonly RolledBack[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
@@ -135,7 +139,8 @@ export async function prepareChanges(
       .filter((earlier) => earlier.paths.some((path) => paths.has(path)))
       .map(rolledBackText)
     const marks = overwriteMarks(plan.overwrites.filter(({ path }) => paths.has(path)))
-    const why = [...retried, reason ?? [], marks].flat().join('\n')
+    const notes = expansionNotes(written, plan.comparison.settings)
+    const why = [...retried, reason ?? [], notes, marks].flat().join('\n')
     const request = {
       ops,
       title: `${title}${place}`,

@@ -3,7 +3,6 @@ import { isOfDrill, isOpen, restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoring, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { counted } from '../../base/wording.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import {
   isUntouched,
@@ -24,13 +23,13 @@ import { quotaNext, quotaUsedUp, resumeNext } from './import-quota.js'
 import {
   approvalLines,
   doneLines,
+  idleText,
   planLines,
   reportOf,
   type ImportProgress,
   type ProposedChange,
 } from './import-report.js'
 import type { ImportTask } from './import-task.js'
-import { leftOutText } from './placing-options.js'
 import type { PreparedChange } from './prepare-changes.js'
 import { prepareImport } from './prepare-import.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'
@@ -48,10 +47,7 @@ export async function proposeImport(
   const { plan, prepared, quota, needed } = ready
   const { overtaken } = plan
   const { result, sheet } = await reportOf(session, request, ready, done)
-  const nothing =
-    plan.waiting === 0
-      ? `nothing to propose: ${counted(plan.same, 'path already matches', 'paths already match')} the files${leftOutText(request.leftOut)}`
-      : `nothing to propose: ${counted(plan.waiting, 'path waits', 'paths wait')} for approval already`
+  const nothing = `nothing to propose: ${idleText(plan, request)}`
 
   output.note(planLines(plan, output.detail))
   await warnOfStoredSecrets(session, plan.entries, request)

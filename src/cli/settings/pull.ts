@@ -3,18 +3,19 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { badInput, failure, ignoring, outputFailure, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { replaceFile } from '../../base/replace-file.js'
 import {
   compareFiles,
   refuseUnreadable,
   layOutPull,
   planPull,
   saveComparison,
+  sourceOf,
   type PulledTrees,
   type PullPlan,
   type Setting,
   temporaryLines,
 } from '../../client/import/index.js'
+import { placeFile } from '../../daemons/file-agent/index.js'
 import { editSettings, readValues, type RawValue } from '../../formats/index.js'
 import type { OpenSession } from '../command-module.js'
 import { namesOf } from '../present/diff.js'
@@ -41,6 +42,7 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 Comments and your own edits stay. If a setting was changed on both sides, you are asked.
+You are also asked before a setting is added or removed, unless it is known that a colleague did so to this file.
 Secrets are written into the files only with --identity. To see the differences first, run drift.`
 
 async function pull(session: Session, place: string, options: Options): Promise<void> {
@@ -52,7 +54,8 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const placing = placingOf(options)
   const { below } = placing
   const { settings: read, leftOut } = await readPlace(session, place, placing)
-  const files = await openFiles(session.resolve(place), read)
+  const resolved = session.resolve(place)
+  const files = await openFiles(resolved, read)
   const client = await session.client()
   const copy = await openCopy(session, place, options)
   const comparison = await compareFiles(client, copy, read)
@@ -62,7 +65,7 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const choosing = choosingOf(session, below, options)
   const plan = await planPull(
     client,
-    { copy, choosing, leftOut, levels: placing.levels },
+    { copy, choosing, leftOut, placing, resolved, source: sourceOf(place, resolved) },
     comparison,
   )
   const sideOfAll = choosing.sidesAmong({ settings, entries })(below)
@@ -154,7 +157,7 @@ async function writeFiles(
       throw badInput(`${name} was edited in the meantime, so nothing was written.`, 'Pull again.')
   }
   for (const { name, at, edited } of edits) {
-    await replaceFile(at, edited).catch((thrown: unknown) => {
+    await placeFile(at, edited).catch((thrown: unknown) => {
       throw outputFailure(name, thrown)
     })
   }

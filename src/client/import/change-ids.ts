@@ -94,6 +94,15 @@ export function isOfSource(changeId: string, origin: ImportOrigin): boolean {
   return [numberedId(what, origin), what + halfId([what, origin.source])].includes(changeId)
 }
 
+/** Reports whether an import under this prefix gave out the id, whatever its source was. Numbered ids do not tell. */
+export function isOfPrefix(changeId: string, below: string, diff: readonly DiffView[]): boolean {
+  const [what, content] = [changeId.slice(0, halfDigits), digestOf(diff)]
+  for (let time = 0; time < timesMax; time += 1) {
+    if (idOfContent(content, { below, source: '' }, time).startsWith(what)) return true
+  }
+  return false
+}
+
 /** Returns what a revision writes, with its signed base. */
 export function writesIn({ body, values }: OpenedRevision): readonly DiffView[] {
   const base = new Map(body.base.map((each) => [each.path, each.modRevision]))

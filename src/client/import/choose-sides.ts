@@ -67,7 +67,7 @@ function tiedGroups(divergences: readonly Traced[]): readonly Conflict[] {
   return [...groupedBy(sorted, topOf).values()].flatMap((group): Conflict[] => {
     const [top, ...rest] = group
     const isTied = group.some(
-      ({ item, changedIn }) => !item.before || !item.after || changedIn === 'both',
+      ({ item, verdict }) => !item.before || !item.after || verdict === 'both',
     )
     return isTied && top !== undefined ? [[top, ...rest]] : group.map((one) => [one])
   })

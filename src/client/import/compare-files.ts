@@ -4,13 +4,13 @@ import type { DiffView, EntryView, HistoryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { contentLine, isSameWritten } from '../review/index.js'
 import { writtenBy } from './change-ids.js'
-import { FileBase, type ChangedIn } from './file-base.js'
+import { FileBase } from './file-base.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { LocalState } from './local-state.js'
 import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
 import { shapeForCluster, type ClusterShaping } from './shape-for-cluster.js'
 import { shapeSettings, type Stored } from './shape-settings.js'
-import { closedJson, gapsIn, listOfPart } from '../../formats/index.js'
+import { closedJson, gapsIn, listOfPart, withoutFilledMappings } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { findMovedSecrets, readProposedSecrets } from './former-secrets.js'
 import { reshapedPaths } from './plan-layouts.js'
@@ -18,6 +18,7 @@ import { readPrinted } from './printed.js'
 import { ignoring } from '../../base/failures.js'
 import { readReadership } from '../restrictions.js'
 import { readTemporaryValues, type TemporaryValue } from '../changes/index.js'
+import { verdictOf, type Divergence } from './verdicts.js'
 
 export interface WorkingCopy {
   readonly clusterId: string
@@ -26,17 +27,6 @@ export interface WorkingCopy {
   readonly place: string | undefined
   readonly state: LocalState
   readonly secrets: KnownSecrets
-}
-
-/** A path at which the files and the cluster differ, or may differ. */
-export interface Divergence {
-  /** `after` is the file's value. It is not sealed yet, and must not be shown if it is a secret. */
-  readonly item: DiffView
-  readonly changedIn: ChangedIn
-  /** True for a secret that may or may not be the sealed one. */
-  readonly isUncertain: boolean
-  /** Set if the cluster has a temporary value, and the file has the one that will return. */
-  readonly willAgree?: true
 }
 
 export interface FileComparison {
@@ -67,13 +57,13 @@ export async function compareFiles(
   shaping?: ClusterShaping,
 ): Promise<FileComparison> {
   const { below, place, state, secrets } = copy
-  const { entries, revision } = await readActive(client, below, read)
-  const active = new Map(entries.map(({ path, content }) => [path, content]))
+  const { entries: all, revision } = await readActive(client, below, read)
+  const active = new Map(all.map(({ path, content }) => [path, content]))
   const kept = place === undefined ? await LocalState.open(undefined) : state
   const base = await FileBase.read(kept, below, place ?? '')
   await base.catchUp(client, revision)
-  for (const path of await readProposedSecrets(client, copy, read, entries)) base.secrets.add(path)
-  const { stored, opened } = await readShapes(entries, base, secrets)
+  for (const path of await readProposedSecrets(client, copy, read, all)) base.secrets.add(path)
+  const { stored, opened } = await readShapes(all, base, secrets)
   const known = { opened, remembered: base.secrets }
   const settings =
     shaping === undefined
@@ -83,6 +73,8 @@ export async function compareFiles(
     settings.flatMap(({ path, value }) => gapsIn(path, value).map((gap) => gap.path)),
   )
   const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
+  const filled = filledInBoth(settings, all)
+  const entries = all.filter((entry) => !filled.has(entry))
 
   const { differences, same, sealed, remarks } = compareSettings(settings, entries)
   for (const path of await findMovedSecrets(differences, sealed, secrets)) base.secrets.add(path)
@@ -121,15 +113,14 @@ export async function compareFiles(
 
   const printedAt = await readPrinted(kept, below, read[0]?.format ?? 'env', place)
   const divergences = differing.map(({ item, isUncertain }): Divergence => {
-    if (returning.has(item.path))
-      return { item, isUncertain: false, changedIn: 'cluster', willAgree: true }
-    const changedIn = base.changedIn(item, inFiles.get(item.path))
+    const willReturn = returning.has(item.path)
     const wasPrinted = item.before !== undefined && item.modRevision <= printedAt
-    return {
-      item,
-      isUncertain,
-      changedIn: changedIn === 'both' && wasPrinted ? 'unknown' : changedIn,
-    }
+    const verdict = verdictOf({
+      ...base.look(item, inFiles.get(item.path)),
+      willReturn,
+      wasPrinted,
+    })
+    return { item, verdict, isUncertain: isUncertain && !willReturn }
   })
   const unsettled = new Set([...differing.map(({ item }) => item.path), ...otherSecrets])
   const agreeingForNow = entries
@@ -143,12 +134,15 @@ export async function compareFiles(
         before: content,
         after: { kind: 'value', value: content.value },
       }
-      return [{ item, isUncertain: false, changedIn: 'file' }]
+      return [{ item, isUncertain: false, verdict: 'file' }]
     })
   for (const path of new Set([...inFiles.keys(), ...base.paths])) {
     if (!unsettled.has(path) && !temporary.has(path))
       base.settle(path, inFiles.get(path), active.get(path))
   }
+  // An author who later deletes the whole mapping means the empty one too.
+  for (const { path, modRevision, content } of filled)
+    base.overrule({ path, modRevision, before: content })
   return {
     settings,
     entries,
@@ -162,6 +156,21 @@ export async function compareFiles(
     remarks,
     base,
   }
+}
+
+/** Returns the stored empty mappings that have settings beneath them on both sides. No reader gets them. */
+function filledInBoth(
+  settings: readonly Setting[],
+  entries: readonly EntryView[],
+): ReadonlySet<EntryView> {
+  const delivered = new Map(
+    withoutFilledMappings(entries.map(({ path, content }) => [path, plainOf(content)] as const)),
+  )
+  return new Set(
+    entries.filter(
+      ({ path }) => !delivered.has(path) && settings.some((one) => one.path.startsWith(`${path}/`)),
+    ),
+  )
 }
 
 /** A list leaves out what the user may not read, so that looks deleted. Reading such a path gives the refusal. */

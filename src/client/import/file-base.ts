@@ -13,17 +13,7 @@ import { exactLine } from '../review/index.js'
 import type { LocalState } from './local-state.js'
 import type { Setting } from './read-settings.js'
 import { Plain, type RawValue } from '../../formats/index.js'
-
-export type ChangedIn = 'file' | 'cluster' | 'both' | 'unknown'
-
-/** The fingerprints of a path's two values. That of a missing value is empty. */
-interface Pair {
-  readonly file: string
-  readonly cluster: string
-  /** The fingerprint of the file's value without its types, which a file such as `.env` takes from the cluster. */
-  readonly text: string
-  readonly isStructured?: boolean
-}
+import type { Facts, Pair } from './verdicts.js'
 
 /** The paths in the order of the files, each with the fingerprint of how it is written. */
 type Form = readonly (readonly [path: string, written: string])[]
@@ -45,6 +35,10 @@ interface BaseRecord {
 
 /** No value has this fingerprint, so the file counts as edited. */
 const edited = 'edited'
+
+/** An author who overrules the cluster may have said that the file is not to have the setting. */
+const isHeld = (pair: Pair | null): boolean =>
+  pair !== null && pair.cluster !== '' && pair.file !== '' && pair.file !== edited
 
 export class FileBase {
   /** Paths at which the files have had a secret. They stay secret, also if their change is rejected or rolled back. */
@@ -97,15 +91,12 @@ export class FileBase {
     this.#proposals = waiting
   }
 
-  /** Says who has changed a path at which the two differ. */
-  changedIn({ path, before }: DiffView, setting: Setting | undefined): ChangedIn {
+  /** Returns the fingerprints of a path at which the two differ. A new base notes that they have never agreed. */
+  look({ path, before }: DiffView, setting: Setting | undefined): Pick<Facts, 'base' | 'now'> {
     if (this.#isNew && !this.#pairs.has(path)) this.#pairs.set(path, null)
     const pair = this.#pairs.get(path)
-    if (pair === null) return 'unknown'
-    const { file = '', cluster = '', text = '' } = pair ?? {}
-    const now = this.#pairOf(path, setting, before)
-    if (cluster === now.cluster) return file === now.file ? 'cluster' : 'file'
-    return file === now.file || text === now.text ? 'cluster' : 'both'
+    const base = pair === undefined ? { file: '', cluster: '', text: '' } : pair
+    return { base, now: this.#pairOf(path, setting, before) }
   }
 
   get paths(): readonly string[] {
@@ -126,6 +117,11 @@ export class FileBase {
     this.#set(path, this.#pairOf(path, setting, active))
     if (active?.kind === 'sealed') this.secrets.add(path)
     else if (active !== undefined) this.secrets.delete(path)
+  }
+
+  /** Notes a secret that an import has left alone, so that its next edit is seen. */
+  passOver({ path, before }: DiffView, setting: Setting | undefined): void {
+    this.#set(path, { ...this.#pairOf(path, setting, before), isUncompared: true })
   }
 
   /** Notes that the author knows the cluster's value, and wants the file's in its place. */
@@ -168,9 +164,9 @@ export class FileBase {
     for (const copy of await this.#readCopies()) {
       const other = await FileBase.read(this.#state, this.#below, copy)
       const held = [
-        ...other.shapes.map(({ path }) => path),
-        ...other.#proposals.flatMap(({ pairs }) => Object.keys(pairs)),
-      ]
+        ...other.#pairs,
+        ...other.#proposals.flatMap(({ pairs }) => Object.entries(pairs)),
+      ].flatMap(([path, pair]) => (isHeld(pair) ? path : []))
       if (copy !== this.#copy && !held.some((path) => own.has(path)))
         for (const path of held) paths.add(path)
     }

@@ -5,9 +5,9 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { listOfPart } from '../../formats/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
-import type { ChangedIn } from './file-base.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { plainOf, type Setting } from './read-settings.js'
+import type { Divergence } from './verdicts.js'
 
 const changesMax = 50
 
@@ -68,17 +68,18 @@ export async function findMovedSecrets(
  * the parts that would give way to new parts although the file is not known to have had their secrets.
  */
 export async function findUnseenParts(
-  divergences: readonly { readonly item: DiffView; readonly changedIn: ChangedIn }[],
+  divergences: readonly Divergence[],
   secrets: KnownSecrets,
 ): Promise<ReadonlySet<string>> {
   const unseen = new Set<string>()
   for (const [list, parts] of groupedBy(divergences, ({ item }) => listOfPart(item.path))) {
     const added = parts.filter(({ item }) => item.before === undefined)
     if (list === undefined || added.length === 0) continue
-    for (const { item, changedIn } of parts) {
+    for (const { item, verdict } of parts) {
       const { path, before, after } = item
-      if (before?.kind !== 'sealed' || after !== undefined || changedIn === 'cluster') continue
-      let isSeen = changedIn === 'file' && (await secrets.remembers(before))
+      if (before?.kind !== 'sealed' || after !== undefined) continue
+      if (verdict === 'cluster' || verdict === 'returning') continue
+      let isSeen = verdict === 'file' && (await secrets.remembers(before))
       for (const other of added)
         isSeen ||= (await secrets.holds(path, before, plainOf(other.item.after) ?? null)) === true
       if (!isSeen) unseen.add(path)

@@ -25,7 +25,6 @@ export { planLayouts, type OrderChoice } from './plan-layouts.js'
 export { readSettings, type Setting, type Placing } from './read-settings.js'
 export {
   maskedValue,
-  asSealed,
   maskSealed,
   maskSecrets,
   pathsWithSecrets,
@@ -49,7 +48,10 @@ export { notePrinted } from './printed.js'
 export { KnownSecrets } from './known-secrets.js'
 export { LocalState } from './local-state.js'
 export { deriveTagKey } from './secret-tags.js'
-export type { Traced } from './trace-writes.js'
+export { expansionNotes } from './expansion-notes.js'
+export { findDrift, readLayoutRules } from './find-drift.js'
+export { isDrift } from './verdicts.js'
+export type { Doubt, Traced } from './trace-writes.js'
 export { findCarriedMarks, findWaitingMarks } from './carried-marks.js'
 export { findStoredSecrets } from './stored-secrets.js'
 export { planRewrite, readFalseAlarms } from './plan-rewrite.js'

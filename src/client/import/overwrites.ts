@@ -22,18 +22,18 @@ export function findOverwrites(
     entries.flatMap(({ path, changeId }) => (agreeing.has(path) ? changeId : [])),
   )
   const repeated = new Set(agreeingForNow.map(({ item }) => item.path))
-  return proposed.flatMap(({ item: { path, after }, changedIn, writes, isEarlier }) => {
+  return proposed.flatMap(({ item: { path, after }, verdict, writes, isEarlier }) => {
     const [write] = writes
     if (write === undefined || repeated.has(path)) return []
     const undoes = after === undefined || isEarlier
     // A use is never an import of these files, even if the same pipeline has made it.
-    if (write.standing !== undefined && write.author !== '' && changedIn !== 'file')
+    if (write.standing !== undefined && write.author !== '' && verdict !== 'file')
       return { path, write, undoes }
     const isFirstValue = writes.length === 1 && known.has(write.changeId)
     // An older version of the file, as from another branch, looks like an edit.
-    if (changedIn === 'file')
+    if (verdict === 'file')
       return isEarlier || (undoes && !isOwn(write) && !isFirstValue) ? { path, write, undoes } : []
     const isKnown = undoes ? isFirstValue && isOwn(write) : isFirstValue || isOwn(write)
-    return changedIn === 'unknown' && isKnown ? [] : { path, write, undoes }
+    return verdict === 'unknown' && isKnown ? [] : { path, write, undoes }
   })
 }

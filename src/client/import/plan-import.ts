@@ -3,9 +3,7 @@ import { hasFeature, isLayoutPath, type Readership } from '../../approval/index.
 import { hasPlaceholder } from '../../formats/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import type { Author } from '../changes/index.js'
-import { readLevel, type CountersignClient } from '../index.js'
-import { readPolicies } from '../proposals/policies.js'
-import { readReadership } from '../restrictions.js'
+import type { CountersignClient } from '../index.js'
 import {
   compareFiles,
   saveComparison,
@@ -13,6 +11,7 @@ import {
   type WorkingCopy,
 } from './compare-files.js'
 import { earlierChanges, sortOutEarlier, type EarlierPlan } from './earlier-imports.js'
+import { findDrift, readLayoutRules, type Drift } from './find-drift.js'
 import { withDigests } from './named-settings.js'
 import { proposeLayouts } from './propose-layouts.js'
 import { mayHold } from './read-folder.js'
@@ -27,10 +26,14 @@ export interface ImportRequest extends Sealing, Selecting {
   readonly author: Author
   /** The feature level of the genesis. */
   readonly foundedAt: number
+  /** True if nobody can be asked. */
+  readonly isUnattended?: boolean
 }
 
 export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
   readonly comparison: FileComparison
+  /** What `drift` finds. Set if the import has nothing to propose, and nothing of it waits. */
+  readonly drift?: Drift
   readonly entries: readonly EntryView[]
   readonly readership: Readership
   readonly same: number
@@ -44,10 +47,23 @@ export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
   readonly stringRemarks: readonly string[]
 }
 
+/** A job that prunes is there to make the cluster like the files. With no edit to propose, it proposes the drift. */
 export async function planImport(
   client: CountersignClient,
   request: ImportRequest,
 ): Promise<ImportPlan> {
+  const { prune, isUnattended = false, choosing, origin } = request
+  const plan = await planEdits(client, request)
+  const { values = [], layouts = [] } = plan.drift ?? {}
+  const restores =
+    prune &&
+    isUnattended &&
+    values.length + layouts.length > 0 &&
+    choosing.sidesAmong(plan.comparison)(origin.below) !== 'cluster'
+  return restores ? planEdits(client, { ...request, restores }) : plan
+}
+
+async function planEdits(client: CountersignClient, request: ImportRequest): Promise<ImportPlan> {
   const { leftOut, origin, author, order } = request
   // These are read before the values, so that a change that is activated in between is among one of the two.
   const open = await earlierChanges(client, { ...author, ...origin })
@@ -63,18 +79,14 @@ export async function planImport(
   const staying = new Set(selection.staying.map(({ item }) => item.path))
   const settings = allSettings.filter(({ path }) => !staying.has(path))
 
-  const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
-  const readership = await readReadership(client)
+  const rules = await readLayoutRules(client, origin.below, order)
   const layouts = await proposeLayouts(client, origin.below, open, {
     settings,
     allSettings,
-    base: base.compareForm(allSettings),
+    base: request.restores ? undefined : base.compareForm(allSettings),
     entries,
     differences: sealing.differences,
-    order,
-    governed,
-    level,
-    readership,
+    ...rules,
   })
   const carried = request.isOfPullRequest ? [] : await carrySecrets(waiting, comparison)
   const wanted = [...sealing.differences, ...carried, ...layouts.differences].sort(byPath)
@@ -109,7 +121,8 @@ export async function planImport(
     ...sortOutEarlier(request.isOfPullRequest ? [] : open, wanted, unchanged, isUnread),
     comparison,
     entries,
-    readership,
+    readership: rules.readership,
+    ...(wanted.length === 0 && { drift: findDrift(comparison, rules) }),
     same: comparison.same - sealing.again - comparison.agreeingForNow.length,
     open: new Set(open.map(({ change }) => change.changeId)),
     sealed: unchanged.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),

@@ -1,25 +1,34 @@
 /** Works out which of the cluster's changes go into which file. The author's own edits stay. */
+import { groupedBy } from '../../base/grouped-by.js'
 import { listOfPart } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import type { CountersignClient } from '../index.js'
+import { isSameWritten } from '../review/index.js'
 import { chooseSides, type Choosing, type Side } from './choose-sides.js'
-import type { Divergence, FileComparison, WorkingCopy } from './compare-files.js'
+import type { FileComparison, WorkingCopy } from './compare-files.js'
+import { foldersOver, withDoubts } from './find-doubts.js'
 import { mayHold, type LeftOut } from './read-folder.js'
 import type { Setting } from './read-settings.js'
 import { traceWrites, type Traced } from './trace-writes.js'
+import type { Divergence } from './verdicts.js'
+import {
+  originReader,
+  readPathsOfSiblings,
+  type Source,
+  type WriteOrigin,
+} from './write-origins.js'
 
-export interface Pulling {
-  readonly copy: WorkingCopy
+export interface Pulling extends Source {
   readonly choosing: Choosing
   readonly leftOut: readonly LeftOut[]
-  /** A file cannot have a path that is deeper than this. */
-  readonly levels: number
 }
 
 export interface Pulled extends Traced {
   readonly file: string
   /** A secret is open here. Undefined removes the setting. */
   readonly value: Json | undefined
+  /** Where the value came from. */
+  readonly setBy: WriteOrigin | undefined
 }
 
 export interface PullPlan {
@@ -39,17 +48,23 @@ export async function planPull(
 ): Promise<PullPlan> {
   const { copy, choosing } = pulling
   const { settings, base } = comparison
-  const elsewhere = await base.readPathsOfOthers(new Set(settings.map(({ path }) => path)))
-  const fileOf = placer(settings, elsewhere, pulling)
+  const inFiles = new Set(settings.map(({ path }) => path))
+  const elsewhere = new Set(await base.readPathsOfOthers(inFiles))
+  const mayBeIn = placer(settings, elsewhere, pulling)
   const wholeOf = (path: string): string => listOfPart(path) ?? path
   // In a file, a temporary value would outlive its end, and the next import would bring it back.
   const temporary = new Set([...comparison.temporary.keys()].map(wholeOf))
   const all = [...comparison.divergences, ...(await addedSecrets(comparison, copy))].filter(
     ({ item }) => !temporary.has(wholeOf(item.path)),
   )
-  const placed = all.filter(({ item }) => fileOf(item.path) !== undefined)
+  const placed = all.filter(({ item }) => mayBeIn(item.path) !== undefined)
   const traced = await traceWrites(client, copy, placed)
-  const choices = await chooseSides(comparison, traced, choosing, (one) => {
+  const additions = traced.flatMap(({ item, writes }) => (item.after === undefined ? writes : []))
+  for (const path of await readPathsOfSiblings(pulling, additions, inFiles)) elsewhere.add(path)
+  const fileOf = placer(settings, elsewhere, pulling)
+  const byFile = groupedBy(traced, ({ item }) => fileOf(item.path))
+  const { examined, setBy } = await examine(client, pulling, comparison, { byFile, elsewhere })
+  const choices = await chooseSides(comparison, examined, choosing, (one) => {
     const side = usualSide(one)
     // The file may have the only copy of a secret that its author can read.
     const losesSecret = side === 'cluster' && !one.item.before && base.secrets.has(one.item.path)
@@ -61,7 +76,7 @@ export async function planPull(
     const { path, before } = choice.item
     const value = before?.kind === 'sealed' ? await copy.secrets.open(path, before) : before?.value
     if (before !== undefined && value === undefined) closed.push(choice)
-    else pulled.push({ ...choice, value, file: fileOf(path) ?? '' })
+    else pulled.push({ ...choice, value, file: fileOf(path) ?? '', setBy: setBy.get(path) })
   }
   // A list stays as it is, or its items could get the secrets of others.
   const held = new Set(closed.map(({ item }) => listOfPart(item.path)))
@@ -73,11 +88,65 @@ export async function planPull(
   }
 }
 
+interface Placed {
+  readonly byFile: ReadonlyMap<string | undefined, readonly Traced[]>
+  readonly elsewhere: ReadonlySet<string>
+}
+
+/** Reads where the cluster's side of each difference came from, and notes the doubts that remain. */
+async function examine(
+  client: CountersignClient,
+  source: Source,
+  { settings, entries, divergences, base }: FileComparison,
+  { byFile, elsewhere }: Placed,
+): Promise<{
+  readonly examined: readonly Traced[]
+  readonly setBy: ReadonlyMap<string, WriteOrigin>
+}> {
+  const active = new Map(entries.map((entry) => [entry.path, entry]))
+  const agreeing = new Set(active.keys())
+  for (const { item } of divergences) agreeing.delete(item.path)
+  const based = new Set(base.shapes.map(({ path }) => path))
+  const examined: (readonly Traced[])[] = []
+  const setBy = new Map<string, WriteOrigin>()
+  for (const [file, own] of groupedBy(settings, (setting) => setting.file)) {
+    const traced = byFile.get(file)
+    if (traced === undefined || own[0] === undefined) continue
+    const originOf = originReader(client, source, own[0])
+    const origins = new Map<string, WriteOrigin['from']>()
+    for (const {
+      item: { path, before, after },
+      writes,
+    } of traced) {
+      // A rollback or an end only brings back what an author had written.
+      const authored = writes.filter(({ author }) => author !== '')
+      const setting = authored.filter(({ content }) => content.kind !== 'deleted')
+      const last = setting.find(
+        ({ content }) => content.kind !== 'deleted' && isSameWritten(content, before),
+      )
+      if (last !== undefined) setBy.set(path, await originOf(last))
+      for (const write of !before ? authored.slice(0, 1) : !after ? setting : []) {
+        origins.set(path, (await originOf(write)).from)
+        if (origins.get(path) !== 'no file') break
+      }
+    }
+    examined.push(withDoubts({ own, traced, origins, active, agreeing, based, elsewhere }))
+  }
+  return { examined: examined.flat(), setBy }
+}
+
 /** Without a base, a value is replaced unasked only if the history still has it. */
-function usualSide({ item, changedIn, isUncertain, isEarlier, writes }: Traced): Side | undefined {
-  if (changedIn === 'file' || writes.length === 0) return 'file'
-  if (changedIn === 'both') return undefined
-  const isSafe = changedIn === 'cluster' || item.after === undefined || isEarlier || isUncertain
+function usualSide({
+  item,
+  verdict,
+  isUncertain,
+  isEarlier,
+  writes,
+  doubt,
+}: Traced): Side | undefined {
+  if (verdict === 'file' || writes.length === 0) return 'file'
+  if (verdict === 'both' || doubt !== undefined) return undefined
+  const isSafe = verdict === 'cluster' || item.after === undefined || isEarlier || isUncertain
   return isSafe ? 'cluster' : undefined
 }
 
@@ -92,7 +161,7 @@ async function addedSecrets(
   for (const { path, modRevision, content: before } of entries) {
     if (!paths.has(path) || before.kind !== 'sealed') continue
     if ((await secrets.open(path, before)) === undefined) continue
-    added.push({ item: { path, modRevision, before }, changedIn: 'cluster', isUncertain: false })
+    added.push({ item: { path, modRevision, before }, verdict: 'cluster', isUncertain: false })
   }
   return added
 }
@@ -101,16 +170,23 @@ async function addedSecrets(
 function placer(
   settings: readonly Setting[],
   elsewhere: ReadonlySet<string>,
-  { leftOut, levels }: Pulling,
+  { leftOut, placing: { levels } }: Pulling,
 ): (path: string) => string | undefined {
   const byPath = new Map(settings.map(({ path, file }) => [path, file]))
   const files = [...new Map(settings.map((setting) => [setting.file, setting])).values()]
   const nearestFirst = files
     .filter(({ names }) => names.length > 0)
     .sort((a, b) => b.prefix.length - a.prefix.length)
+  // A mapping in which only other files have settings is theirs.
+  const theirs = new Set([...elsewhere].flatMap(foldersOver))
+  for (const folder of [...byPath.keys()].flatMap(foldersOver)) theirs.delete(folder)
   return (given) => {
     const path = listOfPart(given) ?? given
-    if (byPath.has(path) || elsewhere.has(path) || leftOut.some((each) => mayHold(each, path)))
+    if (
+      byPath.has(path) ||
+      foldersOver(path).some((one) => theirs.has(one)) ||
+      leftOut.some((each) => mayHold(each, path))
+    )
       return byPath.get(path)
     const nearest = nearestFirst.find(({ prefix }) => path.startsWith(prefix))
     // The prefix of a folder's `.env` is also that of the other files in it.

@@ -13,7 +13,6 @@ import type { Json } from '../../signing/index.js'
 import type { CountersignClient } from '../index.js'
 import { writesIn } from './change-ids.js'
 import { isOfPullRequest, type EarlierChange } from './earlier-imports.js'
-import { readInheritedLayout } from './inherited-layout.js'
 import { planLayouts, type Comparing, type LayoutPlan } from './plan-layouts.js'
 import { plainOf } from './read-settings.js'
 
@@ -33,7 +32,6 @@ export async function proposeLayouts(
     .reverse()
   const plan = planLayouts({
     ...comparing,
-    inherited: await readInheritedLayout(client, below),
     waiting: layoutsIn(new Map(positions.map(({ path, after }) => [path, plainOf(after) ?? null]))),
     promoted: await readPromoted(client, below, comparing),
   })

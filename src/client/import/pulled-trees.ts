@@ -12,15 +12,14 @@ import {
 } from '../../formats/index.js'
 import type { DiffView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
-import { readLevel, type CountersignClient } from '../index.js'
-import { readPolicies } from '../proposals/policies.js'
-import { readReadership } from '../restrictions.js'
+import type { CountersignClient } from '../index.js'
 import type { FileComparison } from './compare-files.js'
 import { mergeOrder } from '../merge-order.js'
 import { planLayouts, writesLayouts, type OrderChoice } from './plan-layouts.js'
 import type { Pulled } from './plan-pull.js'
 import { plainOf, type Setting } from './read-settings.js'
-import { readInheritedLayout } from './inherited-layout.js'
+import { readLayoutRules } from './find-drift.js'
+import { spellPulled } from './spell-pulled.js'
 
 export interface PulledTrees {
   /** True if the files have an order or a spelling of their own that is not imported yet. */
@@ -36,16 +35,13 @@ export async function layOutPull(
   pulled: readonly Pulled[],
   order: OrderChoice,
 ): Promise<PulledTrees> {
-  const inherited = await readInheritedLayout(client, below)
+  const rules = await readLayoutRules(client, below, order)
   const common = {
+    ...rules,
     entries,
     allSettings: settings,
     // Where the cluster keeps no order, that of the file counts.
     order: writesLayouts(order, entries) ? order : { ...order, asked: true },
-    inherited,
-    governed: await readPolicies(client),
-    level: await readLevel(client),
-    readership: await readReadership(client),
   }
   const taken = new Set(pulled.map(({ item }) => item.path))
   const differences = divergences.map(({ item }) => item)
@@ -58,7 +54,7 @@ export async function layOutPull(
   }).differences
   const layoutsAfter = (edits: readonly DiffView[]): ReadonlyMap<string, Json | undefined> =>
     new Map([
-      ...[...inherited].map(([path, layout]) => [path, layoutValue(layout)] as const),
+      ...[...rules.inherited].map(([path, layout]) => [path, layoutValue(layout)] as const),
       ...entries
         .filter(({ path }) => isLayoutPath(path))
         .map(({ path, content }) => [path, plainOf(content)] as const),
@@ -70,9 +66,8 @@ export async function layOutPull(
     treeOf(own, document) {
       const { file = '', prefix = '/', format = 'env' } = own[0] ?? {}
       const values = own.map(({ path, value }) => [path, value] as const)
-      const news = pulled
-        .filter((one) => one.file === file)
-        .map(({ item, value }) => [item.path, value] as const)
+      const its = pulled.filter((one) => one.file === file)
+      const news = its.map(({ item, value }) => [item.path, value] as const)
       const layOut = (all: readonly (readonly [string, Json | undefined])[]): RawValue => {
         const defined = [...new Map(all)].filter(
           (pair): pair is [string, Json] => pair[1] !== undefined,
@@ -80,7 +75,8 @@ export async function layOutPull(
         return treeAsParsed(format, prefix, new Map(defined), document)
       }
       const before = layOut([...layoutsBefore, ...values])
-      return applyChanges(document, before, layOut([...layoutsMerged, ...values, ...news]))
+      const tree = applyChanges(document, before, layOut([...layoutsMerged, ...values, ...news]))
+      return spellPulled(tree, own, its, writesLayouts(order, entries))
     },
   }
 }
@@ -89,7 +85,11 @@ function applyChanges(file: RawValue, before: RawValue, after: RawValue): RawVal
   if (textOf(before) === textOf(after)) return file
   if (!isRawMap(file) || !isRawMap(before) || !isRawMap(after)) return after
   const result = new Map<string, RawValue>()
-  for (const name of mergeOrder([...before.keys()], [...file.keys()], [...after.keys()])) {
+  // The order that a merge key forces is no edit.
+  const ordered = [...file.keys()].some((name) => spellingOf(file, name)?.isMerged)
+    ? new Map([...before, ...file])
+    : file
+  for (const name of mergeOrder([...before.keys()], [...ordered.keys()], [...after.keys()])) {
     const [own, old, now] = [file.get(name), before.get(name), after.get(name)]
     const isRespelled = textOf(spellingOf(before, name)) !== textOf(spellingOf(after, name))
     const spelling = spellingOf(isRespelled ? after : file, name)

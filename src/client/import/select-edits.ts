@@ -27,6 +27,10 @@ export interface Selecting extends Pick<Sealing, 'secret' | 'notSecret'> {
   readonly retry: readonly string[]
   /** A pull request's change holds all differences, whatever other changes wait. */
   readonly isOfPullRequest?: true
+  /** Also proposes the plain values that only the cluster has changed. */
+  readonly restores?: true
+  /** Leaves a secret that may be unedited as it is, where the author would otherwise be asked. */
+  readonly passesOverSecrets?: boolean
 }
 
 export interface Selection {
@@ -34,6 +38,8 @@ export interface Selection {
   readonly edits: readonly DiffView[]
   /** The differences at which the cluster's value stays. */
   readonly staying: readonly Traced[]
+  /** The secrets among them of which it is not known whether the file has a newer one. */
+  readonly passedOver: readonly string[]
   readonly overwrites: readonly Overwrite[]
   readonly rolledBack: readonly RolledBack[]
   /** Paths that are not pruned, because a skipped file may set them. */
@@ -75,11 +81,12 @@ export async function selectEdits(
     (request.isOfPullRequest === true || isOfSource(write.changeId, origin))
 
   const harmful = new Set(repeated.flatMap(({ paths }) => paths))
-  const undone = new Set(
-    traced
-      .filter(({ item, changedIn }) => changedIn === 'unknown' && item.before?.kind !== 'sealed')
-      .map(({ writes }) => writes[0]?.changeId),
-  )
+  const isUnclaimed = ({ item, verdict }: Traced): boolean =>
+    verdict === 'unknown' ||
+    (request.restores === true && verdict === 'cluster' && !comparison.temporary.has(item.path))
+  const replaced = traced.filter((one) => isUnclaimed(one) && one.item.before?.kind !== 'sealed')
+  const undone = new Set(replaced.map(({ writes }) => writes[0]?.changeId))
+  const passed = new Set<string>()
   const unseen = await findUnseenParts(
     traced.filter(({ item, writes }) => item.before === undefined || !isOwn(writes[0])),
     copy.secrets,
@@ -88,23 +95,35 @@ export async function selectEdits(
     const { path } = one.item
     if (unseen.has(path)) return undefined
     // No question is needed: without --retry, such a value is refused.
-    if (retried.has(path) || (harmful.has(path) && one.changedIn === 'unknown')) return 'file'
+    if (retried.has(path) || (harmful.has(path) && one.verdict === 'unknown')) return 'file'
+    if (isUnclaimed(one) && one.item.before?.kind !== 'sealed') return 'file'
     const side = correctsRollback(one, isOwn) ? 'file' : usualSide(one, request, isOwn)
+    if (side === undefined && request.passesOverSecrets === true && mayBeUnedited(one, traced)) {
+      passed.add(path)
+      return 'cluster'
+    }
     // A key must not stay while the certificate that came with it is undone.
     const splitsChange =
-      side === 'cluster' && one.changedIn === 'unknown' && undone.has(one.writes[0]?.changeId)
+      side === 'cluster' && isUnclaimed(one) && undone.has(one.writes[0]?.changeId)
     return splitsChange ? undefined : side
   })
+  const passedOver = choices.filter(({ item, isDecided }) => passed.has(item.path) && !isDecided)
+  for (const { item } of passedOver)
+    comparison.base.passOver(
+      item,
+      comparison.settings.find(({ path }) => path === item.path),
+    )
   const proposed = choices.filter(({ side }) => side === 'file')
   // An import that would do nothing but repeat a rolled-back value must not end as if the value were active.
   const meant =
     proposed.length > 0
       ? proposed
-      : choices.filter(({ isDecided, willAgree }) => !isDecided && !willAgree)
+      : choices.filter(({ isDecided, verdict }) => !isDecided && verdict !== 'returning')
   const paths = new Set(meant.map(({ item }) => item.path))
   return {
     edits: proposed.map(({ item }) => item),
     staying: choices.filter(({ side }) => side === 'cluster'),
+    passedOver: passedOver.map(({ item }) => item.path),
     overwrites: findOverwrites(proposed, comparison, isOwn),
     rolledBack: repeated
       .map((one) => ({ ...one, paths: one.paths.filter((path) => paths.has(path)) }))
@@ -122,23 +141,44 @@ export async function selectEdits(
   }
 }
 
+/** Says whether nothing shows that the file has a new secret, or one that must go with another line. */
+function mayBeUnedited(
+  { item, verdict, isUncertain, writes, unlike }: Traced,
+  all: readonly Traced[],
+): boolean {
+  if (verdict !== 'unknown' || item.after === undefined) return false
+  const holds = ({ after }: DiffView, text: RegExp): boolean =>
+    text.test(JSON.stringify(plainOf(after) ?? null))
+  const isKey = holds(item, /PRIVATE KEY-----/)
+  const hasPartner = all.some(
+    (other) =>
+      other.item.before?.kind !== 'sealed' &&
+      ((other.isEarlier && other.writes[0]?.changeId === writes[0]?.changeId) ||
+        (isKey && holds(other.item, /-----BEGIN (CERTIFICATE|PUBLIC KEY)/))),
+  )
+  const mayBeEarlier = unlike.length < writes.length - 1
+  return (
+    !hasPartner && (isUncertain || mayBeEarlier || standsForSecret(plainOf(item.after) ?? null))
+  )
+}
+
 /** Another value after the rollback of one's own import is its correction. The mark on its line is enough. */
 function correctsRollback(
-  { item, changedIn, writes: [last, previous] }: Traced,
+  { item, verdict, writes: [last, previous] }: Traced,
   isOwn: (write: HistoryView | undefined) => boolean,
 ): boolean {
   const isRollback = last?.author === '' && last.changeId === previous?.changeId
-  return changedIn === 'both' && isRollback && isOwn(previous) && item.before?.kind !== 'sealed'
+  return verdict === 'both' && isRollback && isOwn(previous) && item.before?.kind !== 'sealed'
 }
 
 /** Returns undefined if the author must be asked. `isOwn` recognises a write by an import of these files. */
 function usualSide(
-  { item: { path, before, after }, changedIn, writes, isEarlier, unlike }: Traced,
+  { item: { path, before, after }, verdict, writes, isEarlier, unlike }: Traced,
   { secret, notSecret }: Selecting,
   isOwn: (write: HistoryView | undefined) => boolean,
 ): Side | undefined {
-  if (changedIn === 'cluster') return 'cluster'
-  if (changedIn === 'both') return undefined
+  if (verdict === 'cluster' || verdict === 'returning') return 'cluster'
+  if (verdict === 'both') return undefined
   if (before?.kind !== 'sealed') return 'file'
   if (after === undefined) return listOfPart(path) === undefined ? undefined : 'file'
   if (secret?.has(path) === true || notSecret?.has(path) === true) return 'file'
@@ -146,7 +186,7 @@ function usualSide(
   if (hasPlaceholder(plainOf(after) ?? null)) return 'file'
   // Approvers cannot see what replaces a secret, so a mark would not be enough.
   if (standsForSecret(plainOf(after) ?? null)) return undefined
-  if (changedIn === 'file' || isOwn(writes[0])) return 'file'
+  if (verdict === 'file' || isOwn(writes[0])) return 'file'
   // The history stands in for the base: the file has an older secret, or has been edited since its last import.
   if (isEarlier) return 'cluster'
   const imported = writes.find(isOwn)

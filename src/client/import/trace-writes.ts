@@ -2,7 +2,11 @@
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { HistoryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
-import { hasValue, type Divergence, type WorkingCopy } from './compare-files.js'
+import { hasValue, type WorkingCopy } from './compare-files.js'
+import type { Divergence } from './verdicts.js'
+
+export type Doubt =
+  'rollback' | 'emptied' | 'other file' | 'shared' | 'unrelated' | 'maybe edited' | 'kept out'
 
 export interface Traced extends Divergence {
   /** The latest writes of the path, newest first. */
@@ -11,6 +15,8 @@ export interface Traced extends Divergence {
   readonly isEarlier: boolean
   /** The earlier writes that are known to have had another value. */
   readonly unlike: readonly HistoryView[]
+  /** Why `pull` does not know that the setting is to be added to the file, or removed from it. */
+  readonly doubt?: Doubt | undefined
 }
 
 /** An older value than these is not recognised, so its line counts as a new value. */

@@ -16,6 +16,8 @@ export interface LineSetting {
   readonly isQuoted: boolean
   /** The quotes around the value. Only INI tells them, because only its readers may keep them. */
   readonly quote?: Quote
+  /** What `.env` expands in the value. Absent if nothing in it looks like a variable. */
+  readonly expands?: readonly string[]
   /** The line number, from 1. */
   readonly line: number
   /** Where the value is, with its quotes. */

@@ -86,7 +86,9 @@ function restoreMapping(
   hasSections: boolean,
 ): RawMap {
   const mapping = new Map<string, RawValue>()
-  for (const name of hasSections ? restoreOrder(written, active, format) : written.keys()) {
+  for (const name of hasSections || format === 'yaml'
+    ? restoreOrder(written, active, format)
+    : written.keys()) {
     const [value = null, before = null] = [written.get(name), active.get(name)]
     const isBareName = spellingOf(format === 'yaml' ? written : active, name)?.isBareName
     let quote = spellingOf(format === 'ini' ? written : active, name)?.quote
@@ -94,28 +96,34 @@ function restoreMapping(
     const hasOwnQuotes =
       format === 'ini' && typeof value === 'string' && quote && before === quote + value + quote
     if (hasOwnQuotes) quote = undefined
-    const spelling = { ...(isBareName && { isBareName }), ...(quote && { quote }) }
+    const expands = spellingOf(written, name)?.expands
+    const spelling = {
+      ...(isBareName && { isBareName }),
+      ...(quote && { quote }),
+      ...(expands && { expands }),
+    }
     const item = hasOwnQuotes ? before : restore(value, before, format)
-    setMember(mapping, name, item, (isBareName ?? quote) && spelling)
+    setMember(mapping, name, item, (isBareName ?? quote ?? expands) && spelling)
   }
   return mapping
 }
 
-/** INI and TOML print sections after the other names. That alone is no new order. */
+/** Sections of INI and TOML come after the other names, and so do merged names in YAML. That alone is no new order. */
 function restoreOrder(written: RawMap, active: RawMap, format: SettingsFormat): readonly string[] {
-  const isSection = (name: string): boolean => {
+  const comesLast = (name: string): boolean => {
+    if (format === 'yaml') return spellingOf(written, name)?.isMerged === true
     const value = written.get(name) ?? null
     const isTables = format === 'toml' && isList(value) && value.length > 0 && value.every(isRawMap)
     return isRawMap(value) || isTables
   }
   const names = [...written.keys()]
   const known = [...active.keys()].filter((name) => written.has(name))
-  const printed = [...known.filter((name) => !isSection(name)), ...known.filter(isSection)]
+  const printed = [...known.filter((name) => !comesLast(name)), ...known.filter(comesLast)]
   if (names.filter((name) => active.has(name)).some((name, at) => name !== printed[at]))
     return names
   let next = 0
   const restored = names.map((name) => (active.has(name) ? (known[next++] ?? name) : name))
-  const again = [...restored.filter((name) => !isSection(name)), ...restored.filter(isSection)]
+  const again = [...restored.filter((name) => !comesLast(name)), ...restored.filter(comesLast)]
   return again.every((name, at) => name === names[at]) ? restored : names
 }
 

@@ -2,6 +2,7 @@
 import { parseLines, Pair, type Node } from 'dot-properties'
 import { fenceAdvice, retypeAdvice, specialSpaceIn } from '../../base/pasted-text.js'
 import { isWellFormed } from '../../signing/index.js'
+import { expandedIn, expansionsIn } from './expansions.js'
 import type { LineSetting, OddLine, ReadLines } from './line-setting.js'
 import { halfCharacter, secondDocument } from './raw-value.js'
 import { readIni } from './read-ini.js'
@@ -36,6 +37,7 @@ function readEnv(text: string): ReadLines {
             span: { start: from, end: from + source.trimEnd().length },
             text: value.text,
             isQuoted: value.isQuoted,
+            ...(expansionsIn(value.text).length > 0 && { expands: expandedIn(source) }),
             comment: value.rest.replace(/^\s*#/, '').trim(),
           })
           next = value.end

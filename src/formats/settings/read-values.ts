@@ -141,14 +141,15 @@ function namesOf(
     const { section, line } = entry
     const branch = section === '' ? names : sectionNamed(section, line)
     if (!('name' in entry)) continue
-    const { name, text, isQuoted, isAlone, quote } = entry
+    const { name, text, isQuoted, isAlone, quote, expands } = entry
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
       throw new ParseError(`${name} appears twice, first in line ${first}`, line)
     }
     places.set(place, line)
-    setMember(branch, name, isAlone ? null : isQuoted ? text : plainWord(text), quote && { quote })
+    const spelling = quote ? { quote } : expands && { expands }
+    setMember(branch, name, isAlone ? null : isQuoted ? text : plainWord(text), spelling)
   }
   for (const { line, why } of warnings) warn?.(line, why)
   for (const { section, line } of keepsEmptySections ? [] : emptySections) {

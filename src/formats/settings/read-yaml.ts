@@ -238,7 +238,8 @@ class Reader {
     // The mapping's own keys win, then those of the first merged mapping.
     for (const each of merged) {
       for (const [name, written] of each) {
-        if (!names.has(name)) setMember(names, name, written, spellingOf(each, name))
+        if (!names.has(name))
+          setMember(names, name, written, { ...spellingOf(each, name), isMerged: true })
       }
     }
     return names

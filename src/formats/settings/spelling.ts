@@ -5,8 +5,12 @@ import type { RawMap, RawValue } from './raw-value.js'
 export interface Spelling {
   /** The name had no quotes in YAML, although some readers then take it for another type. */
   readonly isBareName?: true
+  /** The member comes from a merge key of YAML, so it follows the mapping's own members. */
+  readonly isMerged?: true
   /** The quotes around the value in INI. */
   readonly quote?: Quote
+  /** What `.env` expands in the value. Empty if all that looks like a variable is meant literally. */
+  readonly expands?: readonly string[]
 }
 
 /** The spellings lie beside the mappings, so that code that does not write files sees ordinary names and strings. */

@@ -154,7 +154,8 @@ await t.test(
     const alice = await imported('/prod/l/', 'a: 1\n')
     await imported('/prod/l/', 'b: 1\n', 'other.yaml')
     await shop.change('--set /prod/l/c=1 --set /prod/l/d/e=1')
-    t.match((await alice.run('pull --levels 1 --json')).json.result, {
+    t.match((await alice.run('pull --levels 1')).stderr, 'not known which file is meant')
+    t.match((await alice.run('pull --levels 1 --use-cluster c --json')).json.result, {
       unplaced: ['/prod/l/b', '/prod/l/d/e'],
     })
     t.equal(await alice.read(), 'a: 1\nc: 1\n')

@@ -174,10 +174,11 @@ class History {
     const line = `${command} --json ${command === 'pull' ? `--identity ${this.#shop.identityFile}` : ''}`
     const edited = this.#differing(person).filter((name) => file[name] !== base.file[name])
     const corrected = command === 'pull' ? [] : await this.#rolledBackOf(person)
-    const conflicts = this.#differing(person).filter((name) =>
+    const doubted = command === 'pull' ? await this.#doubtedOf(person) : []
+    const conflicts = names.filter((name) =>
       edited.includes(name)
         ? this.#cluster[name] !== base.cluster[name] && !corrected.includes(name)
-        : command === 'pull' && isSecret(name) && !(name in this.#cluster),
+        : doubted.includes(name),
     )
     const yielded = conflicts.filter(() => this.#random.chance(0.5))
     if (conflicts.length > 0) {
@@ -190,12 +191,15 @@ class History {
       (name) => `--use-${yielded.includes(name) ? 'cluster' : 'file'} ${name}`,
     )
     this.log.push(...choices)
+    // A job that prunes and has no edit would propose the drift.
+    const isIdle = command !== 'pull' && edited.every((name) => yielded.includes(name))
+    if (isIdle) choices.push(`--use-cluster ${below}`)
     const ran = await copy.run(`${line} ${choices.join(' ')}`)
     assert.doesNotMatch(ran.stdout + ran.stderr, /hunter/)
     if (ran.exit === 0) {
       this.#noteAgreement(person)
-      for (const name of conflicts) {
-        base.file[name] = yielded.includes(name) ? file[name] : 'overruled'
+      for (const name of isIdle ? this.#differing(person) : conflicts) {
+        base.file[name] = isIdle || yielded.includes(name) ? file[name] : 'overruled'
         base.cluster[name] = this.#cluster[name]
       }
     }
@@ -213,6 +217,8 @@ class History {
     const { exit, stdout, stderr } = await person.copy.run('drift')
     assert.equal(exit === 0, agrees, stdout + stderr)
     assert.doesNotMatch(stdout + stderr, /hunter/)
+    if (!agrees)
+      assert.doesNotMatch((await person.copy.run('import --dry-run')).stdout, /already match/)
     this.#noteAgreement(person)
     seen.add(agrees ? 'no drift' : 'drift')
   }
@@ -251,6 +257,16 @@ class History {
   async #rollBack(): Promise<void> {
     const changeId = this.#active.pop()
     if (changeId !== undefined && (await this.#shop.rollBack(changeId))) seen.add('a rollback')
+  }
+
+  /** Returns the names that `pull` does not remove unasked. */
+  async #doubtedOf({ file }: Person): Promise<readonly string[]> {
+    const found: string[] = []
+    for (const name of Object.keys(file).filter((one) => !(one in this.#cluster))) {
+      const [last] = (await this.#shop.client.history(below + name)).value
+      if (isSecret(name) || last?.author === '') found.push(name)
+    }
+    return found
   }
 
   /** Returns the names whose last write has rolled back an import of this person, and has restored no secret. */

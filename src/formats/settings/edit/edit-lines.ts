@@ -1,4 +1,5 @@
 /** Edits `.env`, `.properties` and INI. */
+import { badInput } from '../../../base/failures.js'
 import type { LineSetting } from '../line-setting.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 import { lineReaders } from '../read-lines.js'
@@ -140,13 +141,27 @@ class LineEditor {
     if (old === undefined && format === 'env' && !/^[\p{L}\w.-]+$/u.test(name)) {
       throw refuse('the name of a variable has only letters, digits and _ . -')
     }
+    const expands = format === 'env' ? spellingOf(wanted, name)?.expands : undefined
+    if (
+      expands?.some((one) => one.startsWith('$(') && old?.expands?.includes(one) !== true) === true
+    ) {
+      throw badInput(
+        `The new value of ${name} runs a command when a shell reads the file.`,
+        'Read it with `countersign drift`, and make this change in the file by hand.',
+      )
+    }
     const written = old && this.#source.slice(old.span)
     const offers =
       text === null
         ? [frame.lead + frame.key + frame.tail]
-        : spellingsIn[format]({ text, isString, old: written, quote, indent: frame.lead }).map(
-            (each) => this.#fill(frame, each, written),
-          )
+        : spellingsIn[format]({
+            text,
+            isString,
+            old: written,
+            quote,
+            expands,
+            indent: frame.lead,
+          }).map((each) => this.#fill(frame, each, written))
     const line = offers.find((offer) => {
       const { settings, odd } = lineReaders[format](
         outer.length > 0 ? `[section]\n${offer}` : offer,

@@ -1,5 +1,6 @@
 /** Spells a value for the formats of lines. Each function offers spellings, those most like the old one first. */
 import type { Quote } from '../../../approval/index.js'
+import { expandedIn, expansion } from '../expansions.js'
 import { envValue } from '../write/write-env.js'
 import { propertiesValue } from '../write/write-properties.js'
 import { cutLike } from './match.js'
@@ -12,6 +13,8 @@ interface LineValue {
   readonly old: string | undefined
   /** The quotes that a layout asks for. */
   readonly quote: Quote | undefined
+  /** What `.env` is to expand. Without it, that is what the old value expanded. */
+  readonly expands: readonly string[] | undefined
   /** The indentation of the setting. */
   readonly indent: string
 }
@@ -23,24 +26,28 @@ export const spellingsIn = {
   ini: iniSpellings,
 } as const
 
-const variable = /\$\w+|\$\{\w+(?::?-[\w./:-]*)?\}/g
-const variableOrSign = new RegExp(`${variable.source}|["\\\\$\`]`, 'g')
+const expansionOrSign = new RegExp(`${expansion.source}|["\\\\$\`]`, 'g')
 
-/** A shell may run the file, so it must find nothing to expand but the variables that the old value had. */
-function envSpellings({ text, isString, old }: LineValue): readonly string[] {
+/** A shell may run the file, so it must find nothing else to expand. */
+function envSpellings({ text, isString, old, expands }: LineValue): readonly string[] {
   if (!isString) return [text]
-  const isLiteral = old === undefined || old.startsWith("'")
-  const known = new Set(isLiteral ? [] : old.replace(/\\[^]/g, ' ').match(variable))
+  const known = new Set(expands ?? expandedIn(old ?? ''))
   const escaped = text
-    .replace(variableOrSign, (found) => (known.has(found) ? found : `\\${found}`))
+    .replace(expansionOrSign, (found) =>
+      known.has(found) ? found : found.replace(/["\\$`]/g, '\\$&'),
+    )
     .replaceAll('\r', '\\r')
-  const double = `"${old?.includes('\n') === true ? escaped : escaped.replaceAll('\n', '\\n')}"`
+  // Only dotenv readers take `\n` for a line break, and all readers take a real one.
+  const double = `"${old?.includes('\\n') === true ? escaped.replaceAll('\n', '\\n') : escaped}"`
+  const rest = text.replace(expansion, (found) => (known.has(found) ? '' : found))
+  const needsQuotes = /\s/.test(text) || !/^[\p{L}\w@%+=:,./?*-]*$/u.test(rest)
+  const wasDouble = old?.startsWith('"') === true
+  if (rest !== text)
+    return needsQuotes || (wasDouble && !known.has('~')) ? [double] : [text, double]
   if (old === undefined) return [envValue(text, []), double]
-  if (isLiteral) return [`'${text}'`, double]
-  if (old.startsWith('"')) return [double]
-  const rest = text.replace(variable, (found) => (known.has(found) ? '' : found))
-  if (/^[\p{L}\w@%+=:,./?*-]*$/u.test(rest)) return [text, double]
-  return rest === text ? [`'${text}'`, double] : [double]
+  // Some dotenv readers keep the backslash of `\$`.
+  if (wasDouble && !/[$`]/.test(text)) return [double]
+  return [needsQuotes || old.startsWith("'") ? `'${text}'` : text, double]
 }
 
 function propertiesSpellings({ text, old = '' }: LineValue): readonly string[] {

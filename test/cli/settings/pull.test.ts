@@ -1,0 +1,189 @@
+// @integration
+/** What `pull` may do to a file unasked, and what the file's own program reads afterwards. */
+import { execFileSync } from 'node:child_process'
+import { chmod, link, readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { Shop, succeeded, type Copy } from './two-copies.js'
+
+const shop = await Shop.open(t.testdir({}))
+
+async function copyOf(
+  person: string,
+  below: string,
+  text: string,
+  name = 'shop.yaml',
+): Promise<Copy> {
+  const copy = await shop.copy(person, below, name)
+  await copy.write(text)
+  return copy
+}
+
+async function imported(...args: Parameters<typeof copyOf>): Promise<Copy> {
+  const copy = await copyOf(...args)
+  await shop.approve(await copy.propose('--title Settings'))
+  return copy
+}
+
+async function refuses(t: Test, copy: Copy, why: string, line = 'pull'): Promise<void> {
+  const before = await copy.read()
+  t.match(await copy.run(line), { exit: 4, stderr: new RegExp(`${why}[^]*--use-cluster`) }, why)
+  t.equal(await copy.read(), before)
+}
+
+const text = 'cache:\n  size: 9 # measured\n  ttl: 60\nzone: b\n'
+
+await t.test('a rollback removes no line, and needs one answer for all', async (t) => {
+  const alice = await copyOf('alice', '/prod/a/', text)
+  await shop.rollBack(await shop.approve(await alice.propose()))
+  for (const copy of [alice, await copyOf('bob', '/prod/a/', text)])
+    await refuses(t, copy, 'no edit of the file')
+  succeeded(await alice.run('pull', { answers: ['file'] }))
+  succeeded(await alice.run('pull'))
+  t.equal(await alice.read(), text)
+})
+
+await t.test('a service that is taken away does not empty its file', async (t) => {
+  const alice = await imported('alice', '/prod/b/', text)
+  for (const place of ['cache/', '']) {
+    await shop.change(`--delete /prod/b/${place}`)
+    await refuses(t, alice, 'correct --below')
+  }
+})
+
+await t.test('a wrong prefix adds nothing, also from a file of the same name', async (t) => {
+  await imported('alice', '/prod/c/', text)
+  await refuses(t, await copyOf('bob', '/prod/c/', 'port: 1\n'), 'check --below')
+})
+
+await t.test('the import of another file neither adds nor removes', async (t) => {
+  const alice = await imported('alice', '/prod/d/', text)
+  const bob = await imported('bob', '/prod/d/', 'queue: 1\n', 'worker.yaml')
+  await refuses(t, alice, 'another file')
+  await copyOf('alice', '/prod/d/', 'queue: 1\n', 'worker.yaml')
+  t.match((await alice.run('pull --json')).json.result, { unplaced: ['/prod/d/queue'] })
+  await shop.approve(await bob.propose('--prune'))
+  await refuses(t, alice, 'another file')
+})
+
+await t.test(
+  'a fresh clone gets what is newer, and keeps what its user may have done',
+  async (t) => {
+    await imported('alice', '/prod/e/', text)
+    await imported('alice', '/prod/e/', `${text}new: 1\n`)
+    const bob = await copyOf('bob', '/prod/e/', text.replace('  ttl: 60\n', ''))
+    await refuses(t, bob, 'your own edit')
+    succeeded(await bob.run('pull --use-file cache.ttl'))
+    t.equal(await bob.read(), 'cache:\n  size: 9 # measured\nzone: b\nnew: 1\n')
+  },
+)
+
+await t.test('a file without secrets gets none unasked', async (t) => {
+  const alice = await imported('alice', '/prod/f/', text)
+  await shop.seal('/prod/f/token', 'kept-out-of-git')
+  await refuses(t, alice, 'no secrets so far', `pull --identity ${shop.identityFile}`)
+})
+
+await t.test('the file keeps its mode and its other names', async (t) => {
+  const alice = await imported('alice', '/prod/g/', 'a: 1\n')
+  const file = path.join(alice.home, 'prod/g/shop.yaml')
+  await chmod(file, 0o640)
+  await link(file, `${file}.live`)
+  await shop.change('--set /prod/g/a=2')
+  succeeded(await alice.run('pull'))
+  t.same(
+    [await readFile(`${file}.live`, 'utf8'), (await stat(file)).mode & 0o777],
+    ['a: 2\n', 0o640],
+  )
+})
+
+await t.test("a shell reads a pulled file as it reads the colleague's", async (t) => {
+  const inShell = (file: string): string =>
+    execFileSync('sh', ['-ac', `${file}\nenv | sort`], { encoding: 'utf8', env: { HOME: '/h' } })
+  const alice = await imported(
+    'alice',
+    '/prod/h/',
+    "HOST=db\nA=x\nB=${HOST}/1\nC='$HOST'\n",
+    '.env',
+  )
+  const lines = [
+    'HOST=db',
+    'A=${HOST}:1',
+    "B='${HOST}:1'",
+    'C=$HOST/2',
+    'D="\\$A ${NONE:-a b}"',
+    'E=~/x',
+    "F='~/x'",
+    'G=${NONE:-${HOST}}',
+    '',
+  ]
+  const bob = await imported('bob', '/prod/h/', lines.join('\n'), '.env')
+  succeeded(await alice.run('pull'))
+  t.equal(inShell(await alice.read()), inShell(await bob.read()))
+  await shop.change(
+    '--set /prod/h/B=${HOST}:2 --set /prod/h/I=${HOST}:3 --set /prod/h/J=pa$word$(id)',
+  )
+  succeeded(await alice.run('pull'))
+  t.same(inShell(await alice.read()).match(/^[BIJ]=.*/gm), [
+    'B=${HOST}:2',
+    'I=db:3',
+    'J=pa$word$(id)',
+  ])
+  succeeded(await alice.run('drift'))
+  await imported('bob', '/prod/h/', `${await bob.read()}K=$(id)\n`, '.env')
+  t.match((await alice.run('pull')).stderr, 'K runs a command')
+})
+
+await t.test('a value in INI gets the quotes that its dialect needs', async (t) => {
+  const php = await imported(
+    'alice',
+    '/prod/i/',
+    '[db]\ndsn = x\nlog = E_ALL\nmotd = "hi"\n',
+    'app.ini',
+  )
+  const python = await imported('alice', '/prod/j/', '[db]\ndsn = host=a\n', 'app.ini')
+  await shop.change(
+    '--set /prod/i/db/dsn=host=b;port=1 --set /prod/i/db/log=E_ALL&~E_ALL --set /prod/i/db/new=Go! --set /prod/j/db/dsn=host=b',
+  )
+  for (const copy of [php, python]) {
+    for (const command of ['pull', 'drift', 'pull']) succeeded(await copy.run(command))
+    t.equal(await copy.propose(), '')
+  }
+  t.equal(await python.read(), '[db]\ndsn = host=b\n')
+  t.equal(
+    await php.read(),
+    '[db]\ndsn = "host=b;port=1"\nlog = E_ALL&~E_ALL\nmotd = "hi"\nnew = "Go!"\n',
+  )
+})
+
+await t.test('an empty mapping gives way to a setting beneath it', async (t) => {
+  const alice = await imported('alice', '/prod/k/', 'size: 2\nlabels: {}\nimage: a\n')
+  await shop.change('--set /prod/k/labels/team/name=till')
+  const filled = 'size: 2\nlabels:\n  team:\n    name: till\nimage: a\n'
+  t.equal((await shop.cli('get /prod/k/ --format yaml')).stdout, filled)
+  t.equal(
+    (await shop.cli('get /prod/k/ --format env')).stdout,
+    'size=2\nlabels_team_name=till\nimage=a\n',
+  )
+  t.equal((await alice.run('drift')).exit, 1)
+  for (const command of ['pull', 'drift', 'pull']) succeeded(await alice.run(command))
+  t.equal(await alice.read(), filled)
+  t.equal(await alice.propose('--prune'), '')
+  await alice.write('size: 2\nimage: a\n')
+  await shop.approve(await alice.propose('--prune'))
+  t.same(await shop.values('/prod/k/'), { size: 2, image: 'a' })
+})
+
+await t.test('a file with anchors has no drift after a pull', async (t) => {
+  const alice = await imported(
+    'alice',
+    '/prod/l/',
+    'd: &d\n  z: 1\n  m: 1\ne:\n  <<: *d\n  t: 1\nw: *d\n',
+  )
+  for (const change of ['--set @d/m=2', '--set @e/k=2', '--delete @e/z', '--set @d/a=3']) {
+    await shop.change(change.replace('@', '/prod/l/'))
+    succeeded(await alice.run('pull'))
+    t.match(await alice.run('drift'), { exit: 0 }, change)
+    t.equal(await alice.propose('--prune'), '')
+  }
+})
