@@ -75,15 +75,19 @@ export async function layOutPull(
         return treeAsParsed(format, prefix, new Map(defined), document)
       }
       const before = layOut([...layoutsBefore, ...values])
-      const tree = applyChanges(document, before, layOut([...layoutsMerged, ...values, ...news]))
+      const after = layOut([...layoutsMerged, ...values, ...news])
+      if (textOf(before) === textOf(after)) return document
+      const tree = applyChanges(document, before, after)
       return spellPulled(tree, own, its, writesLayouts(order, entries))
     },
   }
 }
 
 function applyChanges(file: RawValue, before: RawValue, after: RawValue): RawValue {
-  if (textOf(before) === textOf(after)) return file
-  if (!isRawMap(file) || !isRawMap(before) || !isRawMap(after)) return after
+  // A changed anchor can have an unchanged mapping written out, which then needs the cluster's order.
+  const isSame = textOf(before) === textOf(after)
+  if (isSame && !hasMergeKey(file)) return file
+  if (!isRawMap(file) || !isRawMap(before) || !isRawMap(after)) return isSame ? file : after
   const result = new Map<string, RawValue>()
   // The order that a merge key forces is no edit.
   const ordered = [...file.keys()].some((name) => spellingOf(file, name)?.isMerged)
@@ -99,6 +103,10 @@ function applyChanges(file: RawValue, before: RawValue, after: RawValue): RawVal
   }
   return result
 }
+
+const hasMergeKey = (value: RawValue): boolean =>
+  isRawMap(value) &&
+  [...value].some(([name, one]) => spellingOf(value, name)?.isMerged ?? hasMergeKey(one))
 
 const textOf = (value: unknown): string =>
   JSON.stringify({ value }, (_, item: unknown) =>

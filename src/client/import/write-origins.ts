@@ -40,7 +40,10 @@ export function originReader(
       .catch(ignoring('UNKNOWN_CHANGE'))
       .catch(ignoring('NOT_A_READER'))
       .catch(ignoring('TOKEN_NEEDED'))
-    const opened = change && openRevision(change.value, { clusterId })
+    // A change that does not open here tells nothing, and must not stop the pull.
+    const opened = await Promise.resolve(change)
+      .then((one) => one && openRevision(one.value, { clusterId }))
+      .catch(ignoreFailure)
     const reason = opened?.rationale ?? ''
     if (own.some((origin) => isOfSource(changeId, origin))) return { from: 'this file', reason }
     const prefixes = Array.from(at.matchAll(/\//g), ({ index }) => at.slice(0, index + 1))

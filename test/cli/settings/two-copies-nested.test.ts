@@ -109,7 +109,7 @@ class History {
     await held.copy.write(document.toString())
     const [after, active] = [await valuesIn(held), await this.#shop.values(below)]
     for (const one of differing(before, after)) {
-      // An edit that takes back another one, or meets the cluster's value, may leave nothing to keep.
+      // An edit that undoes another one, or meets the cluster's value, may leave nothing to keep.
       const isNew =
         after[one] === `v${this.#count}` ||
         (after[one] === undefined && active[one] === 'first' && !held.edited.has(one))
