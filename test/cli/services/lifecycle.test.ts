@@ -2,7 +2,7 @@ import t from 'tap'
 import type { GovernedDocument, ServiceRecord } from '../../../src/approval/index.js'
 import { substituteAll, type Substitution } from '../../../src/cli/services/lifecycle/documents.js'
 import { NewNames } from '../../../src/cli/services/lifecycle/new-names.js'
-import { refuseLostProtection } from '../../../src/cli/services/lifecycle/renaming.js'
+import { refuseLostProtection } from '../../../src/cli/services/lifecycle/guards.js'
 import { leavingOut } from '../../../src/cli/services/lifecycle/retirement.js'
 
 const record = (name: string, prefix: string): ServiceRecord => ({
@@ -93,7 +93,7 @@ await t.test('documents lose the service or follow it, and keep all else', async
 await t.test('a rename does not escape a rule or a restriction', async (t) => {
   const renaming = (kind: string, value: object) => () =>
     refuseLostProtection(
-      { entries: [], documents: [{ kind, name: 'one', value } as GovernedDocument] },
+      { entries: [], lowRisk: [], documents: [{ kind, name: 'one', value } as GovernedDocument] },
       names,
     )
   const lost = { paths: ['/prod/sh*/**'] }
@@ -101,4 +101,51 @@ await t.test('a rename does not escape a rule or a restriction', async (t) => {
   t.throws(renaming('readers', lost), /would not cover \/prod\/store\//)
   for (const glob of ['/prod/shop/**', '/*/shop/**', '/prod/**'])
     t.doesNotThrow(renaming('readers', { paths: [glob] }), glob)
+})
+
+await t.test('documents are extended to the new name, and only once', async (t) => {
+  const posting = (...posters: string[]): object => ({ sources: [{ posters }] })
+  for (const [kind, before, extended] of [
+    ['policy', trialBy('shop'), trialBy('shop', 'store')],
+    ['standing', choices([cart, old]), choices([cart, old], [cart, moved])],
+    ['standing', { forms: [{ path: old }] }, { forms: [{ path: old }, { path: moved }] }],
+    ['signal', posting('shop'), posting('shop', 'store')],
+    ['service', calling('shop'), calling('store')],
+  ] as const) {
+    t.strictSame(
+      [before, extended].map((value) => after(kind, value, names.both)),
+      [extended, 'same'],
+    )
+  }
+})
+
+await t.test('a rename is refused where no extension guards the new name', async (t) => {
+  const renaming =
+    (documents: Record<string, object>, lowRisk: string[] = []) =>
+    () => {
+      const all = Object.entries(documents).map(([key, value]) => {
+        const [kind, name = 'one'] = key.split(' ')
+        return { kind, name, value } as GovernedDocument
+      })
+      refuseLostProtection({ entries: [], lowRisk, documents: all }, names)
+    }
+  const ruled = (rule: object) => ({ policy: { rules: [{ paths: ['/prod/**'], ...rule }] } })
+  const person = { id: 'shop', kind: 'service', scope: ['/prod/shop/**'] }
+  t.throws(renaming({}, ['/prod/st*/**']), /is a low-risk path/)
+  for (const [documents, why] of [
+    [{ schema: { paths: ['/prod/sh*/LATER'] } }, /would not cover/],
+    [{ freeze: { paths: ['/prod/sh*/**'] } }, /would not cover/],
+    [{ service: { oneWay: ['/prod/sh*/DB'] } }, /would not cover/],
+    [ruled({ paths: ['/sys/people/sh*'] }), /would not cover/],
+    [ruled({ kind: 'emergency', paths: ['/prod/st*/**'] }), /rule for emergencies/],
+    [ruled({ promote: { from: '/staging/shop/', to: '/prod/shop/' } }), /only one folder/],
+    [{ 'freeze detected-1': { paths: [old] } }, /after an incident/],
+    [{ schema: { paths: ['/prod'], schema: { properties: { shop: {} } } } }, /a larger file/],
+    [{ 'person cart': { ...person, scope: ['/prod/store/**'] } }, /cart reads/],
+    [
+      { 'person shop': person, policy: trialBy('shop'), standing: choices([old]) },
+      /requires a trial/,
+    ],
+  ] as const)
+    t.throws(renaming(documents), why)
 })

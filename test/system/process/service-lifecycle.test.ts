@@ -104,6 +104,16 @@ await t.test('what cannot work is refused with the next step, and proposes nothi
   t.match(await run('inbox --as bob'), 'Nothing waits')
 })
 
+await t.test('the first runs extend the rules and the trial, and copy nothing', async (t) => {
+  await approve(await run(rename))
+  for (const document of ['policies/shop', 'schemas/shop-pool'])
+    t.match(await run(`get /sys/${document}`), /\/prod\/shop\/[^]*\/prod\/store\//)
+  t.notOk(existsSync(at('team', 'store-keys')))
+  await approve(await run(rename))
+  t.match(await run('get /sys/policies/tried'), /shop-staging[^]*store-staging/)
+  t.notMatch(await run('list /prod/store/'), 'POOL')
+})
+
 await t.test('the parts are one row of the inbox, and are withdrawn together', async (t) => {
   const proposed = await run(rename)
   const id = idIn(proposed)
@@ -124,7 +134,12 @@ await t.test('the parts are one row of the inbox, and are withdrawn together', a
 })
 
 await t.test('one approval from each person renames it, and the old unit runs on', async (t) => {
-  await approve(await run(rename))
+  const copy = /Change (\w+) .*copy \/staging\//.exec(await approve(await run(rename)))?.[1] ?? ''
+  t.notMatch(await run('list /staging/store/'), 'POOL', 'the copy waits for its trial')
+  const first = start('team', 'exec --trial -- sleep 600', 'store-staging-keys')
+  await run(`show ${copy} --wait 60s`)
+  await first.kill('SIGTERM')
+  await first.ended
   const keysIn = (file: string) => readFileSync(file, 'utf8').match(/AGE-SECRET-KEY-\w+/g)
   t.strictSame(
     keysIn(at('team', 'store-staging-keys/sealed/store-staging.identity')),
@@ -153,7 +168,6 @@ await t.test('one approval from each person renames it, and the old unit runs on
     .ended
   t.notMatch(trial.text, /KEY_PENDING|USAGE/, 'the new trial key signs at the first attempt')
   await run(`withdraw ${tried} --as alice`)
-  t.match(await run('get /sys/policies/tried-store'), /trial[^]*\/staging\/store\//)
   await t.rejects(run('services retire shop --as alice'), /still run/)
   await unit.kill('SIGTERM')
   t.equal((await unit.ended).text.match(/started with 5/g)?.length, 1)
@@ -167,9 +181,7 @@ await t.test('one approval from each person renames it, and the old unit runs on
 
 await t.test('one approval from each person retires it', async (t) => {
   await run('services retire store --as alice')
-  await carry(
-    'propose --delete /sys/policies/tried --delete /sys/policies/tried-store --title Untried',
-  )
+  await carry('propose --delete /sys/policies/tried --title Untried')
   await carry('propose --set /staging/store/LATE=1 --title Late')
   t.match(await carry('services retire store'), '/staging/store/LATE was written after')
   t.strictSame(await tracesOf('store'), [])

@@ -7,7 +7,7 @@ import {
   resealValue,
   temporaryChangeText,
 } from '../../../client/changes/index.js'
-import { opOf, readFalseAlarms } from '../../../client/import/index.js'
+import { opOf } from '../../../client/import/index.js'
 import { sealJson, sealValue } from '../../../client/index.js'
 import { isSameWritten } from '../../../client/review/index.js'
 import type { DiffView, EntryView } from '../../../queries/index.js'
@@ -15,7 +15,7 @@ import type { Json } from '../../../signing/index.js'
 import { readTargets, refuseUnverified } from '../../sealing/plan-reseal.js'
 import type { SealedValue } from '../../sealing/seal-status.js'
 import type { Session } from '../../session.js'
-import type { Holdings } from './holdings.js'
+import { readEntries, type Holdings } from './holdings.js'
 import type { NewNames } from './new-names.js'
 import { inSettingBatches, type Part } from './parts.js'
 
@@ -26,13 +26,8 @@ export async function readSecrets(
   session: Session,
   { entries, shared, records }: Holdings,
 ): Promise<readonly Secret[]> {
-  const client = await session.client()
-  const listed = await Promise.all(
-    [...shared.keys()].map((prefix) => client.list(prefix, { reader: 'tree' })),
-  )
-  const all = new Map(
-    [...entries, ...listed.flatMap(({ value }) => value)].map((entry) => [entry.path, entry]),
-  )
+  const others = await readEntries(await session.client(), [...shared.keys()])
+  const all = new Map([...entries, ...others].map((entry) => [entry.path, entry]))
   return [...all.values()].flatMap(({ content, ...entry }) => {
     if (content.kind !== 'sealed') return []
     const services = readSealedFor(content.keyReference)?.map(({ service }) => service) ?? []
@@ -43,18 +38,21 @@ export async function readSecrets(
   })
 }
 
-/** Leaves out the secrets that the new folder has already. Those stay as they are. */
-export async function withoutMoved(
+/** Returns what an earlier run has put into the new folders. Settings from before the new name belong to others. */
+export async function readMoved(
   session: Session,
-  secrets: readonly Secret[],
+  { sources }: Holdings,
   names: NewNames,
-): Promise<readonly Secret[]> {
-  const client = await session.client()
-  const listed = await Promise.all(
-    [...names.folders.values()].map((folder) => client.list(folder, { reader: 'tree' })),
+): Promise<readonly EntryView[]> {
+  const added = [...names.ids.values()].map((id) => `/sys/people/${id}`)
+  const addedAt = sources.find(({ path }) => added.includes(path))?.createRevision ?? Infinity
+  const folders = [...names.folders.values()]
+  const there = await readEntries(await session.client(), folders)
+  const taken = folders.find((to) =>
+    there.some(({ path, modRevision }) => path.startsWith(to) && modRevision < addedAt),
   )
-  const there = new Set(listed.flatMap(({ value }) => value).map(({ path }) => path))
-  return secrets.filter(({ entry }) => !there.has(names.inGlob(entry.path)))
+  if (taken === undefined) return there
+  throw badInput(`${taken} has settings already.`, 'Choose another name.')
 }
 
 /** A copy would give all units for good what only some have, or what is about to end. */
@@ -98,22 +96,17 @@ interface Sealing {
   readonly keys: ReadonlyMap<Id, { readonly recipient: string }>
 }
 
-export async function planCopies(
-  session: Session,
+/** `sealed` and `notSecret` are by the old paths. */
+export function planCopies(
   holdings: Holdings,
   names: NewNames,
-  sealing: Sealing,
-): Promise<readonly Part[]> {
-  const client = await session.client()
-  const sealed = await sealForNewNames(session, names, sealing)
-  const notSecret = await readFalseAlarms(
-    client,
-    (await session.cluster()).clusterId,
-    holdings.entries,
-  )
+  moved: readonly EntryView[],
+  sealed: ReadonlyMap<string, EntryView['content']>,
+  notSecret: readonly string[] = [],
+): readonly Part[] {
   const partsOf = (writes: readonly DiffView[], fields: Omit<Part, 'ops'>): readonly Part[] =>
     inSettingBatches(holdings, writes).map((batch) => ({ ...fields, ops: batch.map(opOf) }))
-  const copies = [...names.folders].map(async ([from, to]) => {
+  const copies = [...names.folders].flatMap(([from, to]) => {
     const writes = holdings.entries
       .filter(({ path }) => path.startsWith(from))
       .map(({ path, content }) => ({
@@ -122,11 +115,7 @@ export async function planCopies(
         after: sealed.get(path) ?? content,
       }))
     const owner = holdings.records.find(({ prefixes }) => prefixes.includes(from))?.name ?? ''
-    const { value: there } = await client.list(to, { reader: 'tree' })
-    const isResumed = holdings.governed.person(names.ids.get(owner) ?? '') !== undefined
-    if (there.length > 0 && !isResumed)
-      throw badInput(`${to} has settings already.`, 'Choose another name.')
-    return partsOf(withoutCopied(writes, there, holdings.name), {
+    return partsOf(withoutCopied(writes, moved, holdings.name), {
       what: `copy ${from} to ${to}`,
       asserts: [{ path: `/sys/people/${owner}` }],
       notSecret: notSecret.map((path) => ({ path: names.inGlob(path) })),
@@ -135,10 +124,7 @@ export async function planCopies(
   const inPlace = [...sealed].flatMap(([path, after]) =>
     names.inGlob(path) === path ? { path, modRevision: 0, after } : [],
   )
-  return [
-    ...(await Promise.all(copies)).flat(),
-    ...partsOf(inPlace, { what: 'seal shared secrets again' }),
-  ]
+  return [...copies, ...partsOf(inPlace, { what: 'seal shared secrets again' })]
 }
 
 /** An earlier run may have copied some. What differs by now is somebody's edit, which only they can merge. */
@@ -160,7 +146,7 @@ function withoutCopied(
 }
 
 /** Returns the new contents by the old paths. */
-async function sealForNewNames(
+export async function sealForNewNames(
   session: Session,
   names: NewNames,
   { secrets, given, identities, keys }: Sealing,

@@ -59,6 +59,13 @@ function substitute(
     const rules = value.rules.flatMap((rule) => inRule(rule, by) ?? [])
     return rules.length === 0 ? 'deleted' : { ...value, rules }
   }
+  if (kind === 'signal') {
+    // A source must keep a poster, and a removed one can post nothing.
+    const sources = value.sources.map((one) =>
+      one.posters ? { ...one, posters: inList(one.posters, (id) => [id, ...by.id(id)]) } : one,
+    )
+    return { ...value, sources }
+  }
   if (kind === 'schema') {
     const paths = inList(value.paths, by.glob)
     return paths.length === 0 ? 'deleted' : { ...value, paths }
@@ -90,14 +97,13 @@ function inOptional(
 }
 
 /** Returns undefined if the rule is left without paths. */
-export function inRule(
+function inRule(
   { paths, checks, notSecret, promote, ...rule }: Rule,
   by: Substitution,
 ): Rule | undefined {
   const left = inList(paths, by.glob)
   if (left.length === 0) return undefined
   const signed = checks?.map((check) => ({ ...check, by: inList(check.by, by.id) }))
-  const inPrefix = (prefix: string): string => by.glob(`${prefix}**`)[0]?.slice(0, -2) ?? prefix
   return {
     ...rule,
     paths: left,
@@ -105,8 +111,8 @@ export function inRule(
       checks: unlessEmpty(signed?.filter((check) => check.by.length > 0)),
       notSecret: inOptional(notSecret, by.glob),
       promote: promote && {
-        from: inPrefix(promote.from),
-        to: inPrefix(promote.to),
+        from: promote.from,
+        to: promote.to,
         stood: promote.stood,
         ...definedFields({ except: inOptional(promote.except, by.glob) }),
       },
@@ -131,7 +137,10 @@ export function inService(
     ...inAmounts(service),
     reads: inList(reads, by.glob),
     calls: calls.flatMap((call) =>
-      by.id(call.service).map((id) => ({ ...inAmounts(call), service: id })),
+      by
+        .id(call.service)
+        .slice(0, 1)
+        .map((id) => ({ ...inAmounts(call), service: id })),
     ),
     ...definedFields({
       oneWay: inOptional(oneWay, by.glob),
@@ -145,16 +154,19 @@ function inStanding(
   { choices, forms, ...terms }: StandingApproval,
   by: Substitution,
 ): StandingApproval | undefined {
-  const inPaths = <Item extends { readonly path: string }>(
-    items: readonly Item[],
-  ): readonly Item[] =>
-    items
-      .flatMap((item) => by.glob(item.path).map((path) => ({ ...item, path })))
-      .sort((a, b) => compareCodeUnits(a.path, b.path))
-  const whole = choices?.map(inPaths).filter((choice, at) => choice.length === choices[at]?.length)
+  const inAll = <Item extends { readonly path: string }>(all: readonly (readonly Item[])[]) => {
+    const kept = all.filter((items) => items.every(({ path }) => by.glob(path).includes(path)))
+    const moved = all
+      .map((items) => items.map((item) => ({ ...item, path: by.glob(item.path)[0] ?? '' })))
+      .map((items) => items.sort((a, b) => compareCodeUnits(a.path, b.path)))
+      .filter(
+        (items) => items[0]?.path !== '' && !kept.some((one) => isDeepStrictEqual(one, items)),
+      )
+    return unlessEmpty([...kept, ...moved])
+  }
   const left = definedFields({
-    choices: unlessEmpty(whole),
-    forms: unlessEmpty(forms && inPaths(forms)),
+    choices: choices && inAll(choices),
+    forms: forms && inAll(forms.map((form) => [form]))?.flat(),
   })
   return Object.keys(left).length === 0 ? undefined : { ...terms, ...left }
 }

@@ -13,7 +13,7 @@ import type { ChangeSummary } from '../../../queries/index.js'
 import { decide } from '../../changes/decide.js'
 import { namesOf } from '../../present/diff.js'
 import type { Session } from '../../session.js'
-import type { Holdings } from './holdings.js'
+import { readHoldingsOf, type Holdings } from './holdings.js'
 import { withdrawParts } from './propose-parts.js'
 import { planRetirement } from './retirement.js'
 
@@ -21,12 +21,15 @@ import { planRetirement } from './retirement.js'
 export async function findOpenRun(
   session: Session,
   { records, folders, entries }: Holdings,
+  extensions: readonly { readonly path: string }[] = [],
 ): Promise<ChangeSummary | undefined> {
   const client = await session.client()
   const { person } = await session.author()
   const { value: open } = await client.listChanges({ states: openStates })
   const isOwn = (path: string): boolean =>
-    isWithin(folders, path) || records.some(({ name }) => path === `/sys/people/${name}`)
+    extensions.some((op) => op.path === path) ||
+    isWithin(folders, path) ||
+    records.some(({ name }) => path === `/sys/people/${name}`)
   const seen = new Set<Hex16 | undefined>([undefined])
   for (const { changeId, author, openedIndex } of open.filter(({ paths }) => paths.some(isOwn))) {
     const ids = partOf(changeId)?.all ?? []
@@ -78,7 +81,7 @@ export async function continueRun(
   { changeId, state, title, paths }: ChangeSummary,
 ): Promise<void> {
   // Nobody has named this change, so it may write only what the removal of the service writes.
-  const [removal] = planRetirement(holdings, session.environment.wallMs())
+  const [removal] = planRetirement(holdings)
   if (
     state === 'APPROVED' &&
     paths.every((path) => removal?.ops.some((op) => op.path === path)) &&
@@ -86,6 +89,11 @@ export async function continueRun(
   ) {
     refuseRunning(holdings)
     await decide(session, 'activate', [changeId], {})
+    const ids = holdings.records.map(({ name }) => name)
+    if (planRetirement(await readHoldingsOf(session, ids)).length > 0)
+      session.output.note(
+        `To clear what is left of the old name: countersign services retire ${holdings.name}`,
+      )
     return
   }
   const id = shortId(changeId)

@@ -7,6 +7,7 @@ import {
   kindOfPath,
   overlapsSome,
   parsedGlobs,
+  pathOf,
   restrictionsAgainst,
   serviceRecordsOf,
   type GovernedDocument,
@@ -31,10 +32,14 @@ export interface Holdings {
   readonly entries: readonly EntryView[]
   /** The other prefixes that it reads, and why they stay. */
   readonly shared: ReadonlyMap<string, string>
+  /** Without the freezes that have ended. */
   readonly documents: readonly GovernedDocument[]
   /** The entries that hold the documents. */
   readonly sources: readonly EntryView[]
   readonly governed: Governed
+  readonly lowRisk: readonly Glob[]
+  /** The paths of the standing approvals that are suspended or have expired. Writing one would renew it. */
+  readonly dormant: readonly string[]
   readonly runningUnits: number
   /** True if some of them refuse the latest values. */
   readonly isRefusing: boolean
@@ -95,17 +100,27 @@ export async function countRunningUnits(
   return countRunning((await Promise.all(cells)).flat())
 }
 
-interface System extends Pick<Holdings, 'sources' | 'documents' | 'governed'> {
+interface System extends Pick<
+  Holdings,
+  'sources' | 'documents' | 'governed' | 'lowRisk' | 'dormant'
+> {
   readonly all: readonly ServiceRecord[]
 }
 
 async function readSystem(session: Session): Promise<System> {
-  const { value: listing } = await (await session.client()).list('/sys/')
+  const [client, { genesis }] = [await session.client(), await session.cluster()]
+  const { value: listing } = await client.list('/sys/')
   const sources = listing.filter(({ path }) => ![null, 'node'].includes(kindOfPath(path)))
-  const documents = documentsIn(sources)
-  const governed = governedAfter((await session.cluster()).genesis, documents)
+  const documents = documentsIn(sources).filter(
+    ({ kind, value }) =>
+      kind !== 'freeze' || (value !== 'deleted' && value.until > session.environment.wallMs()),
+  )
+  const dormant = (await client.listStanding()).value.approvals
+    .filter(({ state }) => ['suspended', 'expired', 'restored'].includes(state))
+    .map(({ name }) => pathOf({ kind: 'standing', name }))
+  const governed = governedAfter(genesis, documents)
   const all = serviceRecordsOf(governed.people(), valuesOf(documents, 'service'))
-  return { sources, documents, governed, all }
+  return { sources, documents, governed, all, dormant, lowRisk: genesis.floor.lowRisk }
 }
 
 function placesOf(
@@ -126,7 +141,7 @@ function placesOf(
   return { records, folders, shared }
 }
 
-async function readEntries(
+export async function readEntries(
   client: CountersignClient,
   folders: readonly string[],
 ): Promise<readonly EntryView[]> {

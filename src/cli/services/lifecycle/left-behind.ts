@@ -1,10 +1,17 @@
 /** Finds the edits under a service's old name that its new name has not got. A rename copies only what it saw. */
-import { differInOneName, isLayoutPath, partOf, serviceScopeOf } from '../../../approval/index.js'
+import {
+  differInOneName,
+  isLayoutPath,
+  partOf,
+  pathOf,
+  serviceScopeOf,
+} from '../../../approval/index.js'
 import { ignoring } from '../../../base/failures.js'
 import type { CountersignClient } from '../../../client/index.js'
 import { isSameWritten } from '../../../client/review/index.js'
 import type { ChangeSummary, EntryView } from '../../../queries/index.js'
-import type { Holdings } from './holdings.js'
+import { guardedBy } from './guards.js'
+import { overlapsFolder, type Holdings } from './holdings.js'
 
 interface Move {
   readonly from: string
@@ -66,13 +73,19 @@ function settingsIn(folder: string, entries: readonly EntryView[]): ReadonlyMap<
 
 async function compare(
   client: CountersignClient,
-  { entries }: Holdings,
+  { entries, documents, sources }: Holdings,
   { from, to, since, isOldActive }: Move,
 ): Promise<readonly string[]> {
   const listed = await client.list(to, { reader: 'tree' }).catch(ignoring('NOT_A_READER'))
   if (!listed) return [`You may not read ${to}, which may lack later edits of ${from}.`]
   const [originals, copies] = [settingsIn(from, entries), settingsIn(to, listed.value)]
-  const found: string[] = []
+  const reaches = (globs: readonly string[], folder: string): boolean =>
+    globs.some((glob) => overlapsFolder(glob, folder))
+  const found = documents
+    .filter((one) => guardedBy(one).some((globs) => reaches(globs, from) && !reaches(globs, to)))
+    .map(pathOf)
+    .filter((at) => sources.some(({ path, modRevision }) => path === at && modRevision > since))
+    .map((at) => `${at} guards ${from}, but not ${to}.`)
   for (const [name, original] of originals) {
     const copy = copies.get(name)
     if (copy === undefined) found.push(`${original.path} is missing in ${to}.`)

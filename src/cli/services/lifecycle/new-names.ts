@@ -1,4 +1,4 @@
-/** Derives from one new name what the records, folders, globs and documents of a service are called afterwards. */
+/** Derives from one new name what the records, folders and globs of a service are called afterwards. */
 import { isId, isSystemPath, type Glob, type Id } from '../../../approval/index.js'
 import { usage } from '../../../base/failures.js'
 import type { Substitution } from './documents.js'
@@ -8,7 +8,7 @@ export class NewNames {
   readonly ids: ReadonlyMap<Id, Id>
   /** Only a folder that is named after the service moves. */
   readonly folders: ReadonlyMap<string, string>
-  readonly #from: string
+  readonly from: string
   readonly to: string
 
   constructor(
@@ -16,7 +16,7 @@ export class NewNames {
     to: string,
   ) {
     // A prefix, or a row such as `payments/shop`, ends with the name.
-    this.#from = name.split('/').findLast((segment) => segment !== '') ?? name
+    this.from = name.split('/').findLast((segment) => segment !== '') ?? name
     this.to = to
     this.ids = new Map(
       records.map(({ name: id, prefixes: [prefix = ''] }) => {
@@ -25,7 +25,7 @@ export class NewNames {
       }),
     )
     const invalid = [to, ...this.ids.values()].find((id): boolean => !isId(id))
-    if (invalid !== undefined || to === this.#from) {
+    if (invalid !== undefined || to === this.from) {
       throw usage(
         `${invalid ?? to} cannot be the new name.`,
         'Choose another, of lower-case letters, digits and dashes.',
@@ -37,7 +37,7 @@ export class NewNames {
 
   /** Turns `shop-staging` into `store-staging`, and leaves `workshop` alone. */
   inName(name: string): string {
-    return `-${name}-`.replace(`-${this.#from}-`, `-${this.to}-`).slice(1, -1)
+    return `-${name}-`.replace(`-${this.from}-`, `-${this.to}-`).slice(1, -1)
   }
 
   /** Returns a path or glob as it is, unless it spells out the name of a folder or record that moves. */
@@ -62,9 +62,14 @@ export class NewNames {
     }
   }
 
+  /** Adds the new name beside the old one. A field with room for only one gets the new name. */
+  get both(): Substitution {
+    return { id: (id) => [this.ids.get(id) ?? id, id], glob: (glob) => [this.inGlob(glob), glob] }
+  }
+
   #inSegments(text: string, folder: string): string {
     const segments = text.split('/')
-    const at = segments.lastIndexOf(this.#from, folder.split('/').lastIndexOf(this.#from))
+    const at = segments.lastIndexOf(this.from, folder.split('/').lastIndexOf(this.from))
     return at < 0 ? text : segments.with(at, this.to).join('/')
   }
 }

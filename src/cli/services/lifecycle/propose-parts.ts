@@ -1,6 +1,6 @@
 /** Proposes the parts of one change after one question. If the nodes refuse a part, the earlier ones are withdrawn. */
 import { randomBytes } from 'node:crypto'
-import { kindOfPath, limits, partIds, type Hex16 } from '../../../approval/index.js'
+import { limits, partIds, type Hex16 } from '../../../approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import { failure, withAdvice } from '../../../base/failures.js'
@@ -81,7 +81,7 @@ export async function proposeParts(
   output.note(`Ask the approvers to run: countersign approve ${ids.map(shortId).join(' ')}`)
 }
 
-/** `ids` end with the part's own. It waits for the part before it, and names those that add or remove the service. */
+/** `ids` end with the part's own. It depends on all earlier parts, so it waits if any of them is undone. */
 async function composePart(
   session: Session,
   { entries, sources }: Holdings,
@@ -92,12 +92,6 @@ async function composePart(
     isUnstaged,
   }: { readonly part: Part; readonly ids: readonly Hex16[]; readonly isUnstaged: boolean },
 ): Promise<ComposedChange> {
-  const earlier = ids.slice(0, -1)
-  const awaited = earlier.filter(
-    (_, at) =>
-      at === earlier.length - 1 ||
-      parts[at]?.ops.some(({ path }) => kindOfPath(path) === 'identity'),
-  )
   // What is written meanwhile must make the part stale, and not be undone by it.
   const client = onBaseOf([...entries, ...sources], null, await session.client())
   const request = {
@@ -105,7 +99,7 @@ async function composePart(
     ...fields,
     ...definedFields({ reason, ticket: session.options.ticket }),
     title: partTitle(title, ids.length, parts.length, what).slice(0, limits.titleBytesMax),
-    dependsOn: [...dependsOn, ...awaited],
+    dependsOn: [...dependsOn, ...ids.slice(0, -1)],
     // Undoing one part alone would leave a service without settings, or settings without rules.
     rollback: { plan: 'none' as const },
     isUnstaged,

@@ -7,21 +7,23 @@ import {
   decodeDocuments,
   isAbortOnly,
   isOpen,
+  partOf,
   type GovernedDocument,
   type Id,
   type ProposeBody,
 } from '../../../approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { OpenChange } from '../../../client/changes/index.js'
-import { opOf } from '../../../client/import/index.js'
 import { openRevision, requestOf, type ProposedOp } from '../../../client/index.js'
 import { canonicalText } from '../../../signing/index.js'
 import type { Session } from '../../session.js'
+import { planCopies, readMoved } from './copy-settings.js'
 import { inList, valuesOf } from './documents.js'
+import { refuseLostProtection } from './guards.js'
 import { countRunningUnits, readHoldingsOf, type Holdings } from './holdings.js'
 import { NewNames } from './new-names.js'
-import { inSettingBatches, type Part } from './parts.js'
-import { planPreparation, planRenaming, refuseLostProtection, type NewKeys } from './renaming.js'
+import type { Part } from './parts.js'
+import { planPreparation, planRenaming, type NewKeys } from './renaming.js'
 import { planRetirement } from './retirement.js'
 
 /** `claimed` is in the order of the parts, and includes `named`. Returns those that the plan has, or none unless it is whole. */
@@ -48,6 +50,7 @@ function isAsPlanned({ opened }: OpenChange, part: Part | undefined): boolean {
   return (
     part !== undefined &&
     body.kind !== 'emergency' &&
+    (part.asserts ?? []).every(({ path }) => body.asserts?.some((one) => one.path === path)) &&
     body.activate === part.activate &&
     (body.lasts ?? body.schedule ?? body.target ?? body.origin ?? body.deploy) === undefined &&
     (body.rollback?.plan === 'none' || isAbortOnly(body)) &&
@@ -84,18 +87,28 @@ async function planAgain(
     const entries = holdings.entries.filter(({ modRevision }) => modRevision < proposedAt)
     return { ...holdings, entries }
   }
-  const adding = leads.find((lead) => lead.kind === 'identity' && assertedPeople(lead).length > 0)
+  if (!['identity', 'config'].includes(body.kind) && asserted(body).length > 0) {
+    const old = await holdingsOf(asserted(body))
+    const names = await findNames(
+      session,
+      old,
+      asserted(body, '/sys/services/'),
+      (one) => planPreparation(old, one).length > 0,
+    )
+    return names === undefined ? [] : planPreparation(old, names)
+  }
+  const adding = leads.find((lead) => lead.kind === 'identity' && asserted(lead).length > 0)
   if (adding !== undefined)
-    return planRename(session, await holdingsOf(assertedPeople(adding)), documentsOf(adding), open)
+    return planRename(session, await holdingsOf(asserted(adding)), documentsOf(adding), open)
   const removed = valuesOf(leads.flatMap(documentsOf), 'person').flatMap(({ id, status }) =>
     status === 'removed' ? id : [],
   )
   if (removed.length === 0) return []
-  return planRetirement(await holdingsOf(removed), session.environment.wallMs())
+  return planRetirement(await holdingsOf(removed))
 }
 
-function assertedPeople({ asserts = [] }: ProposeBody): readonly Id[] {
-  return asserts.flatMap(({ path }) => /^\/sys\/people\/(.+)/.exec(path)?.[1] ?? [])
+function asserted({ asserts = [] }: ProposeBody, folder = '/sys/people/'): readonly Id[] {
+  return asserts.flatMap(({ path }) => (path.startsWith(folder) ? path.slice(folder.length) : []))
 }
 
 function documentsOf({ kind, ops }: ProposeBody): readonly GovernedDocument[] {
@@ -109,11 +122,22 @@ async function planRename(
   added: readonly GovernedDocument[],
   open: readonly OpenChange[],
 ): Promise<readonly Part[]> {
-  const names = findNames(old, added)
+  const scopes = new Map(valuesOf(added, 'person').map(({ id, scope }) => [id, scope]))
+  const names = await findNames(session, old, [...scopes.keys()], ({ ids, substitution }) =>
+    old.records.every(({ name, reads }) =>
+      isDeepStrictEqual(scopes.get(ids.get(name) ?? ''), inList(reads, substitution.glob)),
+    ),
+  )
   if (names === undefined || planPreparation(old, names).length > 0) return []
-  refuseLostProtection(old, names)
-  const copies = await planCopies(session, old, names, open)
-  if (copies === undefined) return []
+  const proposed = new Map(
+    open.flatMap(({ reviewed }) => reviewed.diff).map(({ path, after }) => [path, after]),
+  )
+  // Nobody can compare secrets, so any sealed copy counts.
+  const sealed = old.entries.flatMap(({ path, content }) => {
+    const copy = names.inGlob(path) === path ? undefined : proposed.get(names.inGlob(path))
+    return content.kind === 'sealed' && copy?.kind === 'sealed' ? [[path, copy] as const] : []
+  })
+  const copies = planCopies(old, names, await readMoved(session, old, names), new Map(sealed))
   const keys = new Map<Id, NewKeys>(
     valuesOf(added, 'service').map(({ name, recipient = '' }) => [
       name,
@@ -123,63 +147,34 @@ async function planRename(
   // A plan that keeps the old name for its units stays right after they have stopped.
   const keepsOldName = open.some(({ opened }) => opened.body.activate === 'manual')
   const runningUnits = keepsOldName ? 1 : await countRunningUnits(await session.client(), old)
-  const nowMs = session.environment.wallMs()
-  return planRenaming({ ...old, runningUnits }, names, { keys, copies, nowMs })
+  const parts = partOf(open[0]?.change.changeId ?? '')?.all ?? []
+  const done = old.sources.flatMap(({ path, changeId }) => (parts.includes(changeId) ? path : []))
+  return planRenaming({ ...old, runningUnits }, names, { keys, copies, done })
 }
 
-/** Finds the two arguments of `services rename` that give the added services. Each is a service, or ends its prefix. */
-function findNames(old: Holdings, added: readonly GovernedDocument[]): NewNames | undefined {
-  const scopes = new Map(valuesOf(added, 'person').map(({ id, scope = [] }) => [id, scope]))
-  const targets = [...scopes].flatMap(([id, scope]) => [
-    id,
-    ...scope.flatMap((glob) => glob.split('/').at(-2) ?? []),
-  ])
-  const givesAdded = (names: NewNames): boolean => {
-    const renamed = old.records.map(
-      ({ name, reads }) => [names.ids.get(name), inList(reads, names.substitution.glob)] as const,
-    )
-    return isDeepStrictEqual(new Map(renamed), scopes)
-  }
-  for (const name of old.records.flatMap((one) => [one.name, ...one.prefixes])) {
-    for (const to of new Set(targets)) {
+/** Finds the two arguments of `services rename` that give these new ids. It fails where that command would. */
+async function findNames(
+  session: Session,
+  old: Holdings,
+  ids: readonly Id[],
+  fits: (names: NewNames) => boolean,
+): Promise<NewNames | undefined> {
+  const words = ids[0]?.split('-') ?? []
+  const targets = words.flatMap((_, at) =>
+    words.slice(at).map((_, more) => words.slice(at, at + more + 1).join('-')),
+  )
+  for (const name of old.records.flatMap((one) => [...one.prefixes, one.name])) {
+    for (const to of targets) {
       try {
         const names = new NewNames({ ...old, name }, to)
-        if (givesAdded(names)) return names
+        if (!isDeepStrictEqual(new Set(names.ids.values()), new Set(ids)) || !fits(names)) continue
+        refuseLostProtection(old, names)
+        await readMoved(session, old, names)
+        return names
       } catch (thrown) {
         if (!(thrown instanceof CountersignError)) throw thrown
       }
     }
   }
   return undefined
-}
-
-/** Returns undefined if a new folder holds settings of others. Nobody can compare secrets, so any sealed copy counts. */
-async function planCopies(
-  session: Session,
-  old: Holdings,
-  names: NewNames,
-  open: readonly OpenChange[],
-): Promise<readonly Part[] | undefined> {
-  const client = await session.client()
-  const proposed = new Map(
-    open.flatMap(({ reviewed }) => reviewed.diff).map(({ path, after }) => [path, after]),
-  )
-  const newPeople = [...names.ids.values()].map((id) => `/sys/people/${id}`)
-  const addedAt = old.sources.find(({ path }) => newPeople.includes(path))?.modRevision ?? Infinity
-  const copies: Part[] = []
-  for (const [from, to] of names.folders) {
-    const { value: there } = await client.list(to, { reader: 'tree' })
-    if (there.some(({ modRevision }) => modRevision < addedAt)) return undefined
-    const copied = new Set(there.map(({ path }) => path))
-    const writes = old.entries.flatMap(({ path: original, content }) => {
-      const path = names.inGlob(original)
-      if (!original.startsWith(from) || copied.has(path)) return []
-      const copy = proposed.get(path)
-      const isSecret = content.kind === 'sealed' && copy?.kind === 'sealed'
-      return { path, modRevision: 0, after: isSecret ? copy : content }
-    })
-    for (const batch of inSettingBatches(old, writes))
-      copies.push({ what: 'copy', asserts: [], ops: batch.map(opOf) })
-  }
-  return copies
 }

@@ -4,23 +4,31 @@ import type { Id } from '../../../approval/index.js'
 import { exists } from '../../../base/durable-files.js'
 import { badInput } from '../../../base/failures.js'
 import { recipientsIn } from '../../../client/changes/index.js'
+import { readFalseAlarms } from '../../../client/import/index.js'
 import type { OpenSession } from '../../command-module.js'
 import { readIdentities } from '../../sealing/identities.js'
 import { readTargets } from '../../sealing/plan-reseal.js'
 import type { Session } from '../../session.js'
 import { addTextOptions, gather, type TextOptions } from '../../shared-options.js'
 import { escapeLine, shortPath } from '../../terminal-text.js'
-import { planCopies, readSecrets, refuseUnsettled, withoutMoved } from './copy-settings.js'
+import {
+  planCopies,
+  readMoved,
+  readSecrets,
+  refuseUnsettled,
+  sealForNewNames,
+} from './copy-settings.js'
 import { valuesOf } from './documents.js'
 import { continueRun, findOpenRun, writersOf } from './earlier-runs.js'
 import { readGivenSecrets, refuseUnopened } from './given-secrets.js'
+import { refuseLostProtection } from './guards.js'
 import { readHoldings, type Holdings } from './holdings.js'
 import { findOrMakeKeyFolder, keyFolderOf } from './key-folder.js'
 import { findLeftBehind } from './left-behind.js'
 import { NewNames } from './new-names.js'
 import { proposeParts } from './propose-parts.js'
-import { planPreparation, planRenaming, refuseLostProtection, type NewKeys } from './renaming.js'
-import { whatStays } from './retirement.js'
+import { awaitsChecks, planPreparation, planRenaming, type NewKeys } from './renaming.js'
+import { editOthers, whatStays } from './retirement.js'
 
 interface RenameOptions extends TextOptions {
   readonly seal?: readonly string[]
@@ -43,9 +51,12 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Moves its settings, secrets, rules, schemas and standing approvals to the new
-name, and writes a key folder NEW-NAME-keys here. Running units keep the old name
-until you have replaced them.`
+First extends the rules, schemas and freezes that name the service. Run it again
+once that is approved. It then copies the settings and secrets, and writes a key
+folder NEW-NAME-keys here. Running units keep the old name until you replace them.`
+
+const onlyGuards =
+  'This only guards the new name like the old one. Once it is approved, run the same command again to move the settings.'
 
 async function rename(
   session: Session,
@@ -56,21 +67,18 @@ async function rename(
   const holdings = await readHoldings(session, name)
   for (const text of await findLeftBehind(await session.client(), holdings))
     session.output.warn(escapeLine(text))
-  const earlier = await findOpenRun(session, holdings)
-  if (earlier !== undefined) return continueRun(session, holdings, earlier)
   const records = holdings.records.filter(({ status }) => status === 'active')
+  const active = { ...holdings, records }
+  const names = new NewNames(active, to)
+  const earlier = await findOpenRun(session, holdings, editOthers(active, names.both))
+  if (earlier !== undefined) return continueRun(session, holdings, earlier)
   if (records.length === 0 || holdings.records.some(({ status }) => status === 'suspended')) {
     throw badInput(
       `${name} is not an active service with keys of its own.`,
       'See `countersign people`.',
     )
   }
-  await proposeRename(
-    session,
-    { ...holdings, records },
-    new NewNames({ ...holdings, records }, to),
-    options,
-  )
+  await proposeRename(session, active, names, options)
 }
 
 async function proposeRename(
@@ -93,7 +101,10 @@ async function proposeRename(
   const identities = await byOwner(holdings, texts)
   const all = await readSecrets(session, holdings)
   const given = await readGivenSecrets(session, all, options.seal ?? [])
-  const secrets = await withoutMoved(session, all, names)
+  const moved = await readMoved(session, holdings, names)
+  const secrets = all.filter(({ entry }) =>
+    moved.every(({ path }) => path !== names.inGlob(entry.path)),
+  )
   refuseUnopened(
     secrets.filter(({ entry }) => !given.has(entry.path)),
     records.flatMap((one) => (identities.has(one.name) ? [] : one.name)),
@@ -105,23 +116,24 @@ async function proposeRename(
   }
   const preparation = planPreparation(holdings, names)
   if (preparation.length > 0) {
-    const again =
-      'The new folder needs these rules before it can get settings. Once this is approved, run the same command again.'
-    return proposeParts(session, holdings, {
+    const json = { isPreparation: true }
+    await proposeParts(session, holdings, {
       ...whole,
       parts: preparation,
-      remarks: [again],
-      json: { isPreparation: true },
+      remarks: [onlyGuards],
+      json,
     })
+    output.note('Then run this command again.')
+    return
   }
   const keys = await makeKeys(session, holdings, names, identities)
-  const copies = await planCopies(session, holdings, names, {
-    secrets,
-    given,
-    identities: texts.join('\n'),
-    keys,
-  })
-  const parts = planRenaming(holdings, names, { keys, copies, nowMs: environment.wallMs() })
+  const sealing = { secrets, given, identities: texts.join('\n'), keys }
+  const sealed = await sealForNewNames(session, names, sealing)
+  const { clusterId } = await session.cluster()
+  const notSecret = await readFalseAlarms(await session.client(), clusterId, holdings.entries)
+  const copies = planCopies(holdings, names, moved, sealed, notSecret)
+  const parts = planRenaming(holdings, names, { keys, copies })
+  const isPreparation = awaitsChecks(holdings, names)
   const elsewhere = records.flatMap((one) =>
     one.recipient === undefined || identities.has(one.name) ? [] : one.name,
   )
@@ -138,9 +150,9 @@ async function proposeRename(
       ...elsewhere.map(
         (id) => `The new name keeps the identity of ${id}, which is not in the new key folder.`,
       ),
-      ...whatStays(holdings, parts),
+      ...(isPreparation ? [onlyGuards] : whatStays(holdings, parts)),
     ],
-    json: { keyFolders },
+    json: { keyFolders, ...(isPreparation && { isPreparation }) },
   })
   const steps = [
     ...[...names.ids]
@@ -153,12 +165,15 @@ async function proposeRename(
       (id) =>
         `Start ${id} with the key folder ${shortPath(environment, keyFolderOf(session, id))}. Keep that folder secret.`,
     ),
+    ...(isPreparation
+      ? ['Run this command again. The new units must try the settings that it proposes.']
+      : []),
     ...[...names.folders].map(
       ([from, to]) => `In plans, pipelines and code, write ${to} for ${from}.`,
     ),
     ...(runningUnits > 0
       ? [`Stop the old units, which work until then, and run: countersign services retire ${name}`]
-      : []),
+      : [`To clear what is left of the old name, run: countersign services retire ${name}`]),
   ]
   output.note(
     'Once it is approved:',

@@ -36,7 +36,7 @@ async function retire(
     for (const text of leftBehind) session.output.warn(escapeLine(text))
     return continueRun(session, holdings, earlier)
   }
-  const parts = planRetirement(holdings, session.environment.wallMs())
+  const parts = planRetirement(holdings)
   const secrets = (await readSecrets(session, holdings)).filter(
     ({ entry }) => !isWithin(holdings.folders, entry.path),
   )

@@ -25,20 +25,21 @@ export function leavingOut({
   }
 }
 
-/** Leaves out the service's own descriptions, and what has ended by itself. */
-export function otherDocuments(
-  { documents, records }: Holdings,
-  nowMs: number,
-): readonly GovernedDocument[] {
-  return documents.filter(({ kind, name, value }) =>
-    kind === 'freeze'
-      ? value !== 'deleted' && value.until > nowMs
-      : kind !== 'service' || records.every((one) => one.name !== name),
+/** Returns the writes to all documents but the service's own descriptions. */
+export function editOthers(
+  { documents, records, dormant }: Holdings,
+  by: Substitution,
+): readonly ProposedOp[] {
+  const others = documents.filter(
+    ({ kind, name }) => kind !== 'service' || records.every((one) => one.name !== name),
+  )
+  return substituteAll(others, by).filter(
+    (op) => op.action === 'delete' || !dormant.includes(op.path),
   )
 }
 
-export function planRetirement(holdings: Holdings, nowMs: number): readonly Part[] {
-  const edits = substituteAll(otherDocuments(holdings, nowMs), leavingOut(holdings))
+export function planRetirement(holdings: Holdings): readonly Part[] {
+  const edits = editOthers(holdings, leavingOut(holdings))
   return retiringParts(holdings, [...edits, ...unusedSignals(holdings, edits)])
 }
 
@@ -52,15 +53,19 @@ export function retiringParts(holdings: Holdings, edits: readonly ProposedOp[]):
   const keys = [...governed.keys()].filter(
     ({ person, status }) => ids.includes(person) && status === 'active',
   )
-  const described = valuesOf(documents, 'service').flatMap(({ name }) =>
-    ids.includes(name) ? servicePath(name) : [],
+  const described = valuesOf(documents, 'service').filter(({ name }) => ids.includes(name))
+  // A description with one-way paths or signals guards the settings, so it outlasts them.
+  const plain = described.flatMap(({ name, oneWay = [], signals = [] }) =>
+    oneWay.length + signals.length === 0 && people.some(({ id }) => id === name)
+      ? servicePath(name)
+      : [],
   )
   const goesWithPerson = ({ path }: ProposedOp): boolean =>
-    kindOfPath(path) === 'identity' || people.some(({ id }) => servicePath(id) === path)
+    kindOfPath(path) === 'identity' || plain.includes(path)
   const all = [
     ...people.map((person) => putPerson({ ...person, status: 'removed' })),
     ...keys.map(revokeKey),
-    ...described.map(deletion),
+    ...described.map(({ name }) => deletion(servicePath(name))),
     ...edits,
   ]
   const settings = folders.flatMap((folder) => {
@@ -118,7 +123,10 @@ export function whatStays(
   { shared, documents, records, folders }: Holdings,
   parts: readonly Part[],
 ): readonly string[] {
-  const names = [...folders, ...records.flatMap(({ name }) => [`"${name}"`, `/${name}/`])]
+  const names = [
+    ...folders,
+    ...records.flatMap(({ name }) => [`"${name}"`, `"${name}\\"`, `/${name}/`]),
+  ]
   const open = documents.filter(({ kind }) => !['key', 'person', 'freeze'].includes(kind))
   const naming = [
     ...textsAfter(
