@@ -92,7 +92,10 @@ await t.test('a promotion leads with the units that fail, and is no routine', as
     'bob',
     'carol',
   ])
-  const source = harness.propose({ by: 'alice', set: { '/prod/try/a': 1 } }).changeId
+  const source = harness.propose({
+    by: 'alice',
+    set: { '/prod/try/a': 1, '/prod/try/b': 2 },
+  }).changeId
   for (const person of ['bob', 'carol']) harness.approve(person, source)
   const { changeId } = harness.propose({ by: 'alice', set: { '/prod/live/a': 1 } })
   const { page } = await onPhone(t, harness, '/key')
@@ -101,6 +104,7 @@ await t.test('a promotion leads with the units that fail, and is no routine', as
   const warning = 'Units fail with these values in /prod/try/'
   await go(page, `/changes/${changeId}`)
   t.match(await page.getByRole('alert').filter({ hasText: warning }).innerText(), 'no database')
+  await page.getByText('It leaves out values (/prod/live/b).').waitFor()
   await checkOnPhone(t, page, 'source-failure')
   await page.getByRole('button', { name: /^Approve/ }).click()
   await page.getByRole('dialog').getByText(warning).waitFor()

@@ -122,7 +122,7 @@ export function addChangeOptions(command: Command): Command {
     )
     .option(
       '--leave-out <path>',
-      'a path or prefix that --promote does not take; repeatable',
+      'a path, a prefix or rest-of:CHANGE that --promote does not take; repeatable',
       gather,
     )
     .option('--file <change.yaml>', 'read the whole change from a YAML file (docs/cli.md)')

@@ -1,5 +1,5 @@
 /** `--promote`: takes the values of a change from the environment that a rule's `promote` names. */
-import { isExcepted, changeLimits, type Ms } from '../../approval/index.js'
+import { isExcepted, changeLimits, restoreId, type Hex16, type Ms } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { badInput, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -7,7 +7,10 @@ import { invariant } from '../../base/invariant.js'
 import { maxOf } from '../../base/lists.js'
 import { lengthText } from '../../base/time-text.js'
 import {
+  findLeftOut,
   findPromotable,
+  promotedIn,
+  promotionLink,
   quoteSources,
   type Candidate,
   type ChangeRequest,
@@ -20,6 +23,8 @@ import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { warnOfUnreadable } from '../values/unreadable.js'
+import { confirmLeftOut, isAt } from './leave-out.js'
 import { counted } from '../../base/wording.js'
 
 export interface PromoteOptions {
@@ -43,10 +48,9 @@ export async function withPromoted(
   for (const given of promote)
     found.push(await findPromotable(await session.client(), clusterId, given))
   const own = new Set(request.ops.map(({ path }) => path))
-  const wanted = without(
-    leaveOut,
-    found.flatMap(({ candidates }) => candidates),
-  ).filter(({ path }) => !own.has(path))
+  const wanted = found
+    .flatMap(({ candidates }) => candidates)
+    .filter((one) => !own.has(one.path) && !leaveOut.some((place) => isAt(place, one)))
   // A path is promoted if any of its rules or changes takes it.
   const decisive = [...groupedBy(wanted, ({ path }) => path).values()].flatMap((all) => {
     const taking = all.filter((one) => whyLeftOut(one) === null)
@@ -72,14 +76,17 @@ export async function withPromoted(
     changeLimits(await readLevel(await session.client())).opsMax,
   )
   await checkParts(session, taken, own)
+  const incomplete = await accountForSources(session, { promote, leaveOut }, { found, taken, own })
   const hasToStand = wanted.some(({ requiredMs }) => requiredMs > 0)
   if (!output.json && (hasToStand || output.detail === 'whole'))
     output.note(await sourceLines(session, taken, wanted))
   const quoted = await quoteSources(await session.client(), clusterId, taken, own)
   const title = quoted.length === 1 ? quoted[0]?.title : undefined
+  const reasons = quoted.map(({ text }) => text)
+  const linked = promotedIn(reasons.join('\n'))
   const promoted = {
     title: title ?? `Promote ${counted(taken.length, 'value')}`,
-    reasons: quoted.map(({ text }) => text),
+    reasons: [...reasons, ...incomplete.filter((id) => !linked.includes(id)).map(promotionLink)],
   }
   return {
     ...request,
@@ -90,16 +97,56 @@ export async function withPromoted(
   }
 }
 
-/** A misspelt path would let the value through, so it is an error. */
-function without(places: readonly string[], all: readonly Candidate[]): readonly Candidate[] {
-  const isAt = (place: string, { path, source }: Candidate): boolean =>
-    [path, source].some((one) => (place.endsWith('/') ? one.startsWith(place) : one === place))
-  const unknown = places.find((place) => !all.some((one) => isAt(place, one)))
-  if (unknown === undefined) return all.filter((one) => !places.some((place) => isAt(place, one)))
-  throw badInput(
-    `--leave-out ${unknown} names nothing that would be promoted.`,
-    'Give a whole path on either side, or a prefix that ends with a slash.',
+interface Selection {
+  readonly found: readonly Promotable[]
+  readonly taken: readonly Candidate[]
+  /** The paths for which the author has given something. */
+  readonly own: ReadonlySet<string>
+}
+
+/** Has the author agree to all that is left out, and returns the changes that it belongs to. */
+async function accountForSources(
+  session: Session,
+  { promote, leaveOut }: Required<PromoteOptions>,
+  { found, taken, own }: Selection,
+): Promise<readonly Hex16[]> {
+  const places = promote.filter((given) => given.includes('/'))
+  const prefixes = places.filter((place) => place.endsWith('/'))
+  for (const prefix of prefixes) await warnOfUnreadable(session, prefix)
+  const named = found.flatMap(({ change }) => change?.body.changeId ?? [])
+  const candidates = found.flatMap((one) => one.candidates)
+  const secrets = candidates.filter(({ before, after }) =>
+    [before?.kind, after?.kind].includes('sealed'),
   )
+  const writers = [...taken, ...secrets].flatMap(({ writer }) => writer?.changeId || [])
+  const changeIds = [...named, ...writers].filter((id) => id !== restoreId)
+  // A place stands for the edits under it, and not for what has always differed between the environments.
+  const unedited = new Set(
+    candidates.flatMap(({ source, doubt }) => (doubt === 'unaltered' ? source : [])),
+  )
+  const leftOut = await findLeftOut(await session.client(), {
+    changeIds,
+    written: [...own, ...taken.map(({ path }) => path)],
+    isAsked: (one) =>
+      named.includes(one.changeId) ||
+      (one.source === undefined
+        ? prefixes.length > 0
+        : !unedited.has(one.source) && places.some((place) => isAt(place, one))),
+  })
+  // A misspelt path would let the value through, so it is an error.
+  const known = [...candidates, ...leftOut, ...changeIds.map((changeId) => ({ changeId }))]
+  const unknown = leaveOut.find((place) => !known.some((one) => isAt(place, one)))
+  if (unknown !== undefined) {
+    throw badInput(
+      `--leave-out ${unknown} names nothing that would be promoted.`,
+      'Give a whole path on either side, or a prefix that ends with a slash.',
+    )
+  }
+  await confirmLeftOut(
+    session,
+    leftOut.filter((one) => one.why !== 'excepted' && !leaveOut.some((place) => isAt(place, one))),
+  )
+  return [...new Set(leftOut.map(({ changeId }) => changeId))]
 }
 
 function whyLeftOut({ promote, path, before, after, doubt }: Candidate): string | null {

@@ -27,6 +27,7 @@ import type { Session } from '../session.js'
 import { onBaseOf } from '../settings/prepare-changes.js'
 import { escapeLine } from '../terminal-text.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
+import { askToLeaveOut } from './leave-out.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
 import type { Awaited } from './wait.js'
@@ -164,8 +165,10 @@ async function splitIfLayout(
   if (split === null) return [op]
   const rules = (await readPolicies(client)).policies().flatMap(({ document }) => document.rules)
   if (rules.some(({ promote }) => promote !== undefined && op.path.startsWith(promote.to))) {
-    session.output.warn(
-      `${op.path} is left out, because it would name paths with other readers. New names come last, without their spelling. To promote layouts, restrict both environments alike.`,
+    await askToLeaveOut(
+      session,
+      `${op.path} cannot be promoted, because it would name paths with other readers. Without it, new names come last and lose their spelling.`,
+      { instead: 'To promote layouts, restrict both environments alike.', places: [op.path] },
     )
     return []
   }

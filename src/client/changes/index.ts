@@ -59,3 +59,10 @@ export {
   type TemporaryValue,
 } from './temporary-values.js'
 export { copyAsEmergency } from './emergency-copy.js'
+export {
+  findLeftOut,
+  leftOutTexts,
+  promotedIn,
+  promotionLink,
+  type LeftOut,
+} from '../proposals/left-out.js'

@@ -4,6 +4,7 @@ import { ignoring } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { falseAlarmsIn, withoutFalseAlarms } from '../../risk/index.js'
 import type { CountersignClient } from '../index.js'
+import { promotionLink } from '../proposals/left-out.js'
 import { mayQuote, readReadership } from '../restrictions.js'
 import { openChange, reasonLine } from '../review/index.js'
 import type { Candidate } from './promotable.js'
@@ -40,7 +41,7 @@ export async function quoteSources(
     .sort((a, b) => a.modRevision - b.modRevision)
   const ids = [...new Set(writers.map(({ changeId }) => changeId))]
   const quoted = await mapInGroups(ids.slice(-quotedMax), async (changeId): Promise<Quoted> => {
-    const link = `Promotes change ${changeId}`
+    const link = promotionLink(changeId)
     const read = await client
       .getChange(changeId)
       .catch(ignoring('TOKEN_NEEDED'))

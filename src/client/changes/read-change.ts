@@ -10,6 +10,7 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../index.js'
+import { warnOfLeftOut } from '../proposals/left-out.js'
 import { previousVersions, type PreviousVersion } from '../proposals/previous-versions.js'
 import { diffRollbackPlan } from '../raw.js'
 import {
@@ -30,7 +31,7 @@ import {
   type ClusterAccess,
   type Reviewed,
 } from './verified-diff.js'
-import { usage } from '../../base/failures.js'
+import { ignoreFailure, usage } from '../../base/failures.js'
 
 export interface OpenChange {
   readonly change: ChangeView
@@ -104,8 +105,17 @@ export async function readChange(
   }
   // Today's layouts say nothing about what a closed change did.
   const isDelivered = isCurrent && options.showsDiff !== false
+  // A source that cannot be read must not keep anybody from rejecting the change.
+  const leftOut = isDelivered
+    ? ((await warnOfLeftOut(client, change, opened.rationale, read).catch(ignoreFailure)) ?? [
+        'What this promotion leaves out could not be read.',
+      ])
+    : []
   return {
-    change,
+    change:
+      leftOut.length === 0
+        ? change
+        : { ...change, warnings: [...leftOut, ...(change.warnings ?? [])] },
     opened,
     revision,
     reviewed: isDelivered ? await deliveredSheet(access, reviewed, read) : reviewed,

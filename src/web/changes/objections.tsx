@@ -1,5 +1,5 @@
 import { isOpen } from '../../approval/index.js'
-import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
+import { earlierObjections, warnOfLeftOut, type ObjectionSource } from '../../client/in-browser.js'
 import { escapeLine, revokedKeyText, shownReport } from '../../client/review/index.js'
 import { isTrueCopyText } from '../../describe/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
@@ -9,7 +9,7 @@ import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { listChanges, nodeValues, useSettled, valueIn } from '../values/node-values.js'
+import { listChanges, listFolder, nodeValues, useSettled, valueIn } from '../values/node-values.js'
 import { changeIn, changePath, type OpenedChange } from './open-answer.js'
 import { SourceFailure } from './source-failure.js'
 
@@ -29,6 +29,7 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
       {isOpen(shown.change) && shown.change.sources !== undefined && (
         <SourceFailure change={shown.change} />
       )}
+      <LeftOut change={shown.change} opened={shown.opened} />
       <NodeWarnings change={shown.change} />
       <EarlierObjections shown={shown} />
     </>
@@ -53,6 +54,29 @@ export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
       )}
     </>
   )
+}
+
+export function LeftOut({ change, opened }: Pick<OpenedChange, 'change' | 'opened'>) {
+  const source = {
+    ...nodeChanges,
+    ...nodeValues,
+    listChanges,
+    list: (at: string) => listFolder(at),
+  }
+  const answer = useSettled(
+    () => warnOfLeftOut(source, change, opened.rationale),
+    [opened.contentDigest, change.state, useSigner()?.keyId].join(),
+  )
+  if (answer.kind === 'waiting') return null
+  const texts =
+    answer.kind === 'ready'
+      ? answer.value
+      : [`What this promotion leaves out could not be read: ${answer.failure.message}`]
+  return texts.map((text) => (
+    <Notice key={text} tone="warn">
+      {escapeLine(text)}
+    </Notice>
+  ))
 }
 
 function EarlierObjections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {

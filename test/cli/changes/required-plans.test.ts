@@ -174,9 +174,13 @@ await t.test('environments are compared, and values are promoted', async (t) => 
     differences: ['old', 'password', 'pool'].map((name) => ({ path: `/prod/shop/${name}` })),
   })
 
-  const { stderr } = await cs('propose --as alice --title x --promote /staging/')
+  const { stderr } = await cs(
+    'propose --as alice --title x --promote /staging/ --leave-out /prod/mail/ --leave-out /prod/shop/old',
+  )
   t.match(stderr, /AGE +REQUIRED\n\/staging\/shop\/password and 1 more +\d+s +1h\n/)
-  t.match(stderr, /kept \(use --delete\): \/prod\/shop\/old\n/)
+  const refused = await cs('propose --as alice --title x --promote /staging/')
+  t.match(refused, { exit: 2, stderr: '--leave-out /prod/mail/a --leave-out /prod/shop/old' })
+  t.match(refused.stderr, /kept \(use --delete\): \/prod\/shop\/old\n/)
   t.match(stderr, /left out: \/prod\/mail\/a\n/)
   t.same((await bodyOf(await propose('--promote /prod/shop/pool'))).ops, [
     { action: 'put', path: '/prod/shop/pool', value: 2 },
@@ -213,18 +217,30 @@ await t.test(
     const source = await activate(
       `${set('staging', 'host=try url=new pool=2 debug=1')} --delete /staging/shop/old --reason Load`,
     )
-    t.same(await pathsOf('--promote /prod/'), ['debug', 'pool'])
+    t.same(await pathsOf('--promote /prod/ --leave-out /prod/shop/old'), ['debug', 'pool'])
     t.same(await pathsOf('--promote /prod/shop/host'), ['host'])
-    t.same(await pathsOf(`--promote ${source} --leave-out /staging/shop/debug`), ['old', 'pool'])
+    await t.rejects(propose(`--promote ${source}`), /leaves out values \(.prod.shop.host\)/)
+    const ownHost = '--leave-out /prod/shop/host'
+    t.same(await pathsOf(`--promote ${source} ${ownHost} --leave-out /staging/shop/debug`), [
+      'old',
+      'pool',
+    ])
 
-    const change = await propose(`--promote ${source.slice(0, 8)}`)
+    const change = await propose(`--promote ${source.slice(0, 8)} ${ownHost}`)
     const { stdout } = await cs(`show ${change}`)
     t.match(stdout, new RegExp(`Promotes change ${source}: x\\n.*Load`))
     t.match(stdout, /Promoted from change \w+\. 3 values must have stood for 1h/)
-    t.match((await mcp('explain_change', { change })).stdout, /promotedFrom.*must have stood/)
+    t.match(
+      (await mcp('explain_change', { change })).stdout,
+      /leaves out values.*promotedFrom.*must have stood/,
+    )
 
     const later = await activate(set('staging', 'pool=3'))
-    t.same(await pathsOf(`--promote ${later} --promote ${source}`), ['debug', 'old', 'pool'])
+    t.same(await pathsOf(`--promote ${later} --promote ${source} ${ownHost}`), [
+      'debug',
+      'old',
+      'pool',
+    ])
     await t.rejects(propose(`--promote ${source}`), /later change has replaced .staging.shop.pool/)
     await t.rejects(propose(`--promote ${later} --leave-out /prod/shop/pol`), /names nothing/)
     await t.rejects(propose(`--promote ${change}`), /Only an active change/)

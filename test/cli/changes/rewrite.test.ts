@@ -174,7 +174,10 @@ for (const glob of ['/prod/shop/deals/**', '/*/shop/deals/**']) {
     await carry('propose --title Rules --set-file /sys/policies/staging=staging.json')
     await carry(restrict(glob))
     await carry('import shop.yaml --below /staging/shop/')
-    t.equal((await carry('propose --promote /staging/shop/')).length, 2)
+    const line = 'propose --promote /staging/shop/'
+    const word = glob.startsWith('/*') ? '' : ' --leave-out /prod/shop/~layout'
+    if (word !== '') await t.rejects(carry(line), /~layout cannot be promoted/)
+    t.equal((await carry(line + word)).length, 2)
     t.strictSame(await unverifiable(), [])
     t.equal(
       (await file()) === reordered,
