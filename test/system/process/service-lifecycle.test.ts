@@ -134,10 +134,10 @@ await t.test('the parts are one row of the inbox, and are withdrawn together', a
 })
 
 await t.test('one approval from each person renames it, and the old unit runs on', async (t) => {
-  const copy = /Change (\w+) .*copy \/staging\//.exec(await approve(await run(rename)))?.[1] ?? ''
+  await approve(await run(rename))
   t.notMatch(await run('list /staging/store/'), 'POOL', 'the copy waits for its trial')
   const first = start('team', 'exec --trial -- sleep 600', 'store-staging-keys')
-  await run(`show ${copy} --wait 60s`)
+  while (!(await run('list /staging/store/')).includes('POOL')) await delay(3000)
   await first.kill('SIGTERM')
   await first.ended
   const keysIn = (file: string) => readFileSync(file, 'utf8').match(/AGE-SECRET-KEY-\w+/g)

@@ -154,6 +154,16 @@ async function proposeRename(
     ],
     json: { keyFolders, ...(isPreparation && { isPreparation }) },
   })
+  const again =
+    'Keep the key folders here too, and run this command again. The new units must try its settings.'
+  const last = [
+    ...[...names.folders].map(
+      ([from, to]) => `In plans, pipelines and code, write ${to} for ${from}.`,
+    ),
+    runningUnits > 0
+      ? `Stop the old units, which work until then, and run: countersign services retire ${name}`
+      : `To clear what is left of the old name, run: countersign services retire ${name}`,
+  ]
   const steps = [
     ...[...names.ids]
       .filter(([id]) => elsewhere.includes(id))
@@ -165,15 +175,7 @@ async function proposeRename(
       (id) =>
         `Start ${id} with the key folder ${shortPath(environment, keyFolderOf(session, id))}. Keep that folder secret.`,
     ),
-    ...(isPreparation
-      ? ['Run this command again. The new units must try the settings that it proposes.']
-      : []),
-    ...[...names.folders].map(
-      ([from, to]) => `In plans, pipelines and code, write ${to} for ${from}.`,
-    ),
-    ...(runningUnits > 0
-      ? [`Stop the old units, which work until then, and run: countersign services retire ${name}`]
-      : [`To clear what is left of the old name, run: countersign services retire ${name}`]),
+    ...(isPreparation ? [again] : last),
   ]
   output.note(
     'Once it is approved:',
