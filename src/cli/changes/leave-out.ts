@@ -36,7 +36,7 @@ export async function confirmLeftOut(session: Session, leftOut: readonly LeftOut
   await askToLeaveOut(session, leftOutTexts(leftOut).join(' '), { instead, places })
 }
 
-/** `--yes` is no answer, because whoever wrote it did not know what would be missing. */
+/** `--yes` is no answer, because the author gave it before knowing what would be missing. */
 export async function askToLeaveOut(
   { environment, output }: Session,
   fact: string,
