@@ -64,6 +64,16 @@ export async function olderBuild(name?: string): Promise<string | undefined> {
   return dist
 }
 
+/** Returns `dist/` of the commit that gave the package this version, like `olderBuild`. */
+export async function releasedBuild(version: string): Promise<string | undefined> {
+  if (commitOf('HEAD') === undefined) return undefined
+  const search = ['--reverse', '--format=%H', `-S"version": "${version}"`, '--', 'package.json']
+  const [commit = ''] = git('log', ...search)
+    .toString()
+    .split('\n')
+  return commit === '' ? undefined : olderBuild(commit)
+}
+
 function commitOf(name: string): string | undefined {
   try {
     return git('rev-parse', '--verify', `${name}^{commit}`).toString().trim()

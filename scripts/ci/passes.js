@@ -87,6 +87,11 @@ export const passes = {
       npm: 'run trials -- --only nginx-try-files-without-fallback,haproxy-brace-without-space --files full' },
   ] },
 
+  compatibility: { isLong: true, steps: [
+    { name: 'tests of the last release', npm: 'run test:released', ...wholeMachine, tools: testTools },
+    { name: 'readers of the last release', npm: 'run test:compatibility', ...stableLeader, tools: ['python', 'go'] },
+  ] },
+
   robustness: { isLong: true, steps: [
     { name: 'chaos life', npm: 'run chaos:life', ...wholeMachine, tools: ['python', 'go'] },
     nemesis('heavy-readers', wholeMachine),

@@ -38,6 +38,8 @@ for (const file of JSON.parse(process.env['TEST_FILES'] ?? '[]')) {
   const [startedMs, usedBefore] = [performance.now(), processorSeconds()]
   const countsBefore = { ...t.assertTotals }
   const script = path.resolve('dist', file.replace(/\.ts$/, '.js'))
+  // A preloaded module has no other way to tell which file runs.
+  process.env['TEST_FILE'] = file
   t.setTimeout(Number(process.env['TAP_TIMEOUT']) * 1000)
   await attempt(file, () => import(pathToFileURL(script).href))
   while (teardowns.length > 0) await attempt(`the teardown of ${file}`, teardowns.pop())

@@ -12,6 +12,7 @@ const needTools = [
   'system/go',
   'system/kubernetes',
   'system/gitea',
+  'system/compatibility',
 ]
 
 /** `npm run check` runs this folder. */

@@ -11,34 +11,17 @@
  *
  * docs/decisions/021-test-runner.md says why this is not tap's own runner.
  */
-import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
-import os from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { runFiles } from './run-files.js'
-import { availableCores, backgroundPriority, runJobs } from './scheduler.js'
+import { runGroup } from './run-group.js'
+import { availableCores, runJobs } from './scheduler.js'
 import { groupFiles, selectFiles } from './test-plan.js'
 
 const root = path.resolve(import.meta.dirname, '../..')
 
-/** tap fails a test file that runs longer. At a low priority, a file on a busy machine mostly waits for a processor. */
-const fileSecondsMax = (priority) => (priority >= backgroundPriority ? 1800 : 600)
-/** tap cannot end a file that blocks the event loop, so its process is killed a little later. */
-const killAfterMs = (priority) => (fileSecondsMax(priority) + 60) * 1000
 /** The pause between two lines of progress. A terminal has one line, which is overwritten. */
 const progressMs = process.stdout.isTTY ? 1000 : 15_000
-
-/**
- * Most test code runs only a few times, yet V8 spends a third of the processor time on optimising it and on
- * collecting garbage in parallel. Node 22 does not know the second option.
- */
-const nodeOptions = [
-  '--single-threaded-gc',
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
-  '--import=./scripts/test/no-domains.js',
-  '--enable-source-maps',
-]
 
 function readCommandLine() {
   try {
@@ -71,7 +54,6 @@ const existing = readdirSync(path.join(root, 'test'), { recursive: true })
 const files = selectFiles(existing, { words, set }).filter((_, at) => at % shards === shard - 1)
 
 const startedMs = performance.now()
-const running = new Set()
 const total = { total: 0, pass: 0, fail: 0, skip: 0, todo: 0 }
 /** One `{ file, wall, processor }` for each file that has ended, in seconds. */
 const times = []
@@ -92,36 +74,6 @@ function onFile({ file, wall, processor, counts, failure }) {
   if (failure === undefined) return
   failures.push({ file, lines: failure })
   console.log(`${clearLine}Failed: ${file}`)
-}
-
-function start(name, files, priority) {
-  const child = spawn(process.execPath, [...nodeOptions, 'scripts/test/test-group.js', name], {
-    cwd: root,
-    env: {
-      ...process.env,
-      ...(set === 'all' || set === 'slow' ? { TEST_ALL: '1' } : {}),
-      // With this variable each of hundreds of processes reads all root certificates. Only npm needs it.
-      ...(name.startsWith('system/install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
-      // No test may sign with the keys of the person who runs it.
-      SSH_AUTH_SOCK: '',
-      // Nor may it find or list that person's clusters: nothing can be written under a file. pip and Go need their settings.
-      ...(/^system\/(python|go)/.test(name) ? {} : { XDG_CONFIG_HOME: import.meta.filename }),
-      COUNTERSIGN_CLUSTER: undefined,
-      COUNTERSIGN_CEILING: root,
-      TAP_TIMEOUT: String(fileSecondsMax(priority)),
-      TEST_FILES: JSON.stringify(files),
-    },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  })
-  if (priority > os.getPriority()) os.setPriority(child.pid, priority)
-  running.add(child)
-  return child.on('close', () => running.delete(child))
-}
-
-function run({ name, files, isBackground }) {
-  const priority = Math.max(os.getPriority(), isBackground ? backgroundPriority : -Infinity)
-  const limitMs = killAfterMs(priority)
-  return runFiles(files, { start: (left) => start(name, left, priority), limitMs, onFile })
 }
 
 function showResult() {
@@ -145,15 +97,11 @@ function showResult() {
   if (failures.length > 0) console.log(`Failed: ${failures.map(({ file }) => file).join(', ')}`)
 }
 
-for (const signal of ['SIGINT', 'SIGTERM']) {
-  process.once(signal, () => {
-    for (const child of running) child.kill(signal)
-    process.exit(1)
-  })
-}
-
 const progress = setInterval(showProgress, progressMs)
-await runJobs(groupFiles(files), availableCores, run)
+const variables = set === 'all' || set === 'slow' ? { TEST_ALL: '1' } : {}
+await runJobs(groupFiles(files), availableCores, (group) =>
+  runGroup(group, { root, variables, onFile }),
+)
 clearInterval(progress)
 showResult()
 if (failures.length > 0 || files.length === 0) process.exitCode = 1

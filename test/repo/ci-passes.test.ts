@@ -42,6 +42,8 @@ await t.test('--all runs every suite, in its full size', async (t) => {
     'test:kubernetes',
     'test:gitea',
     'test:install',
+    'test:released',
+    'test:compatibility',
     'demo',
     'incident-demo',
     'deploy-demo',

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../support/repository.js'
 
-const load = (file: string): Promise<unknown> =>
+export const load = (file: string): Promise<unknown> =>
   import(pathToFileURL(path.join(repositoryRoot, 'scripts', file)).href)
 
 export const { selectFiles, groupFiles } = (await load('test/test-plan.js')) as {
@@ -28,11 +28,12 @@ export interface Job {
   readonly after?: readonly string[]
 }
 
-export const { runJobs } = (await load('test/scheduler.js')) as {
-  readonly runJobs: (
-    jobs: readonly Job[],
+export const { availableCores, runJobs } = (await load('test/scheduler.js')) as {
+  readonly availableCores: number
+  readonly runJobs: <J extends Job>(
+    jobs: readonly J[],
     cores: number,
-    run: (job: Job) => Promise<void>,
+    run: (job: J) => Promise<void>,
   ) => Promise<void>
 }
 
@@ -49,7 +50,8 @@ export const { tools } = (await load('ci/tools.js')) as { readonly tools: object
 
 export interface FileResult {
   readonly file: string
-  readonly counts: { readonly pass?: number }
+  readonly processor: number
+  readonly counts: { readonly pass?: number; readonly skip?: number }
   readonly failure?: readonly string[]
 }
 

@@ -1,21 +1,24 @@
-// @slow
-/** The readers, the edge and the approvers of a real build of version 0.4 use a cluster at feature level 17. */
+/** The readers, the edge and the approvers of the last release use these nodes, before and after the level is raised. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { olderBuild, programOf } from '../../../cluster/chaos/builds.js'
+import { programOf } from '../../../cluster/chaos/builds.js'
 import { goCommand, pythonCommand } from '../../../cluster/chaos/life/languages.js'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { programPath, runProgram, withoutOwnClusters } from '../../../cluster/harness/program.js'
+import { featureLevelMax as level } from '../../../src/approval/index.js'
 import type * as library from '../../../src/library/index.js'
 import { run } from '../clients/client-folder.js'
+import { buildRelease, lastRelease } from './last-release.js'
 
-const build = (await olderBuild('523d0dc1')) ?? ''
-const skip = build === '' && 'needs a clone with the commit 523d0dc1'
+const build = await buildRelease(lastRelease)
+const { featureLevelMax: releasedLevel } = (await import(
+  pathToFileURL(path.join(build, 'bundle/client.js')).href
+)) as { readonly featureLevelMax: number }
 const released = programOf(build)
 const prefix = '/prod/shop/'
 
@@ -76,19 +79,24 @@ async function startReaders(
   ]
 }
 
-async function runOtherLanguages(t: Test, directory: string): Promise<void> {
-  const clients = path.join(build, '../proto/clients')
-  for (const command of [
-    pythonCommand(clients, path.join(clients, 'python/example.py')),
-    goCommand(path.join(directory, 'go'), clients, path.join(clients, 'go/example/main.go')),
-  ]) {
+const clients = path.join(build, '../proto/clients')
+const examples = [
+  pythonCommand(clients, path.join(clients, 'python/example.py')),
+  goCommand(t.testdir(), clients, path.join(clients, 'go/example/main.go')),
+]
+
+async function runExamples(t: Test, directory: string): Promise<void> {
+  for (const command of examples) {
     t.match((await run([...command, directory], directory)).output, /^verified: .* bob, carol/m)
   }
 }
 
-for (const how of ['founded at', 'raised to']) {
-  await t.test(`version 0.4 follows a cluster that was ${how} level 17`, { skip }, async (t) => {
-    const options = ['--example', ...(how === 'raised to' ? ['--feature-level=16'] : [])]
+for (const how of level > releasedLevel ? ['founded at', 'raised to'] : ['founded at']) {
+  await t.test(`${lastRelease} follows a cluster that was ${how} level ${level}`, async (t) => {
+    const options = [
+      '--example',
+      ...(how === 'raised to' ? [`--feature-level=${releasedLevel}`] : []),
+    ]
     const stage = await ProcessCluster.open({
       nodes: 1,
       initOptions: () => Promise.resolve(options),
@@ -113,8 +121,14 @@ for (const how of ['founded at', 'raised to']) {
     await allRun('on small')
     await approved(`allow off --by=operators --set=${prefix}MODE=off`)
     t.notMatch(await own('status'), /older|readers/)
-    if (how === 'raised to')
-      await approved('propose --title=Raise --set=/sys/cluster/featureLevel=17')
+    if (how === 'raised to') {
+      const early = await approved(`propose --title=Early --set=${prefix}PAGE=medium`)
+      await allRun('on medium')
+      await old(`rollback ${early} --as=bob --yes`)
+      await allRun('on small')
+      await runExamples(t, stage.directory)
+      await approved(`propose --title=Raise --set=/sys/cluster/featureLevel=${level}`)
+    }
 
     // The second rollback has nothing left to write.
     for (const page of ['large', 'small']) {
@@ -133,35 +147,32 @@ for (const how of ['founded at', 'raised to']) {
     t.match(await old(`exec ${prefix} -- printenv MODE`), /^on$/m, 'a new reader starts')
     const sheet = await own(`propose --set=${prefix}MODE=off --as=bob --yes`)
     t.match(sheet, /because a turn took[^]*Units: /, 'the nodes time the turns of older units too')
-    await runOtherLanguages(t, stage.directory)
+    await runExamples(t, stage.directory)
 
     const node = stage.cluster.node('node-1')
     await node.stop()
     node.start()
     await node.ready()
-    t.match(await old('status'), 'feature level 17')
+    t.match(await old('status'), `feature level ${level}`)
   })
 }
 
-await t.test(
-  'a node of version 0.4 does not begin a new cluster by its older rules',
-  { skip },
-  async (t) => {
-    const folder = t.testdir()
-    const [first = '', second = ''] = loopbackHosts(2)
-    await said(released, folder, `key new --node node-2=${second}`)
-    await said(
-      programPath,
-      folder,
-      `init --example --dir=new --node node-1=${first} --node node-2/node-2.node-request.json --yes`,
-    )
-    await t.rejects(
-      said(released, folder, 'node --config=new/nodes/node-1/node.json'),
-      /feature level 17/,
-    )
-    await t.rejects(
-      said(released, folder, 'key ack --node new/enrolments/node-2.enrolment.json'),
-      /needsFeatureLevel/,
-    )
-  },
-)
+await t.test('a node of version 0.4 does not begin a new cluster by its older rules', async (t) => {
+  const released = programOf(await buildRelease('0.4.0'))
+  const folder = t.testdir()
+  const [first = '', second = ''] = loopbackHosts(2)
+  await said(released, folder, `key new --node node-2=${second}`)
+  await said(
+    programPath,
+    folder,
+    `init --example --feature-level=17 --dir=new --node node-1=${first} --node node-2/node-2.node-request.json --yes`,
+  )
+  await t.rejects(
+    said(released, folder, 'node --config=new/nodes/node-1/node.json'),
+    /feature level 17/,
+  )
+  await t.rejects(
+    said(released, folder, 'key ack --node new/enrolments/node-2.enrolment.json'),
+    /needsFeatureLevel/,
+  )
+})

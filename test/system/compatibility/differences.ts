@@ -1,0 +1,42 @@
+/** The assertions of the last release that may fail against this build (docs/testing.md#compatibility). */
+import type { Difference } from './verdict.js'
+
+export const differences: readonly Difference[] = [
+  {
+    file: 'test/client/config/config.test.ts',
+    tests: { 'refused values reach neither the service nor its cache': [332] },
+    corrected: 'A new replica of the library starts without it, where it used to fail.',
+  },
+  {
+    file: 'test/client/config/config.test.ts',
+    tests: { 'a node that is behind the unit is not believed that nothing is staged': [498] },
+    notComparable: 'It calls the internal openUnit.',
+  },
+  {
+    file: 'test/client/config/cache.test.ts',
+    tests: {
+      'a unit of another name starts from the cache, and then gets its own stage': [29],
+      'a change that the cache leaves out arrives with its fix': [50],
+      'a cache that cannot be read is a problem, and stops nothing': [66],
+      'an early failure brings back the earlier values': [90],
+      'a late failure does not': [90],
+      'nor one after the earlier values were rolled back': [90],
+      'nor a failure with values that were never cached': [90],
+    },
+    notComparable: 'They call the internal openUnit and LastGood.',
+  },
+  {
+    file: 'test/client/config/setting-names.test.ts',
+    tests: {
+      'a watch follows a mapping, and a name that goes and comes': [50],
+      'a folder that is no tree gives the default, and one problem': [50],
+      'the provider evaluates an imported flag, and names it when it changes': [50],
+    },
+    notComparable: 'They edit the internal Values.',
+  },
+  {
+    file: 'test/client/openfeature/provider.test.ts',
+    tests: { 'rules: attributes first, then a share that only grows': [103] },
+    notComparable: 'It edits the internal Values.',
+  },
+]

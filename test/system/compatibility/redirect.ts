@@ -1,0 +1,67 @@
+/**
+ * Copies the tests and the manual of a release, and puts another build in the place of its product. The copy has none of
+ * the release's compiled product, so no test can run that by mistake.
+ */
+import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { repositoryRoot } from '../../support/repository.js'
+import { commandModule, type Build } from './modules.js'
+
+export function redirect(release: Build, product: Build, folder: string): void {
+  const checkout = path.dirname(release.dist)
+  const isCopied = (file: string): boolean =>
+    !/^(node_modules|package\.json|dist\/(?!test|cluster))/.test(path.relative(checkout, file))
+  cpSync(checkout, folder, { recursive: true, filter: isCopied })
+  symlinkSync(path.join(repositoryRoot, 'node_modules'), path.join(folder, 'node_modules'))
+  for (const name of ['../package.json', 'bundle', 'commit']) {
+    symlinkSync(path.join(product.dist, name), path.join(folder, 'dist', name))
+  }
+  for (const entry of readdirSync(path.join(release.dist, 'src'), {
+    recursive: true,
+    withFileTypes: true,
+  })) {
+    if (!entry.isFile() || entry.name.endsWith('.map')) continue
+    const file = path.relative(release.dist, path.join(entry.parentPath, entry.name))
+    const place = path.join(folder, 'dist', file)
+    mkdirSync(path.dirname(place), { recursive: true })
+    const lines =
+      release.modules.get(file)?.exports.map((name) => exportLine(release, product, file, name)) ??
+      []
+    if (lines.length > 0) writeFileSync(place, lines.join('\n'))
+    else symlinkSync(path.join(product.dist, file), place)
+  }
+}
+
+function exportLine(release: Build, product: Build, file: string, name: string): string {
+  const home = homeOf(release, product, file, name)
+  if (home === undefined) {
+    // A missing export would stop the whole file. This stops only the tests that use it.
+    const fail = `() => { throw new Error('This build has no ${name}, which was internal.') }`
+    return `export const ${name} = new Proxy(class {}, new Proxy({}, { get: ${fail} }))`
+  }
+  const source = JSON.stringify(pathToFileURL(path.join(product.dist, home)))
+  if (file !== commandModule || name !== 'runCommandLine')
+    return `export { ${name} } from ${source}`
+  return `import { ${name} as run } from ${source}
+import { recorded } from ${JSON.stringify(new URL('commands.js', import.meta.url))}
+export const ${name} = recorded(run)`
+}
+
+/** Returns the product's module that has the name. Harnesses also import internal names, which are free to move. */
+function homeOf(release: Build, product: Build, file: string, name: string): string | undefined {
+  const hasName = (one = ''): boolean => product.modules.get(one)?.exports.includes(name) === true
+  const [library] = [...release.libraries].find(([, entry]) => entry === file) ?? []
+  if (library !== undefined) {
+    const entry = product.libraries.get(library)
+    if (hasName(entry)) return entry
+    throw new Error(`The package's entry point "${library}" has lost ${name}. Export it again.`)
+  }
+  if (hasName(file)) return file
+  return [...product.modules.keys()].find(
+    (one) =>
+      one.startsWith('src/') &&
+      hasName(one) &&
+      release.modules.get(one)?.exports.includes(name) !== true,
+  )
+}
