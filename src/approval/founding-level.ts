@@ -21,3 +21,8 @@ export function foundingLevelOf({ featureLevel, nodes }: Founding): number {
     featureLevel === labelled.written && nodes.every(({ owner }) => owner === labelled.owner)
   return isLabelled ? labelled.level : featureLevel
 }
+
+/** Returns a node's owner without the level, which is not part of the name that scripts compare. */
+export function ownerOfNode({ owner }: Pick<GenesisNode, 'owner'>): string {
+  return owner === labelled.owner ? 'founder' : owner
+}

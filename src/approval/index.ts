@@ -183,7 +183,7 @@ export { durationMs, durationText, later, lengthInWords, parseDuration } from '.
 export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.
-export { foundedAt, foundingLevelOf } from './founding-level.js'
+export { foundedAt, foundingLevelOf, ownerOfNode } from './founding-level.js'
 export { computeClusterId, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
 export { checkRulesSatisfiable } from './rules/satisfiable.js'

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { ownerOfNode } from '../../approval/index.js'
 import type { StatusView } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
@@ -26,7 +27,7 @@ export function define(command: Command, open: OpenSession): void {
           id: node.id,
           address: node.address,
           role: node.role,
-          owner: node.owner,
+          owner: ownerOfNode(node),
           incarnation: node.incarnation,
           answers: status !== undefined,
           notPromoted: lacks.get(node.id) ?? null,
@@ -42,7 +43,7 @@ export function define(command: Command, open: OpenSession): void {
               node.id,
               escapeLine(node.address),
               node.role,
-              escapeLine(node.owner),
+              escapeLine(ownerOfNode(node)),
               status === undefined ? 'no answer' : roleText(status, output.style),
               status === undefined ? '?' : status.ready ? 'yes' : 'no',
               notPromotedText(lacks.get(node.id)),

@@ -131,13 +131,13 @@ await t.test('node remove, and the tidying up after it', async (t) => {
 await t.test('node list, and what cannot be', async (t) => {
   const list = await json('node list')
   t.match(list.result['nodes'], [
-    { id: 'node-1', role: 'voter', owner: 'founder at level 17', answers: false },
+    { id: 'node-1', role: 'voter', owner: /^founder$/, answers: false },
     { id: 'node-2' },
     { id: 'node-3' },
   ])
   t.match(
     (await cs('node list')).stdout,
-    /node-1 +127\.0\.0\.1:7101 +voter +founder at level 17 +no answer/,
+    /node-1 +127\.0\.0\.1:7101 +voter +founder +no answer/,
   )
   t.match((await json('node add node-6 --peer nowhere --as alice')).error, { code: 'USAGE' })
   t.match((await json('node add Node --peer h:1 --as alice')).error, { code: 'INPUT_INVALID' })
