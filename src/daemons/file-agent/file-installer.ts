@@ -138,6 +138,7 @@ export class FileInstaller implements Installer, Program {
     const isRefusal = tried !== undefined || error?.code === 'VALUES_REFUSED'
     const mayStart = hasFiles && plan.reload === undefined && isRefusal
     this.#failure ??= (mayStart ? undefined : error) ?? this.#unloaded?.error
+    if (!isReached && plan.reload !== undefined) this.#failure ??= this.#lastRejection()
     if (this.#failure !== undefined) throw this.#failure
     if (error !== undefined) warn(error)
   }
@@ -217,6 +218,17 @@ export class FileInstaller implements Installer, Program {
 
   waiting(why: string): void {
     if (!this.#options.isOnce) this.warn(waitingText(why))
+  }
+
+  /** A job that fails because the service rejects the latest values must not pass just because the cluster is down. */
+  #lastRejection(): CountersignError | undefined {
+    const { plan, memory, wallMs } = this.#options
+    const { running, refused } = memory.record(wallMs())
+    const since = running?.values.revision ?? 0
+    const last = refused.findLast(({ kind, revision }) => kind === 'refused' && revision >= since)
+    if (last === undefined) return undefined
+    const message = `${plan.service} keeps its previous files, because it rejected the values of index ${last.revision}: ${last.why}`
+    return new CountersignError('RELOAD_FAILED', message, { details: { why: last.why } })
   }
 
   /** True if the reload fails again with these files, although the service loads older ones. */

@@ -169,8 +169,12 @@ await t.test('without a cluster the last verified configuration serves', async (
 
   await agent(standing('bad'), '--once')
   await rm(at('a.conf'))
-  t.equal((await agent(away, '--once')).exit, 0)
+  t.match(await agent(away, '--once'), { exit: 4, stderr: 'RELOAD_FAILED' })
   t.equal(await read(), 'a = 1\n', 'the last one that the service took')
+  t.equal((await agent(away, '--once')).exit, 4, 'also the second time')
+  t.equal((await agent(away, '--once', '--no-reload')).exit, 0, 'the service may start')
+  await agent(standing(1), '--once')
+  t.equal((await agent(away, '--once')).exit, 0, 'the rejected value is gone')
 })
 
 await t.test('an agent that ends in the middle begins with the previous files', async (t) => {
