@@ -3,6 +3,11 @@ import type { Difference } from './verdict.js'
 
 export const differences: readonly Difference[] = [
   {
+    file: 'test/cli/init/init.test.ts',
+    tests: { 'genesis is the example, and passes its own judgement': [74] },
+    corrected: 'Two people can [deploy a hotfix]',
+  },
+  {
     file: 'test/client/config/config.test.ts',
     tests: { 'refused values reach neither the service nor its cache': [332] },
     corrected: 'A new replica of the library starts without it, where it used to fail.',
@@ -38,5 +43,15 @@ export const differences: readonly Difference[] = [
     file: 'test/client/openfeature/provider.test.ts',
     tests: { 'rules: attributes first, then a share that only grows': [103] },
     notComparable: 'It edits the internal Values.',
+  },
+  {
+    file: 'test/cli/init/init.test.ts',
+    tests: { 'genesis is the example, and passes its own judgement': [66] },
+    notComparable: 'Genesis still says 16, but the test expects the highest level of this build.',
+  },
+  {
+    file: 'test/daemons/file-agent/file-agent.test.ts',
+    tests: { 'a memory that cannot be written does not bring old values back': [305] },
+    notComparable: 'It calls the internal Memory.',
   },
 ]

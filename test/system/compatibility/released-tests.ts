@@ -9,7 +9,6 @@ const subjects = [
   'client/openfeature/',
   'client/client.',
   'client/messages.',
-  'client/round-trips.',
   'daemons/exec/',
   'daemons/file-agent/',
   'daemons/mcp/',
