@@ -120,7 +120,7 @@ async function accountForSources(
   )
   const writers = [...taken, ...secrets].flatMap(({ writer }) => writer?.changeId || [])
   const changeIds = [...named, ...writers].filter((id) => id !== restoreId)
-  // A place stands for the edits under it, and not for what has always differed between the environments.
+  // A change or a place stands for its edits, and not for what has always differed between the environments.
   const unedited = new Set(
     candidates.flatMap(({ source, doubt }) => (doubt === 'unaltered' ? source : [])),
   )
@@ -128,10 +128,11 @@ async function accountForSources(
     changeIds,
     written: [...own, ...taken.map(({ path }) => path)],
     isAsked: (one) =>
-      named.includes(one.changeId) ||
-      (one.source === undefined
-        ? prefixes.length > 0
-        : !unedited.has(one.source) && places.some((place) => isAt(place, one))),
+      !unedited.has(one.source ?? '') &&
+      (named.includes(one.changeId) ||
+        (one.source === undefined
+          ? prefixes.length > 0
+          : places.some((place) => isAt(place, one)))),
   })
   // A misspelt path would let the value through, so it is an error.
   const known = [...candidates, ...leftOut, ...changeIds.map((changeId) => ({ changeId }))]

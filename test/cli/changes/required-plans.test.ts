@@ -219,14 +219,9 @@ await t.test(
     )
     t.same(await pathsOf('--promote /prod/ --leave-out /prod/shop/old'), ['debug', 'pool'])
     t.same(await pathsOf('--promote /prod/shop/host'), ['host'])
-    await t.rejects(propose(`--promote ${source}`), /leaves out values \(.prod.shop.host\)/)
-    const ownHost = '--leave-out /prod/shop/host'
-    t.same(await pathsOf(`--promote ${source} ${ownHost} --leave-out /staging/shop/debug`), [
-      'old',
-      'pool',
-    ])
+    t.same(await pathsOf(`--promote ${source} --leave-out /staging/shop/debug`), ['old', 'pool'])
 
-    const change = await propose(`--promote ${source.slice(0, 8)} ${ownHost}`)
+    const change = await propose(`--promote ${source.slice(0, 8)}`)
     const { stdout } = await cs(`show ${change}`)
     t.match(stdout, new RegExp(`Promotes change ${source}: x\\n.*Load`))
     t.match(stdout, /Promoted from change \w+\. 3 values must have stood for 1h/)
@@ -236,11 +231,7 @@ await t.test(
     )
 
     const later = await activate(set('staging', 'pool=3'))
-    t.same(await pathsOf(`--promote ${later} --promote ${source} ${ownHost}`), [
-      'debug',
-      'old',
-      'pool',
-    ])
+    t.same(await pathsOf(`--promote ${later} --promote ${source}`), ['debug', 'old', 'pool'])
     await t.rejects(propose(`--promote ${source}`), /later change has replaced .staging.shop.pool/)
     await t.rejects(propose(`--promote ${later} --leave-out /prod/shop/pol`), /names nothing/)
     await t.rejects(propose(`--promote ${change}`), /Only an active change/)

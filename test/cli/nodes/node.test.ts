@@ -135,10 +135,7 @@ await t.test('node list, and what cannot be', async (t) => {
     { id: 'node-2' },
     { id: 'node-3' },
   ])
-  t.match(
-    (await cs('node list')).stdout,
-    /node-1 +127\.0\.0\.1:7101 +voter +founder +no answer/,
-  )
+  t.match((await cs('node list')).stdout, /node-1 +127\.0\.0\.1:7101 +voter +founder +no answer/)
   t.match((await json('node add node-6 --peer nowhere --as alice')).error, { code: 'USAGE' })
   t.match((await json('node add Node --peer h:1 --as alice')).error, { code: 'INPUT_INVALID' })
   const bare = await json('node add node-6 --peer h:7100 --as alice --ca-key none.pem')
