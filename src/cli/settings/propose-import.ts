@@ -1,7 +1,7 @@
 /** Proposes the differences as new changes, and withdraws the import's outdated ones. */
 import { isOfDrill, isOpen, restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { ignoring, withAdvice } from '../../base/failures.js'
+import { failure, ignoring, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import {
@@ -16,6 +16,7 @@ import { composeAction, signAsync, type CountersignClient } from '../../client/i
 import { shortCode } from '../../signing/index.js'
 import type { Awaited } from '../changes/wait.js'
 import { explain } from '../failure-text.js'
+import { namesOf } from '../present/diff.js'
 import { decisionQuestion, proposalQuestion } from '../present/review.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
@@ -54,6 +55,7 @@ export async function proposeImport(
   const hasWork = prepared.length + overtaken.length > 0
   if (options.dryRun === true || !hasWork) {
     if (options.dryRun !== true) await saveImport(request.copy, plan, [])
+    refuseLeftDrift(task, plan, done)
     output.result(result(), () => [
       ...(prepared.length > 0 ? sheet(output.style) : done.changes.length > 0 ? [] : [nothing]),
       ...doneLines(done),
@@ -90,10 +92,32 @@ export async function proposeImport(
     output.note(doneLines(done))
     throw quotaUsedUp(quota, needed)
   }
+  refuseLeftDrift(task, plan, done)
   const trials = await addTrials(output, client, prepared, done.changes)
   output.result(result(), () => [done.changes.length === 0 && nothing, doneLines(done)])
   output.note(trials, approvalLines(done))
   return plan
+}
+
+/** Nobody reads the log of a job that succeeds, so one that prunes fails on drift that it cannot propose. */
+function refuseLeftDrift(
+  { request: { prune, isUnattended, choosing }, options }: ImportTask,
+  { drift, comparison, kept }: ImportPlan,
+  done: ImportProgress,
+): void {
+  if (!prune || isUnattended !== true || options.dryRun === true) return
+  if (drift === undefined || done.changes.length > 0) return
+  const sideOf = choosing.sidesAmong(comparison)
+  const paths = drift.values
+    .map(({ path }) => path)
+    .filter((path) => sideOf(path) !== 'cluster' && !kept.includes(path))
+  if (paths.length === 0) return
+  throw failure(
+    'DRIFTED',
+    `Nothing was proposed, and the cluster still differs from the files at ${namesOf(paths)}.`,
+    "Update the files. Or add --use-file NAME to propose the file's value, or --use-cluster NAME to accept the difference.",
+    { paths },
+  )
 }
 
 /** A second run proposes nothing, so it waits for the open changes of the first, or else for the latest write. */

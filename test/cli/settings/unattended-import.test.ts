@@ -68,3 +68,15 @@ await t.test('in an older cluster, a script passes over a secret until it is edi
   await old.approve(await script.propose())
   t.same(await old.values('/prod/d/'), { password: 'green-tea-2', pool: 1 })
 })
+
+await t.test('a job that prunes fails on a secret that was rotated by hand', async (t) => {
+  const job = await shop.copy('alice', '/prod/e/', 'shop.yaml')
+  await job.write('password: green-tea-1\n')
+  await shop.approve(await job.propose())
+  await shop.seal('/prod/e/password', 'rotated-by-hand')
+  for (const where of [{}, inPipeline]) {
+    t.equal((await job.run('drift', where)).exit, 1)
+    t.match(await job.run('import --yes --prune', where), { exit: 1, stderr: /DRIFTED.*password/ })
+    succeeded(await job.run('import --yes --prune --use-cluster password', where))
+  }
+})
