@@ -7,6 +7,7 @@ import {
   changeOfPullRequest,
   earlierChanges,
   holds,
+  passedOverLines,
   planImport,
   withoutOthers,
   writesExactly,
@@ -105,6 +106,7 @@ export async function followFiles(
   const others = isFixed ? await earlierChanges(client, origin) : []
   const plan = await planImport(client, task.request)
   session.output.note(planLines(plan, session.output.detail))
+  for (const line of passedOverLines(plan)) note(line)
   await warnOfStoredSecrets(session, plan.entries, task.request)
   if (latest !== undefined) {
     // Only a new push can have changed the files on purpose.

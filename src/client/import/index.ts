@@ -8,7 +8,13 @@ export {
   sourceOf,
   type EarlierChange,
 } from './earlier-imports.js'
-export { planImport, saveImport, type ImportPlan, type ImportRequest } from './plan-import.js'
+export {
+  passedOverLines,
+  planImport,
+  saveImport,
+  type ImportPlan,
+  type ImportRequest,
+} from './plan-import.js'
 export { leftOutLines, type LeftOut } from './read-folder.js'
 export {
   changeOfPullRequest,

@@ -116,7 +116,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
     ),
   ]
   return {
-    caveats,
+    caveats: [...caveats, ...passedOverLines(selection)],
     ...selection,
     ...sortOutEarlier(request.isOfPullRequest ? [] : open, wanted, unchanged, isUnread),
     comparison,
@@ -161,6 +161,18 @@ export async function saveImport(
   }
   await saveComparison(copy, comparison)
 }
+
+/** An approver may know that a new user or host needs its new password. */
+export function passedOverLines({ passedOver }: Pick<Selection, 'passedOver'>): readonly string[] {
+  if (passedOver.length === 0) return []
+  const more = passedOver.length - namedMax
+  const names = passedOver.slice(0, namedMax).join(', ') + (more > 0 ? ` and ${more} more` : '')
+  return [
+    `This import leaves out ${names}. It cannot tell whether the files have a new secret there. If they do, import with --use-file NAME.`,
+  ]
+}
+
+const namedMax = 10
 
 const oldReadersText =
   'This import seals the secrets of a list one by one. Readers and edges of version 0.3 or older cannot deliver such a list, so update them first.'

@@ -98,7 +98,11 @@ export async function selectEdits(
     if (retried.has(path) || (harmful.has(path) && one.verdict === 'unknown')) return 'file'
     if (isUnclaimed(one) && one.item.before?.kind !== 'sealed') return 'file'
     const side = correctsRollback(one, isOwn) ? 'file' : usualSide(one, request, isOwn)
-    if (side === undefined && request.passesOverSecrets === true && mayBeUnedited(one, traced)) {
+    if (
+      side === undefined &&
+      request.passesOverSecrets === true &&
+      mayBeUnedited(one, traced, author.person)
+    ) {
       passed.add(path)
       return 'cluster'
     }
@@ -145,6 +149,7 @@ export async function selectEdits(
 function mayBeUnedited(
   { item, verdict, isUncertain, writes, unlike }: Traced,
   all: readonly Traced[],
+  person: string,
 ): boolean {
   if (verdict !== 'unknown' || item.after === undefined) return false
   const holds = ({ after }: DiffView, text: RegExp): boolean =>
@@ -156,7 +161,8 @@ function mayBeUnedited(
       ((other.isEarlier && other.writes[0]?.changeId === writes[0]?.changeId) ||
         (isKey && holds(other.item, /-----BEGIN (CERTIFICATE|PUBLIC KEY)/))),
   )
-  const mayBeEarlier = unlike.length < writes.length - 1
+  // Only somebody else's rotation explains a secret that is known to differ.
+  const mayBeEarlier = writes[0]?.author !== person && unlike.length < writes.length - 1
   return (
     !hasPartner && (isUncertain || mayBeEarlier || standsForSecret(plainOf(item.after) ?? null))
   )

@@ -301,6 +301,16 @@ await t.test('a change is revised when its secret differs, whatever the commit',
   })
 })
 
+await t.test('the comment names a secret that the job leaves out', async (t) => {
+  await writeFile(at('secret.txt'), 'green-tea-1')
+  const sealed = await cli(
+    'propose --seal /prod/by-hand/PASSWORD=secret.txt --for shop --title s --as alice --yes',
+  )
+  await approve(String(sealed.json.result['changeId']))
+  await job(901, 'by-hand', 'PASSWORD=green-tea-2\n', { more: ' --seal-secrets shop' })
+  t.match(comments.get(901), /leaves out .*PASSWORD/)
+})
+
 // An agent may have only ten open changes.
 for (const { changeId } of (await client.listChanges({ states: ['OPEN'] })).value) {
   await cli(`withdraw ${changeId} --as agent --yes`)

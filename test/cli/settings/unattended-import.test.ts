@@ -80,3 +80,18 @@ await t.test('a job that prunes fails on a secret that was rotated by hand', asy
     succeeded(await job.run('import --yes --prune --use-cluster password', where))
   }
 })
+
+await t.test(
+  'approvers learn of a secret that is left out, and a known edit never is',
+  async (t) => {
+    await shop.seal('/prod/f/password', 'green-tea-1')
+    const job = await shop.copy('bob', '/prod/f/', 'shop.yaml')
+    await job.write('password: green-tea-2\nuser: new\n')
+    const id = await shop.approve(changeOf(await job.run('import --yes --json', inPipeline)))
+    t.match((await shop.cli(`show ${id}`)).stdout, 'leaves out /prod/f/password')
+    await shop.approve(await job.propose('--use-file password'))
+    const moved = await shop.copy('bob', '/prod/f/', 'moved.yaml')
+    await moved.write('password: green-tea-3\nuser: new\n')
+    t.equal((await moved.run('import --yes', inPipeline)).exit, 4)
+  },
+)
