@@ -1,5 +1,6 @@
 /** Spells the pulled values of `.env` and INI, so that the file's own program reads what was meant. */
 import { nameOfSegment } from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
 import {
   expansionsIn,
   flatVariableName,
@@ -38,8 +39,14 @@ export function spellPulled(
     const old = before.get(path)
     const isSpelled =
       (keepsQuotes && setBy?.from === 'this file') || old?.spellings.at(-1)?.quote !== undefined
-    if (format === 'env') spellings.set(key, { expands: expansionsFor(one, value, old) })
-    else if (!isSpelled && signs?.test(value) === true && !constantsOfPhp.test(value))
+    if (format === 'env') {
+      const expands = expansionsFor(one, value, old)
+      const added = expands.filter(
+        (each) => old?.spellings.at(-1)?.expands?.includes(each) !== true,
+      )
+      if (setBy?.from !== 'this file') refuseEarlyReferences(tree, key, added)
+      spellings.set(key, { expands })
+    } else if (!isSpelled && signs?.test(value) === true && !constantsOfPhp.test(value))
       spellings.set(key, { quote: /["\\]/.test(value) ? "'" : '"' })
   }
   const spell = (mapping: RawMap, above: readonly string[]): RawMap => {
@@ -52,6 +59,19 @@ export function spellPulled(
     return result
   }
   return spellings.size === 0 ? tree : spell(tree, [])
+}
+
+/** A shell reads from the top, so a reference to a later line is empty. */
+function refuseEarlyReferences(tree: RawMap, key: string, references: readonly string[]): void {
+  if (references.length === 0 || !tree.has(key)) return
+  const used = new Set(references.map((one) => /^\$\{?(\w+)/.exec(one)?.[1]))
+  const names = [...tree.keys()]
+  const later = names.slice(names.indexOf(key) + 1).find((name) => used.has(name))
+  if (later === undefined) return
+  throw badInput(
+    `The new value of ${key} refers to ${later}, which the file would set only after it.`,
+    `Read it with \`countersign drift\`, and make this change by hand, with ${later} above ${key}.`,
+  )
 }
 
 /** Without a note, the line stays of its kind. Only braces make a new reference, because `pa$word` is none. */
@@ -84,7 +104,8 @@ const constantsOfPhp = /^(?=.*[A-Z]_[A-Z])[A-Z\d_ &|^~!()]+$/
 /** Python's configparser takes quotes for a part of the value, so a file in its dialect gets none. */
 function signsToQuote(own: readonly Setting[]): RegExp | undefined {
   const isOfPython = own.some(
-    ({ written, names }) =>
+    ({ written, names, file }) =>
+      file.endsWith('.cfg') ||
       names[0] === 'DEFAULT' ||
       (written instanceof Plain
         ? /=|%\(\w+\)s/.test(written.text)

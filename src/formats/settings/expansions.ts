@@ -5,7 +5,7 @@ const operand = /(?:[^{}()"'`$\\\n]|\$[A-Za-z_]|\$\{\w+\})*/.source
 
 /** A variable, a command, or the home folder. */
 export const expansion = new RegExp(
-  String.raw`\$\w+|\$\{\w+(?::?[-+?=]${operand})?\}|\$\([^()"\\\n]*\)|^~(?=[/ ]|$)`,
+  String.raw`\$\w+|\$\{\w+(?:(?::?[-+?=]|[%#])${operand})?\}|\$\([^()"\\\n]*\)|^~(?=[/ ]|$)`,
   'g',
 )
 
@@ -15,3 +15,7 @@ export const expansionsIn = (text: string): readonly string[] => [...new Set(tex
 /** `source` is a value as it stands in its line, with its quotes. */
 export const expandedIn = (source: string): readonly string[] =>
   source.startsWith("'") ? [] : expansionsIn(source.replace(/\\[^]/g, '\\'))
+
+/** Says whether a shell would also compute something that is no {@link expansion}, such as `$((A + 1))`. */
+export const hasOtherShellCode = (text: string): boolean =>
+  /\$[({]|`/.test(text.replace(/\\[^]/g, ' ').replace(expansion, ' '))

@@ -187,3 +187,20 @@ await t.test('a file with anchors has no drift after a pull', async (t) => {
     t.equal(await alice.propose('--prune'), '')
   }
 })
+
+await t.test('a line keeps its meaning for a shell or for Python, or pull stops', async (t) => {
+  const alice = await imported('alice', '/prod/m/', 'A=1\nB=${A%/}/a\nC=$((A+1))\n', '.env')
+  await shop.change('--set /prod/m/B=${A%/}/b')
+  succeeded(await alice.run('pull'))
+  await shop.change('--set /prod/m/C=$((A+2))')
+  t.match((await alice.run('pull')).stderr, 'A shell computes the value of C')
+  await shop.change('--set /prod/m/C=${HOST}/c --set /prod/m/HOST=db')
+  t.match((await alice.run('pull')).stderr, 'HOST above C')
+  t.equal(await alice.read(), 'A=1\nB=${A%/}/b\nC=$((A+1))\n')
+  await alice.write('A=1\nB=${A%/}/b\nHOST=db\nC=${HOST}/c\n')
+  t.match((await alice.run('pull')).stdout, 'nothing to pull')
+  const python = await imported('alice', '/prod/n/', '[db]\nurl: x\n', 'app.cfg')
+  await shop.change('--set /prod/n/db/url=x?a=b')
+  succeeded(await python.run('pull'))
+  t.equal(await python.read(), '[db]\nurl: x?a=b\n')
+})

@@ -1,5 +1,6 @@
 /** Edits `.env`, `.properties` and INI. */
 import { badInput } from '../../../base/failures.js'
+import { hasOtherShellCode } from '../expansions.js'
 import type { LineSetting } from '../line-setting.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 import { lineReaders } from '../read-lines.js'
@@ -151,6 +152,14 @@ class LineEditor {
       )
     }
     const written = old && this.#source.slice(old.span)
+    const wasCode =
+      format === 'env' && !/^['`]/.test(written ?? '') && hasOtherShellCode(written ?? '')
+    if (wasCode && hasOtherShellCode(text ?? '')) {
+      throw badInput(
+        `A shell computes the value of ${name}, and the new one would become plain text.`,
+        'Read it with `countersign drift`, and make this change in the file by hand.',
+      )
+    }
     const offers =
       text === null
         ? [frame.lead + frame.key + frame.tail]
