@@ -48,6 +48,7 @@ import { hurriedLines, useLines } from '../present/use.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
+import { emptyMappingLines } from './empty-mapping-hint.js'
 import { withLastsAdvice } from './lasts-option.js'
 import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-hint.js'
@@ -173,8 +174,9 @@ async function confirmUnchanged(
     const preview = needsPreview
       ? await previewMessage(client, shown.message, signer).catch(() => undefined)
       : shown.preview
+    const hints = isAtOnce || output.json ? [] : await emptyMappingLines(client, reviewed.diff)
     if (asks && preview?.result.kind === 'refused') {
-      output.note(news)
+      output.note(news, hints)
       throw withLastsAdvice(CountersignError.fromRefusal(preview.result.refusal))
     }
     refuseUntimely(preview, !asks)
@@ -188,6 +190,7 @@ async function confirmUnchanged(
       ...(isAtOnce ? [] : riskLines(preview, reviewed, output)),
       ...(shown.remarks ?? []).map(style.yellow),
       ...(await rotationLines(client, reviewed.body, reviewed.diff, preview)).map(style.yellow),
+      ...hints.map(style.yellow),
       ...useLines(shown.use, reviewed.body, preview).map(style.bold),
       ...droppedLines(shown, style),
       ...(news.length === 0 ? [] : ['', ...news]),

@@ -5,7 +5,7 @@ import { badInput, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import { SecretOpener } from '../../client/secret-opener.js'
-import { layoutPathsOver, type SettingsFormat } from '../../formats/index.js'
+import { layoutPathsOver, withoutFilledMappings, type SettingsFormat } from '../../formats/index.js'
 import { deliver, type FileReading } from '../../formats/settings/deliver.js'
 import type { EntryView } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -41,7 +41,11 @@ export async function printAsFile(
   // An export takes the latest writes. Otherwise it would miss a first value that is still in its stages.
   const reader = format === 'paths' ? 'tree' : undefined
   const { entries, revision } = await readAtOneRevision(client, path, options, reader)
-  const isOneValue = entries.some((entry) => entry.path === path)
+  const isOneValue = withoutFilledMappings(
+    entries.map(
+      ({ path: at, content }) => [at, content.kind === 'sealed' ? null : content.value] as const,
+    ),
+  ).some(([at]) => at === path)
   const restricted =
     isOneValue && format !== 'paths'
       ? []

@@ -10,7 +10,13 @@ import { LocalState } from './local-state.js'
 import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
 import { shapeForCluster, type ClusterShaping } from './shape-for-cluster.js'
 import { shapeSettings, type Stored } from './shape-settings.js'
-import { closedJson, gapsIn, listOfPart, withoutFilledMappings } from '../../formats/index.js'
+import {
+  closedJson,
+  gapsIn,
+  isEmptyMapping,
+  listOfPart,
+  withoutFilledMappings,
+} from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { findMovedSecrets, readProposedSecrets } from './former-secrets.js'
 import { reshapedPaths } from './plan-layouts.js'
@@ -147,7 +153,7 @@ export async function compareFiles(
     settings,
     entries,
     revision,
-    divergences,
+    divergences: withEmptiedMappings(divergences),
     temporary,
     agreeingForNow,
     same,
@@ -171,6 +177,19 @@ function filledInBoth(
       ({ path }) => !delivered.has(path) && settings.some((one) => one.path.startsWith(`${path}/`)),
     ),
   )
+}
+
+/** An empty mapping that shows again because the cluster has deleted all beneath it is no edit of the file. */
+function withEmptiedMappings(all: readonly Divergence[]): readonly Divergence[] {
+  return all.map((one): Divergence => {
+    const { path, before, after } = one.item
+    if (after !== undefined || !isEmptyMapping(plainOf(before))) return one
+    const beneath = all.filter(({ item }) => item.path.startsWith(`${path}/`))
+    const isEmptied =
+      beneath.length > 0 &&
+      beneath.every(({ item, verdict }) => !item.before && verdict === 'cluster')
+    return isEmptied ? { ...one, verdict: 'cluster' } : one
+  })
 }
 
 /** A list leaves out what the user may not read, so that looks deleted. Reading such a path gives the refusal. */

@@ -204,3 +204,22 @@ await t.test('a line keeps its meaning for a shell or for Python, or pull stops'
   succeeded(await python.run('pull'))
   t.equal(await python.read(), '[db]\nurl: x?a=b\n')
 })
+
+await t.test('an empty mapping is filled, read and emptied again', async (t) => {
+  const alice = await imported('alice', '/prod/o/', 'a: 1\nlabels: {}\n')
+  await shop.change('--set /prod/o/labels/x=1')
+  t.equal((await shop.cli('get /prod/o/labels --format yaml')).stdout, 'x: 1\n')
+  succeeded(await alice.run('pull'))
+  await shop.change('--delete /prod/o/labels/x')
+  t.equal(await alice.propose(), '')
+  for (const command of ['pull', 'drift']) succeeded(await alice.run(command))
+  t.equal(await alice.read(), 'a: 1\nlabels: {}\n')
+  await shop.change('--set /sys/schemas/o={"paths":["/prod/o"],"schema":{"type":"object"}}')
+  const line = 'propose --set /prod/o/labels/x=2 --title Label --as alice'
+  for (const ran of [await shop.cli(line, { answers: [] }), await shop.cli(`${line} --yes`)])
+    t.match(ran.stderr, 'add --delete /prod/o/labels')
+  t.notMatch(
+    succeeded(await shop.cli(`${line} --yes --delete /prod/o/labels`)).stderr,
+    'empty mapping',
+  )
+})
