@@ -4,7 +4,7 @@
  */
 import { failure } from '../../base/failures.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
-import type { DiffView } from '../../queries/index.js'
+import type { DiffView, HistoryView } from '../../queries/index.js'
 import { lookUpDerivedId } from '../derived-id.js'
 import type { CountersignClient } from '../index.js'
 import { exactlyWrittenBy, type ImportOrigin } from './change-ids.js'
@@ -30,11 +30,10 @@ export async function changeOfPullRequest(
   client: CountersignClient,
   origin: PullRequestOrigin,
 ): Promise<PullRequestChange> {
-  const { clusterId, person, repository, number, below, source } = origin
+  const { clusterId, person } = origin
   let latest: EarlierChange | undefined
   for (let time = 0; time < changesMax; time += 1) {
-    const name = ['pull request', person, repository, number, below, source, time]
-    const changeId = sha256OfText(canonicalText(name)).slice(0, 32)
+    const changeId = idOf(origin, time)
     const change = await lookUpDerivedId(client, changeId, { asker: person })
     if (change === 'free') return { latest, unusedId: changeId }
     // Anybody can propose under any id, and a sponsor can take a change over.
@@ -46,6 +45,34 @@ export async function changeOfPullRequest(
     `A pull request has at most ${changesMax} changes in turn.`,
     'Open a new pull request.',
   )
+}
+
+function idOf(
+  { person, repository, number, below, source }: Omit<PullRequestOrigin, 'clusterId'>,
+  time: number,
+): string {
+  const name = ['pull request', person, repository, number, below, source, time]
+  return sha256OfText(canonicalText(name)).slice(0, 32)
+}
+
+/** Says whether a pull request has imported one of these sources. Undefined if the reason names no pull request. */
+export function isOfPullRequestFor(
+  origins: readonly ImportOrigin[],
+  { changeId, author: person }: HistoryView,
+  reason: string,
+): boolean | undefined {
+  const [, digits, page] =
+    /^Pull request (\d{1,15}) by .*: (\S+?)(?:\/-)?\/\w+\/\d+$/m.exec(reason) ?? []
+  if (digits === undefined || page === undefined) return undefined
+  // A job may know its forge under another address than people do.
+  const ofJob = /^Imported from commit \w+ of (\S+)$/m.exec(reason)?.[1] ?? page
+  const candidates = [...new Set([page, ofJob])].flatMap((repository) =>
+    origins.map((origin) => ({ ...origin, person, repository, number: Number(digits) })),
+  )
+  for (let time = 0; time < changesMax; time += 1) {
+    if (candidates.some((one) => idOf(one, time) === changeId)) return true
+  }
+  return false
 }
 
 /** Each one costs every job of the pull request a read. */

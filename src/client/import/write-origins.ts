@@ -7,6 +7,7 @@ import type { HistoryView } from '../../queries/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
 import { isOfPrefix, isOfSource, writesIn } from './change-ids.js'
 import type { WorkingCopy } from './compare-files.js'
+import { isOfPullRequestFor } from './pull-request-change.js'
 import { readSettings, type Placing, type Setting } from './read-settings.js'
 
 export interface WriteOrigin {
@@ -34,7 +35,8 @@ export function originReader(
     { below, source },
     { below: prefix, source: path.posix.join(source, file) },
   ]
-  async function read({ changeId, title, path: at }: HistoryView): Promise<WriteOrigin> {
+  async function read(write: HistoryView): Promise<WriteOrigin> {
+    const { changeId, title, path: at } = write
     const change = await client
       .getChange(changeId)
       .catch(ignoring('UNKNOWN_CHANGE'))
@@ -47,6 +49,11 @@ export function originReader(
     const reason = opened?.rationale ?? ''
     if (own.some((origin) => isOfSource(changeId, origin))) return { from: 'this file', reason }
     const prefixes = Array.from(at.matchAll(/\//g), ({ index }) => at.slice(0, index + 1))
+    const holding = sourcesOver(path.posix.join(source, file)).flatMap((one) =>
+      prefixes.map((above) => ({ below: above, source: one })),
+    )
+    const isOwnPull = isOfPullRequestFor(holding, write, reason)
+    if (isOwnPull !== undefined) return { from: isOwnPull ? 'this file' : 'other file', reason }
     const mayBeOfOther =
       opened === undefined ||
       // The id of a revised or restricted import does not follow from its content.
@@ -61,6 +68,13 @@ export function originReader(
     return origin
   }
 }
+
+/** Returns a file and the folders that hold it. The top is empty in a repository, and a dot elsewhere. */
+const sourcesOver = (file: string): readonly string[] => [
+  '',
+  '.',
+  ...Array.from(`${file}/`.matchAll(/\//g), ({ index }) => file.slice(0, index)),
+]
 
 /** Returns the paths of the files beside this one that these writes were imported from. A copy of this one is none. */
 export async function readPathsOfSiblings(

@@ -311,6 +311,22 @@ await t.test('the comment names a secret that the job leaves out', async (t) => 
   t.match(comments.get(901), /leaves out .*PASSWORD/)
 })
 
+await t.test('pull knows which file a pull request has changed', async (t) => {
+  const merge = async (number: number, files: string): Promise<void> => {
+    await approve((await job(number, 'two-files', files, { commit: 5 })).id)
+    await job(number, 'two-files', files, { commit: 5, state: 'merged' })
+  }
+  await merge(902, 'A=1\n')
+  await merge(903, 'A=1\nB=2\n')
+  for (const name of ['shop.env', 'worker.env']) await writeFile(at(name), 'A=1\n')
+  t.match((await cli('pull worker.env --below /prod/two-files/')).json.error, {
+    message: 'another file',
+  })
+  t.same((await cli('pull shop.env --below /prod/two-files/')).json.result['pulled'], [
+    '/prod/two-files/B',
+  ])
+})
+
 // An agent may have only ten open changes.
 for (const { changeId } of (await client.listChanges({ states: ['OPEN'] })).value) {
   await cli(`withdraw ${changeId} --as agent --yes`)
