@@ -115,11 +115,14 @@ async function accountForSources(
   for (const prefix of prefixes) await warnOfUnreadable(session, prefix)
   const named = found.flatMap(({ change }) => change?.body.changeId ?? [])
   const candidates = found.flatMap((one) => one.candidates)
-  const secrets = candidates.filter(({ before, after }) =>
-    [before?.kind, after?.kind].includes('sealed'),
+  const secrets = candidates.filter(
+    ({ before, after, doubt }) =>
+      doubt === undefined && [before?.kind, after?.kind].includes('sealed'),
   )
-  const writers = [...taken, ...secrets].flatMap(({ writer }) => writer?.changeId || [])
-  const changeIds = [...named, ...writers].filter((id) => id !== restoreId)
+  const changeIds = [...named, ...writersOf([...taken, ...secrets])]
+  // A missing secret may date from the first import, whose other values are not being promoted.
+  const copiedFrom = new Set(writersOf(taken))
+  const missing = new Set(secrets.map(({ source }) => source))
   // A change or a place stands for its edits, and not for what has always differed between the environments.
   const unedited = new Set(
     candidates.flatMap(({ source, doubt }) => (doubt === 'unaltered' ? source : [])),
@@ -130,9 +133,11 @@ async function accountForSources(
     isAsked: (one) =>
       !unedited.has(one.source ?? '') &&
       (named.includes(one.changeId) ||
-        (one.source === undefined
-          ? prefixes.length > 0
-          : places.some((place) => isAt(place, one)))),
+        missing.has(one.source ?? '') ||
+        (copiedFrom.has(one.changeId) &&
+          (one.source === undefined
+            ? prefixes.length > 0
+            : places.some((place) => isAt(place, one))))),
   })
   // A misspelt path would let the value through, so it is an error.
   const known = [...candidates, ...leftOut, ...changeIds.map((changeId) => ({ changeId }))]
@@ -150,6 +155,10 @@ async function accountForSources(
   return [...new Set(leftOut.map(({ changeId }) => changeId))]
 }
 
+function writersOf(candidates: readonly Candidate[]): readonly Hex16[] {
+  return candidates.flatMap(({ writer }) => writer?.changeId || []).filter((id) => id !== restoreId)
+}
+
 function whyLeftOut({ promote, path, before, after, doubt }: Candidate): string | null {
   if (isExcepted(promote, path)) return 'excepted by the rule, so left out'
   if (doubt === 'only-target') return 'only in the target, so kept (use --delete)'
@@ -160,6 +169,7 @@ function whyLeftOut({ promote, path, before, after, doubt }: Candidate): string 
   if (doubt === 'temporary') return 'temporary in the source, so not copied (use --set)'
   if (doubt === 'chosen')
     return 'set under a standing approval or for a time, so kept (use --promote PATH)'
+  if (doubt === 'own-value') return 'changed later in the target, so kept (use --promote PATH)'
   return doubt === 'unaltered'
     ? 'different, but not by an edit, so kept (use --promote PATH)'
     : null

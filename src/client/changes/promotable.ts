@@ -24,9 +24,17 @@ export interface Candidate extends Promotion {
    * of the source. `only-target`: the source has no value, and no change was named that deleted it.
    * `diverged`: the value has several parts, and the target's differed before the change.
    * `temporary`: the source's value will end. `chosen`: one side was set by a use, or the target by a temporary change.
+   * `own-value`: the target has its own secret, or got another value after the source was edited.
    */
   readonly doubt:
-    'replaced' | 'unaltered' | 'only-target' | 'diverged' | 'temporary' | 'chosen' | undefined
+    | 'replaced'
+    | 'unaltered'
+    | 'only-target'
+    | 'diverged'
+    | 'temporary'
+    | 'chosen'
+    | 'own-value'
+    | undefined
 }
 
 export interface Promotable {
@@ -145,14 +153,18 @@ async function fromPlace(
   const doubtAt = async (path: Path): Promise<Candidate['doubt']> => {
     const [source, { before, modRevision = 0 } = {}] = [sources.get(path), targets.get(path)]
     if (source === undefined) return 'only-target'
-    if (before === undefined || path === to) return undefined
+    if (path === to) return undefined
+    // Two secrets are not among the differences.
+    if (!targets.has(path)) return 'own-value'
+    if (before === undefined) return undefined
     const writes = await pastWrites(client, source.path, { limit: writesComparedMax })
     const past = writes.map(contentOf)
     const writtenAt = writes[0]?.modRevision ?? 0
     // The target has an earlier value of the source, so it only lags behind.
     if (past.some((one) => isSameWritten(one, before))) return undefined
     const isEdit = past.length > 1 ? !isSameWritten(past[0], past[1]) : writtenAt === latest
-    return isEdit && writtenAt > modRevision ? undefined : 'unaltered'
+    if (isEdit && writtenAt > modRevision) return undefined
+    return isEdit && past.length > 1 ? 'own-value' : 'unaltered'
   }
   const candidates: Candidate[] = []
   for (const promotion of promotionsFrom(

@@ -18,6 +18,10 @@ for (const side of [from, to]) {
   await shop.change(`${seal(`${side}a/PASS`)} --seal ${side}b/PASS=word --set ${side}d/OLD=1`)
 }
 await shop.change(`--set ${to}e/LEVEL=debug --for 1h`)
+await shop.change(`${seal(`${to}g/PASS`)} --set ${to}g/LEVEL=info`)
+await shop.change(`--set ${from}h/MIN=1 --set ${from}h/MAX=5`)
+await shop.change(`--set ${from}h/MIN=10 --set ${from}h/MAX=50`)
+await shop.change(`--set ${to}h/MIN=1 --set ${to}h/MAX=6`)
 const rules = [
   { id: 'live', paths: [`${to}**`], promote: { from, to, stood: '1s', except: [`${to}*/URL`] } },
 ]
@@ -64,6 +68,23 @@ await t.test('a prefix does not take half of a change', async (t) => {
   await shop.change(`--delete ${from}d/OLD --set ${from}d/NEW=1`)
   t.match(await propose(`--promote ${from}d/`), needs(`${to}d/OLD`))
   t.equal((await propose(`--promote ${from}d/ --delete ${to}d/OLD`)).exit, 0)
+})
+
+await t.test('a prefix asks about an edit that the target has overtaken', async (t) => {
+  t.match(await propose(`--promote ${from}h/`), needs(`${to}h/MAX`))
+  t.notMatch(await reviewOf(`--promote ${from}h/ --promote ${to}h/MAX`), 'leaves out')
+})
+
+await t.test('a prefix asks nothing about changes from which it copies nothing', async (t) => {
+  const line = `--promote ${from}g/`
+  await shop.change(`${seal(`${from}g/PASS`)} --set ${from}g/LEVEL=warn`)
+  await shop.change(`--set ${from}g/LEVEL=debug --for 1h`)
+  await shop.change(`--set ${from}g/POOL=2`)
+  t.equal((await propose(line)).exit, 0, 'a value that was first written beside a secret')
+  await shop.change(seal(`${from}g/PASS`))
+  t.equal((await propose(line)).exit, 0, 'a secret that was replaced on its own')
+  await shop.change(seal(`${from}g/TOKEN`))
+  t.match(await propose(line), needs(`${to}g/TOKEN`), 'except for a secret that the target lacks')
 })
 
 await t.test('a value that the target has only for a time is not there', async (t) => {
