@@ -30,7 +30,10 @@ import type { ReaderFinding } from '../../wire/index.js'
 import { decodeProposal } from './decode-proposal.js'
 import type { SubmitCheck } from './submit-checks.js'
 
-export type OlderReadersReads = Pick<MachineReads, 'change' | 'filterFor' | 'get' | 'preview'>
+export type OlderReadersReads = Pick<
+  MachineReads,
+  'change' | 'filterFor' | 'get' | 'history' | 'outline' | 'preview'
+>
 
 /** The part of a proposal that readers from before feature level 16 do not know. */
 interface NewFeature {
@@ -38,6 +41,8 @@ interface NewFeature {
   readonly paths: readonly Path[]
   /** Anybody can claim to be old. That must not be enough to disarm a kill switch, or to hold up everyday work. */
   readonly needsKey: boolean
+  /** Nor may a person or a pipeline disarm a kill switch, by leaving an old `watch` running. */
+  readonly needsService?: boolean
   /** A reader of this path has stopped already, so refusing would not help it. */
   readonly stoppedAt?: Path
   readonly alternative: string
@@ -115,6 +120,7 @@ export class OlderReadersCheck implements SubmitCheck {
         name: 'the use of a standing approval',
         paths,
         needsKey: true,
+        needsService: true,
         stoppedAt: standingPathOf(standing),
         alternative: 'Until then, make this an ordinary change or an emergency.',
       }
@@ -164,7 +170,10 @@ export class OlderReadersCheck implements SubmitCheck {
     return stopped
   }
 
-  #isStopped(reader: ReaderFinding, { paths, needsKey, stoppedAt }: NewFeature): boolean {
+  #isStopped(
+    reader: ReaderFinding,
+    { paths, needsKey, needsService = false, stoppedAt }: NewFeature,
+  ): boolean {
     const prefixes = this.#prefixesOf(reader)
     const filter = this.#reads.filterFor(reader.person ?? null)
     // The proof of any later change can need a group or a policy.
@@ -174,7 +183,10 @@ export class OlderReadersCheck implements SubmitCheck {
       )
     if (stoppedAt !== undefined && needs(stoppedAt)) return false
     const read = paths.filter(needs)
-    if (!needsKey) return read.length > 0
+    const [first] = read
+    if (first === undefined || this.#stopsAlready(first)) return false
+    if (!needsKey) return true
+    if (needsService && this.#personOf(reader.person)?.kind !== 'service') return false
     // Behind an edge, both need a key. A service speaks only for its own scope.
     const speakers = [reader.person, reader.through ?? reader.person].map((id) =>
       this.#personOf(id),
@@ -184,6 +196,14 @@ export class OlderReadersCheck implements SubmitCheck {
         (one) => one?.status === 'active' && isWithin(serviceScopeOf(one) ?? ['/'], path),
       ),
     )
+  }
+
+  /** Refusing an extension, or the way back from a use, would help no reader, and would let anybody force an end. */
+  #stopsAlready(path: Path): boolean {
+    const [last] = this.#reads.history(path, { limit: 1 })
+    const writer = last && this.#reads.outline(last.changeId)
+    if (writer?.state !== 'ACTIVE') return false
+    return writer.standing !== undefined || writer.end?.state === 'running'
   }
 
   /** A call for a single receipt names no prefix, and nodes and edges of version 0.4 pass none on. */

@@ -86,6 +86,7 @@ const cases: readonly (readonly [string, Partial<ReaderFinding>, string])[] = [
     { person: 'dave', isEdge: true },
     `${byAnybody} emergency part`,
   ],
+  ["a person's watch", { person: 'dev', prefix }, `${byAnybody} emergency part`],
   ['a reader of other paths', { person: 'till', prefix: '/till/' }, 'group'],
   ["a person's command that asks for one receipt", { person: 'alice' }, ''],
 ]
@@ -111,6 +112,22 @@ await t.test('a reader that appears later stops approvals, but no repeated messa
 
 await t.test('somebody who may not propose learns of no reader', async (t) => {
   t.equal(refusal({ prefix }, harness.proposeCommand({ ...temporary, by: 'dev' })), undefined)
+})
+
+await t.test('a reader that has stopped blocks no extension, and no way back', async (t) => {
+  const scene = new RoutineScene(harness, 'till')
+  const reader = { person: 'till', prefix: '/till/' }
+  const refused = (fields: ProposeFields) => refusal(reader, harness.proposeCommand(fields))
+  const longer = { by: 'alice', set: { '/till/b': 2 }, lasts: '2h' }
+  const back = { by: 'dev', set: { '/till/a': 3 }, standing: 'till' }
+  scene.allow()
+  for (const fields of [longer, back]) t.match(refused(fields), /^The reader till/)
+  scene.set({ b: 2 }, { lasts: '1h' })
+  scene.use({ a: 0 })
+  for (const fields of [longer, back]) {
+    t.equal(refused(fields), undefined)
+    t.equal(harness.propose(fields).result?.kind, 'accepted')
+  }
 })
 
 await t.test('the review of a raise to level 16 names the documents that it affects', async (t) => {
