@@ -198,7 +198,7 @@ export class OlderReadersCheck implements SubmitCheck {
     )
   }
 
-  /** Refusing an extension, or the way back from a use, would help no reader, and would let anybody force an end. */
+  /** Refusing an extension, or a second use, would help no reader, and would let anybody force an end. */
   #stopsAlready(path: Path): boolean {
     const [last] = this.#reads.history(path, { limit: 1 })
     const writer = last && this.#reads.outline(last.changeId)

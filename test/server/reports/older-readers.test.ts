@@ -114,7 +114,7 @@ await t.test('somebody who may not propose learns of no reader', async (t) => {
   t.equal(refusal({ prefix }, harness.proposeCommand({ ...temporary, by: 'dev' })), undefined)
 })
 
-await t.test('a reader that has stopped blocks no extension, and no way back', async (t) => {
+await t.test('a reader that has stopped blocks no extension, and no second use', async (t) => {
   const scene = new RoutineScene(harness, 'till')
   const reader = { person: 'till', prefix: '/till/' }
   const refused = (fields: ProposeFields) => refusal(reader, harness.proposeCommand(fields))
