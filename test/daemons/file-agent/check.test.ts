@@ -172,6 +172,9 @@ await t.test('a change has to pass after the ends that are pending', async (t) =
   t.has(await checked(await set('a=4')), { text: 'validate passed.' })
   const brief = await set('a=2', '--for', '1h')
   await carry(brief)
+  t.has(await checked(await set('b=7', '--set', '/prod/shop/a=4', '--for', '1m')), {
+    text: 'validate passed.',
+  })
   t.match(await checked(await propose('--extend', sale, '--for', '1m')), {
     outcome: 'fail',
     text: /its own end/,

@@ -69,8 +69,10 @@ export async function readLaterValues(
   }))
 
   // An extension repeats the present values, and replaces their end with its own.
-  const own = new Set(opened.body.ops.map(({ path }) => path))
-  const replaced = ends.find(({ returning }) => returning.some(([path]) => own.has(path)))
+  const own = new Set(readAmong(opened.body.ops, reading).map(({ path }) => path))
+  const replaced = ends.find(({ returning }) =>
+    isDeepStrictEqual(new Set(returning.map(([path]) => path)), own),
+  )
   if (replaced?.until === undefined || certain.includes(replaced)) return later
   const repeated = written(active, opened, opened.body.ops)
   if (
@@ -84,17 +86,25 @@ export async function readLaterValues(
   ]
 }
 
+function readAmong<Write extends { readonly path: string }>(
+  writes: readonly Write[],
+  { reads }: Reading,
+): readonly Write[] {
+  return writes.filter(
+    ({ path }) =>
+      isLayoutPath(path) || reads.some((from) => isAtOrBelow(listOfPart(path) ?? path, from)),
+  )
+}
+
 async function readEnds(
   client: CountersignClient,
   reading: Reading,
   active: Values,
 ): Promise<readonly End[]> {
-  const isRead = ({ path }: { readonly path: string }): boolean =>
-    isLayoutPath(path) || reading.reads.some((from) => isAtOrBelow(listOfPart(path) ?? path, from))
   const { value: pending } = await client.pendingEnds(rememberedPrefix(reading, active))
   const ends: End[] = []
   for (const { returns, ...end } of pending) {
-    const returning = await mapInGroups(returns.filter(isRead), async ({ path, revision }) => {
+    const returning = await mapInGroups(readAmong(returns, reading), async ({ path, revision }) => {
       if (revision === 0) return [path, undefined] as const
       const [write] = (await client.history(path, { before: revision + 1, limit: 1 })).value
       return [path, write && valueOf(write.content)] as const
