@@ -4,7 +4,6 @@ import { splitAddress } from '../base/address.js'
 import type { ErrorCode } from '../base/error-table.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
-import { ignoring } from '../base/failures.js'
 import { pushAll } from '../base/lists.js'
 import {
   auditMethods,
@@ -258,25 +257,16 @@ export function openClient(options: ConnectOptions): OpenedClient {
       return { value, revision }
     },
 
-    async pendingEnds(endsUnder, readOptions = {}) {
-      const request = { local: readOptions.local ?? false, endsUnder }
-      // A node of release 0.3 lacks this call.
-      const answer = await read(changesMethods.listStanding, request, readOptions).catch(
-        ignoring('MALFORMED_REQUEST'),
-      )
-      return { value: answer?.ends ?? [], revision: answer?.revision ?? 0 }
-    },
-
-    async listStanding(readOptions = {}) {
-      const request = { local: readOptions.local ?? false }
+    async listStanding({ endsUnder, ...readOptions } = {}) {
+      const request = { local: readOptions.local ?? false, ...(endsUnder && { endsUnder }) }
       try {
-        const {
-          revision,
-          ends: _ends,
-          ...value
-        } = await read(changesMethods.listStanding, request, readOptions)
+        const { revision, ends, ...value } = await read(
+          changesMethods.listStanding,
+          request,
+          readOptions,
+        )
         value.approvals.forEach(checkDocument)
-        return { value, revision }
+        return { value: ends.length === 0 ? value : { ...value, ends }, revision }
       } catch (thrown) {
         // A cluster cannot have any while one of its nodes lacks this call.
         if (CountersignError.from(thrown).code !== 'MALFORMED_REQUEST') throw thrown

@@ -33,4 +33,4 @@ export {
   type NamedStanding,
 } from './proposals/standing.js'
 export { requestOfExtension } from './proposals/extension.js'
-export { withoutOrdinaryTerms } from './changes/emergency-copy.js'
+export { withoutOrdinaryTerms } from './proposals/emergency-terms.js'

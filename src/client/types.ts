@@ -334,9 +334,12 @@ export interface CountersignClient {
     query: ReadOptions & { readonly person: string; readonly limit?: number },
   ): Promise<Read<WaitingFor>>
   /** The standing approvals with their state, and the temporary changes. A node of 0.3 or earlier has none. */
-  listStanding(options?: ReadOptions): Promise<Read<StandingList>>
-  /** Says which earlier writes will return under a path or prefix, on the word of one node. Nodes before 0.5 name none. */
-  pendingEnds(prefix: string, options?: ReadOptions): Promise<Read<readonly PendingEnd[]>>
+  listStanding(
+    options?: ReadOptions & {
+      /** Asks only for `ends`: the earlier writes that will return under this prefix. Nodes before 0.5 name none. */
+      readonly endsUnder?: string
+    },
+  ): Promise<Read<StandingList & { readonly ends?: readonly PendingEnd[] }>>
 
   /** Each service in each environment, trouble first. A node of 0.3 or earlier rejects with MALFORMED_REQUEST. */
   listServices(options?: ReadOptions): Promise<Read<ServiceList>>

@@ -108,14 +108,14 @@ export async function loneMachine(
       const { revision, ...value } = await waitingList({ node, name: '' }, query, Date.now())
       return { value, revision }
     },
-    listStanding: () =>
+    listStanding: ({ endsUnder } = {}) =>
       Promise.resolve({
-        value: atOnce(listStanding(() => machine.reads, Date.now())),
-        revision: revision(),
-      }),
-    pendingEnds: (prefix) =>
-      Promise.resolve({
-        value: atOnce(machine.reads.pendingEnds((path) => path.startsWith(prefix))),
+        value: {
+          ...atOnce(listStanding(() => machine.reads, Date.now())),
+          ...(endsUnder && {
+            ends: atOnce(machine.reads.pendingEnds((path) => path.startsWith(endsUnder))),
+          }),
+        },
         revision: revision(),
       }),
     listServices: () => Promise.reject(new Error('A lone machine hears of no units.')),

@@ -59,7 +59,7 @@ export async function prepare(
   const replaced = revises && (await stillCurrent(revises))
   const { edits, isEmergency, isManual } = draft
   const isHurried = isEmergency && copies?.change.kind === 'config'
-  const kept = isHurried ? withoutOrdinaryTerms(copies.opened, fixed) : fixed
+  const kept = isHurried ? withoutOrdinaryTerms(copies.opened.body, fixed) : fixed
   const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = kept
   const reason = draft.reason.trim()
   const ticket = draft.ticket.trim()

@@ -101,9 +101,11 @@ async function readEnds(
   reading: Reading,
   active: Values,
 ): Promise<readonly End[]> {
-  const { value: pending } = await client.pendingEnds(rememberedPrefix(reading, active))
+  const { value: listed } = await client.listStanding({
+    endsUnder: rememberedPrefix(reading, active),
+  })
   const ends: End[] = []
-  for (const { returns, ...end } of pending) {
+  for (const { returns, ...end } of listed.ends ?? []) {
     const returning = await mapInGroups(readAmong(returns, reading), async ({ path, revision }) => {
       if (revision === 0) return [path, undefined] as const
       const [write] = (await client.history(path, { before: revision + 1, limit: 1 })).value
