@@ -3,6 +3,46 @@ import type { Difference } from './verdict.js'
 
 export const differences: readonly Difference[] = [
   {
+    file: 'test/cli/changes/required-plans.test.ts',
+    tests: {
+      'environments are compared, and values are promoted': [0],
+      'a change is promoted with its deletions and its reason, and nothing else': [40],
+    },
+    corrected: '`propose --promote` no longer copies half of a change in silence.',
+  },
+  {
+    file: 'test/cli/changes/rewrite.test.ts',
+    tests: { 'a promotion is split by readers, with /prod/shop/deals/** restricted': [59] },
+    corrected: '`propose --promote` no longer copies half of a change in silence.',
+  },
+  {
+    file: 'test/cli/settings/three-way.test.ts',
+    tests: {
+      'pull leaves out what another file has, and what is deeper than --levels': [0, 0, 156, 159],
+    },
+    corrected: '`pull` no longer adds or removes a setting unasked',
+  },
+  {
+    file: 'test/cli/settings/two-copies.test.ts',
+    tests: { '': [320] },
+    corrected: '`pull` no longer adds or removes a setting unasked',
+  },
+  {
+    file: 'test/cli/settings/two-copies.test.ts',
+    tests: { '': [320, 320, 320] },
+    corrected: 'It proposes the difference, or fails.',
+  },
+  {
+    file: 'test/system/process/service-lifecycle.test.ts',
+    tests: {
+      'the parts are one row of the inbox, and are withdrawn together': [23],
+      'one approval from each person renames it, and the old unit runs on': [23],
+      'one approval from each person retires it': [23],
+    },
+    corrected:
+      "`services rename` no longer gives the new name values before it has the old name's rules.",
+  },
+  {
     file: 'test/cli/init/init.test.ts',
     tests: { 'genesis is the example, and passes its own judgement': [74] },
     corrected: 'Two people can [deploy a hotfix]',
