@@ -204,25 +204,21 @@ for (const scene of ['agent-accepted', 'agent-reverted'] as const) {
 /** Release 0.3 stored only the latest values. Later ones have those of the files, with which a start goes on. */
 const triesUpdate = (release: string): boolean => release === '0.3'
 
-await testScene(
-  'agent-refused',
-  'a refused reload brings back a lost file',
-  async (t, folder, release) => {
-    for (const start of starts) {
-      rmSync(fileIn(folder))
-      t.equal((await installOnce(folder)).exit, triesUpdate(release) ? 4 : 0, start)
-      t.equal(textIn(folder), settings(1, 1))
-    }
-  },
-)
+await testScene('agent-refused', 'a refused reload brings back a lost file', async (t, folder) => {
+  for (const start of starts) {
+    rmSync(fileIn(folder))
+    t.equal((await installOnce(folder)).exit, 4, start)
+    t.equal(textIn(folder), settings(1, 1))
+  }
+})
 
 await testScene(
   'agent-undone',
   'a value that was rolled back is not restored',
-  async (t, folder, release) => {
+  async (t, folder) => {
     for (const start of starts) {
       writeFileSync(fileIn(folder), settings(2, 1))
-      t.equal((await installOnce(folder)).exit, triesUpdate(release) ? 4 : 0, start)
+      t.equal((await installOnce(folder)).exit, 4, start)
       t.equal(textIn(folder), settings(1, 1))
     }
   },
