@@ -221,7 +221,9 @@ async function proposeParts(command: string): Promise<readonly string[]> {
   const service = { id: 'till', displayName: 'till', kind: 'service', status: 'active' }
   await carry(put('/sys/people/till', { ...service, scope: ['/prod/till/**'] }))
   await carry(size, put('/prod/mail/size', 1))
-  await carry(policy('till', '/prod/till/**'))
+  // The first run of a rename would only extend the rule.
+  const extended = command.startsWith('rename') ? ['/prod/desk/**'] : []
+  await carry(policy('till', ...extended, '/prod/till/**'))
   const value = { name: 'till', cells: [{ record: 'till', health: 'none', states: {} }] }
   Object.assign(client, { getService: () => Promise.resolve({ value }) })
   const { exit, stderr } = await as('alice', `services ${command} --yes`)

@@ -109,7 +109,11 @@ await t.test('the first runs extend the rules and the trial, and copy nothing', 
   for (const document of ['policies/shop', 'schemas/shop-pool'])
     t.match(await run(`get /sys/${document}`), /\/prod\/shop\/[^]*\/prod\/store\//)
   t.notOk(existsSync(at('team', 'store-keys')))
-  await approve(await run(rename))
+  const proposed = await run(rename)
+  const [adding, later] = proposed.match(/(?<=^Change )\w{32}/gm) ?? []
+  const approved = await run(`approve ${later} --as bob`)
+  t.notMatch(approved, `change ${adding}`, 'a later part takes no keys along')
+  await approve(proposed)
   t.match(await run('get /sys/policies/tried'), /shop-staging[^]*store-staging/)
   t.notMatch(await run('list /prod/store/'), 'POOL')
 })
@@ -123,7 +127,6 @@ await t.test('the parts are one row of the inbox, and are withdrawn together', a
   t.match(approved, 'Checked: The node finds')
   t.match(approved, 'unchanged in /prod/shop/, but cannot compare 1 secret')
   t.match(approved, `${copy.slice(0, 8)}  config: /prod/store`)
-  t.notMatch(approved, `change ${id}`, 'a setting takes no keys along')
   await run('propose --set /prod/shop/POOL=5 --as bob')
   t.match(await run(`show ${copy}`), 'no true copy of /prod/shop/')
   await run(`withdraw ${id} --as alice`)
@@ -176,7 +179,15 @@ await t.test('one approval from each person renames it, and the old unit runs on
     await run('services retire shop --as alice'),
     /Risk: high|not start|is missing|since the rename/,
   )
-  t.strictSame(await tracesOf('shop'), [])
+  t.notMatch(await run('changes --open'), 'Rename')
+  t.strictSame(await tracesOf('(prod|staging)/shop'), ['/sys/standing/shop-pool'])
+  await carry('services retire shop')
+  t.strictSame(await tracesOf('(prod|staging)/shop'), [])
+  t.strictSame(
+    await tracesOf('shop'),
+    ['/sys/policies/shop', '/sys/schemas/shop-pool', '/sys/standing/shop-pool'],
+    'extended documents keep their names',
+  )
 })
 
 await t.test('one approval from each person retires it', async (t) => {

@@ -2,7 +2,7 @@
  * Plans a rename. The documents that guard the old name are extended to the new one, then that gets the settings, and
  * then the old name is retired. No run writes a document twice, since the second write would be stale.
  */
-import type { Id, Path, PersonKey } from '../../../approval/index.js'
+import { isStandingPath, type Id, type Path, type PersonKey } from '../../../approval/index.js'
 import type { ProposedOp } from '../../../client/index.js'
 import { servicePath } from '../../../client/invitations/index.js'
 import { putDocument } from '../../governed-documents.js'
@@ -81,7 +81,10 @@ export function planRenaming(
   const old = { ...holdings, folders: [...names.folders.keys()] }
   const [removal, ...rest] = retiringParts(
     old,
-    editOthers(old, leavingOut(old)).filter(isUnwritten),
+    // These parts may wait for days. Writing a standing approval then would lift a suspension that came meanwhile.
+    editOthers(old, leavingOut(old)).filter(
+      (op) => isUnwritten(op) && (op.action === 'delete' || !isStandingPath(op.path)),
+    ),
   )
   const isBeside = holdings.runningUnits > 0
   return [
