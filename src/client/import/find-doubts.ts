@@ -8,7 +8,7 @@ import type { WriteOrigin } from './write-origins.js'
 export interface FileHistory {
   /** The settings of one file. */
   readonly own: readonly Setting[]
-  /** Where that file differs. */
+  /** The settings in which that file differs from the cluster. */
   readonly traced: readonly Traced[]
   /** Where the deletion of a path came from, or else its latest import. */
   readonly origins: ReadonlyMap<string, WriteOrigin['from']>
