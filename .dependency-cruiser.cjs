@@ -170,7 +170,7 @@ const innerDoors = [
 ]
 /** These nest and write paths but load no parser, so the library, the page and a node may import them too. */
 const settingsTree =
-  '^src/formats/settings/(tree|deliver|sealed-parts|undeliverable|without-parsers)\\.ts$'
+  '^src/formats/settings/(tree|deliver|sealed-parts|several-prefixes|undeliverable|without-parsers)\\.ts$'
 const doors = [
   settingsTree,
   '^src/[^/]+/index\\.ts$',

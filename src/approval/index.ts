@@ -147,6 +147,7 @@ export {
 export { binaryMark, isBinary, isSealedBinary } from './sealed-binary.js'
 export {
   parseReadMode,
+  placesOf,
   readModeLengthMax,
   readModeTextIn,
   withReadMode,
@@ -231,7 +232,9 @@ export {
   type Restriction,
 } from './read-rights.js'
 export {
+  defaultPrefixesIn,
   ownsPlace,
+  readsOfDefaultPrefixes,
   serviceRecordOf,
   serviceRecordsOf,
   type ServiceRecord,

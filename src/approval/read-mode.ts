@@ -2,6 +2,7 @@
  * How a unit reads its values, as words for its reports or its watch (docs/services-review.md). For example:
  * `environment identity allow=PATH`, or `files service=shop in=/prod/shop/ yaml=app/ line?=banner`.
  */
+import { commonFolderOf } from '../base/prefixes.js'
 import { isPath } from './forms/path.js'
 import { isId } from './forms/shape.js'
 import { textBytesOf } from './bodies/report.js'
@@ -22,6 +23,8 @@ export interface ReadMode {
 export interface FileInput {
   /** A path, or a prefix that ends in "/". */
   readonly from: string
+  /** Further prefixes whose values go into the same file or environment. */
+  readonly shared?: readonly string[] | undefined
   /**
    * A format, or `text-or-FORMAT` if a string is written as it is. A tag of a template takes a `line`, a `scalar`, a
    * `value` other than null, or `any`.
@@ -39,7 +42,7 @@ const spare = { labels: 5, bytes: 424 }
 /** Returns an empty text if not even the allowed names fit, because a part of them would cause false alarms. */
 export function writeReadMode(mode: ReadMode, lengthMax = readModeLengthMax): string {
   const { kind, service = '', hasIdentity, allowed = [], inputs = [] } = mode
-  const folder = commonFolderOf(inputs)
+  const folder = commonFolderOf(inputs.flatMap(placesOf))
   let text = [
     kind,
     ...(isId(service) ? [`service=${service}`] : []),
@@ -48,20 +51,20 @@ export function writeReadMode(mode: ReadMode, lengthMax = readModeLengthMax): st
     ...(folder === '' ? [] : [`in=${folder}`]),
   ].join(' ')
   if (text.length > lengthMax) return ''
-  const words = inputs.map(
-    ({ from, as, isOptional }) => ` ${as}${isOptional ? '?' : ''}=${from.slice(folder.length)}`,
-  )
+  const words = inputs.map((input) => {
+    const places = placesOf(input).map((place) => place.slice(folder.length))
+    return ` ${input.as}${input.isOptional ? '?' : ''}=${places.join(',')}`
+  })
   for (const word of new Set(words)) if (text.length + word.length <= lengthMax) text += word
   return text
 }
 
-function commonFolderOf(inputs: readonly FileInput[]): string {
-  let folder = inputs[0]?.from.replace(/[^/]*$/, '') ?? ''
-  for (const { from } of inputs) {
-    while (folder.length > 1 && !from.startsWith(folder)) folder = folder.replace(/[^/]*\/$/, '')
-  }
-  return folder
-}
+export const placesOf = ({
+  from,
+  shared = [],
+}: Pick<FileInput, 'from' | 'shared'>): readonly string[] => [from, ...shared]
+
+const isPlace = (text: string): boolean => text === '/' || isPath(text.replace(/\/$/, ''))
 
 /** Returns undefined for an unknown kind. Unknown words, which later builds may add, are ignored. */
 export function parseReadMode(text: string): ReadMode | undefined {
@@ -73,12 +76,13 @@ export function parseReadMode(text: string): ReadMode | undefined {
   let folder = ''
   for (const word of words) {
     const [, name, optional, value = ''] = /^([a-z-]+)(\?)?=(.*)$/.exec(word) ?? []
-    const from = folder + value
+    const [from = '', ...shared] = value.split(',').map((place) => folder + place)
     if (name === 'service') service = isId(value) ? value : undefined
     else if (name === 'allow') allowed.push(value)
     else if (name === 'in') folder = value
-    else if (name !== undefined && (from === '/' || isPath(from.replace(/\/$/, '')))) {
-      inputs.push({ from, as: name, isOptional: optional !== undefined })
+    else if (name !== undefined && [from, ...shared].every(isPlace)) {
+      const isOptional = optional !== undefined
+      inputs.push({ from, ...(shared.length > 0 && { shared }), as: name, isOptional })
     }
   }
   return { kind, service, hasIdentity: words.includes('identity'), allowed, inputs }

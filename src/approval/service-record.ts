@@ -1,6 +1,6 @@
 /**
  * What the cluster knows about one service. It is stored as two documents, and each fact has one home: the scope and the
- * status are in `/sys/people/<name>`, and the recipient is in `/sys/services/<name>`.
+ * status are in `/sys/people/<name>`, and the recipient and the default prefixes are in `/sys/services/<name>`.
  */
 import { compareCodeUnits } from '../signing/json.js'
 import type { Person, Service } from './documents/types.js'
@@ -13,6 +13,8 @@ export interface ServiceRecord {
   readonly status: Person['status'] | 'described'
   /** The folders of its scope, each with a slash at the end. Empty if it is only described. */
   readonly prefixes: readonly string[]
+  /** The prefixes that `exec` gives its program together, with its own first. Absent unless it shares values. */
+  readonly defaultPrefixes?: readonly string[]
   /** Its scope. The `reads` of its document count only if it has none. */
   readonly reads: readonly Glob[]
   /** The public key for which its secrets are sealed. */
@@ -27,11 +29,25 @@ export function serviceRecordOf(
   const key = document?.recipient === undefined ? {} : { recipient: document.recipient }
   const prefixes = serviceScopeOf(person)
   if (person?.scope !== undefined && prefixes !== undefined) {
-    return { name: person.id, status: person.status, prefixes, reads: person.scope, ...key }
+    const { id: name, status, scope: reads } = person
+    const defaultPrefixes = defaultPrefixesIn(document).filter((one) => prefixes.includes(one))
+    const sharing = defaultPrefixes.length > 0 && { defaultPrefixes }
+    return { name, status, prefixes, ...sharing, reads, ...key }
   }
   if (document === undefined) return undefined
   return { name: document.name, status: 'described', prefixes: [], reads: document.reads, ...key }
 }
+
+/**
+ * Returns the `reads` of a document that gives a service these default prefixes. They are plain folders, such as
+ * `/prod/shop`, because the globs that were approved there before must not give a program new values.
+ */
+export const readsOfDefaultPrefixes = (prefixes: readonly string[]): readonly Glob[] =>
+  prefixes.map((prefix) => prefix.slice(0, -1))
+
+/** They count only as far as the scope has them. */
+export const defaultPrefixesIn = (document: Service | undefined): readonly string[] =>
+  document?.reads.filter((read) => !read.includes('*')).map((folder) => `${folder}/`) ?? []
 
 /** Returns the records of all services, sorted by name. */
 export function serviceRecordsOf(

@@ -23,3 +23,30 @@ export function withoutCovered(reads: readonly string[]): readonly string[] {
   const all = new Set(reads)
   return [...all].filter((read) => !readsCovering(read).some((one) => one !== read && all.has(one)))
 }
+
+/** Returns the narrowest folder that has all these paths and prefixes, or an empty text if there are none. */
+export function commonFolderOf(reads: readonly string[]): string {
+  let folder = reads[0]?.replace(/[^/]*$/, '') ?? ''
+  for (const read of reads) {
+    while (folder.length > 1 && !read.startsWith(folder)) folder = folder.replace(/[^/]*\/$/, '')
+  }
+  return folder
+}
+
+/** What one list or watch asks for. A node that does not know `within` sends all of `prefix`, and the client leaves out the rest. */
+export interface Range {
+  readonly prefix: string
+  /** Narrows it to these prefixes under it. */
+  readonly within?: readonly string[] | undefined
+}
+
+export function rangeOf(prefixes: readonly string[]): Range {
+  const [prefix = '/', ...others] = prefixes
+  return others.length === 0 ? { prefix } : { prefix: commonFolderOf(prefixes), within: prefixes }
+}
+
+export const prefixesIn = ({ prefix, within = [] }: Range): readonly string[] =>
+  within.length > 0 ? within : [prefix]
+
+export const isInRange = (range: Range, path: string): boolean =>
+  prefixesIn(range).some((read) => covers(read, path))

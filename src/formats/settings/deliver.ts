@@ -2,15 +2,17 @@
  * Turns values into what a reader gets (docs/delivery.md). `exec`, the file agent, `get --format` and the review all ask
  * this one function, so a review knows before anybody signs what a service will refuse. It does no I/O.
  */
-import { isLayoutPath, pathOfName } from '../../approval/index.js'
+import { isLayoutPath, pathOfName, placesOf } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
+import { covers } from '../../base/prefixes.js'
 import type { Json } from '../../signing/index.js'
 import { canRunCode } from './code-names.js'
 import type { SettingsFormat } from './formats.js'
 import type { RawValue } from './raw-value.js'
 import { listOfPart, requireParts, requireScalar } from './sealed-parts.js'
 import { refuseHiddenLines, refuseHiddenNames, requireText, type Secrets } from './secret-guards.js'
-import { isEmptyMapping, layoutPathsOver, treeAt, treeOf } from './tree.js'
+import { joinedTreeOf, refuseClashes } from './several-prefixes.js'
+import { isEmptyMapping, layoutPathsOver, treeAt } from './tree.js'
 import { Undeliverable } from './undeliverable.js'
 import { Unwritable, type Place } from './write/places.js'
 import { configMapNameOf } from './write/write-configmap.js'
@@ -39,6 +41,8 @@ type Values = ReadonlyMap<string, Json>
 export interface EnvironmentReading {
   /** A prefix that ends in "/". */
   readonly from: string
+  /** Further prefixes, whose values join those of `from`. */
+  readonly shared?: readonly string[] | undefined
   readonly as: 'environment'
   /** The names that a setting may have although they can run code. */
   readonly allowed?: readonly string[]
@@ -52,6 +56,8 @@ export interface EnvironmentReading {
 export interface FileReading {
   /** A path, or a prefix that ends in "/". */
   readonly from: string
+  /** Further prefixes, whose values join those of `from`. */
+  readonly shared?: readonly string[] | undefined
   readonly as: SettingsFormat
   /** The name of the file, which tells the dialects of INI apart. */
   readonly file?: string
@@ -96,9 +102,9 @@ function attempt(
   const { from } = reading
   const whole = secrets.get(from)
   if (whole?.kind === 'binary' && reading.as === 'text') return whole.bytes
+  const reads = placesOf(reading)
   const isRead = (path: string): boolean =>
-    (from.endsWith('/') ? path.startsWith(from) : path === from) &&
-    listOfPart(path) === listOfPart(from)
+    reads.some((read) => covers(read, path)) && listOfPart(path) === listOfPart(from)
   try {
     const parts = new Set(
       [...values].flatMap(([path, value]) =>
@@ -110,6 +116,7 @@ function attempt(
     )
     for (const [path, secret] of own) requireText(path, secret)
     for (const path of parts) requireScalar(path, values.get(path) ?? null)
+    refuseClashes(reads, values)
     if (reading.as === 'environment') return environmentOf(reading, values)
     return fileOf(
       reading,
@@ -119,7 +126,7 @@ function attempt(
   } catch (thrown) {
     if (thrown instanceof Undeliverable) return thrown
     if (!(thrown instanceof Unwritable)) throw thrown
-    const paths = thrown.places.map((place) => pathAt(from, place, values))
+    const paths = thrown.places.flatMap((place) => pathsAt(reads, place, values))
     return new Undeliverable(thrown, { paths })
   }
 }
@@ -145,6 +152,13 @@ function withFullBlame(
   })
 }
 
+/** Of several prefixes, only those that have something at this place are to blame. */
+function pathsAt(reads: readonly string[], place: Place, values: Values): readonly string[] {
+  const paths = reads.map((read) => pathAt(read, place, values))
+  const set = paths.filter((path) => values.has(path))
+  return set.length > 0 ? set : paths
+}
+
 /** Returns the path of the value that holds this place of the tree, or else of its folder. */
 function pathAt(from: string, place: Place, values: Values): string {
   let path = from
@@ -157,7 +171,7 @@ function pathAt(from: string, place: Place, values: Values): string {
 function fileOf(reading: FileReading, values: Values, opened: readonly string[]): string {
   const { from, as, file = '', name = configMapNameOf(from) } = reading
   const treeIn = (some: Values): RawValue => {
-    const tree = from.endsWith('/') ? treeOf(from, some) : treeAt(from, some)
+    const tree = from.endsWith('/') ? joinedTreeOf(placesOf(reading), some) : treeAt(from, some)
     if (tree !== undefined) return tree
     return as === 'text' ? '' : new Map()
   }
@@ -180,9 +194,9 @@ export function startBytesOf(
 }
 
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
-  const { from, allowed = [], inherited = [], command = [], systemBytesMax } = reading
+  const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
-  for (const { name, text, place } of placedVariablesOf(treeOf(from, values))) {
+  for (const { name, text, place } of placedVariablesOf(joinedTreeOf(placesOf(reading), values))) {
     if (canRunCode(name) && !allowed.includes(name)) {
       const message = `The variable ${name} can make a program run other code. Rename the setting, or add --allow ${name}.`
       throw new Unwritable(badInput(message), [place])
@@ -201,5 +215,5 @@ function environmentOf(reading: EnvironmentReading, values: Values): Environment
   if (bytes <= bytesMax) return environment
   const other = bytesMax === systemBytesMax ? ', or raise `ulimit -s`' : ''
   const message = `The environment and the arguments have ${bytes} bytes, and the limit is ${bytesMax}. Read a narrower prefix${other}.`
-  throw new Undeliverable(badInput(message), { paths: [from] })
+  throw new Undeliverable(badInput(message), { paths: placesOf(reading) })
 }
