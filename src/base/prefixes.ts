@@ -1,7 +1,12 @@
 /** A read is what a watch names: a prefix that ends with a slash, or one path. */
 
-export const covers = (read: string, path: string): boolean =>
-  read.endsWith('/') ? path.startsWith(read) : path === read
+/** One read, or several. */
+export type Reads = string | readonly string[]
+
+export function covers(reads: Reads, path: string): boolean {
+  if (typeof reads !== 'string') return reads.some((read) => covers(read, path))
+  return reads.endsWith('/') ? path.startsWith(reads) : path === reads
+}
 
 /** Returns every read that covers this path or prefix, the narrowest first. */
 export function readsCovering(path: string): readonly string[] {
@@ -48,5 +53,4 @@ export function rangeOf(prefixes: readonly string[]): Range {
 export const prefixesIn = ({ prefix, within = [] }: Range): readonly string[] =>
   within.length > 0 ? within : [prefix]
 
-export const isInRange = (range: Range, path: string): boolean =>
-  prefixesIn(range).some((read) => covers(read, path))
+export const isInRange = (range: Range, path: string): boolean => covers(prefixesIn(range), path)

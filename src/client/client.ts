@@ -42,6 +42,8 @@ import type {
 } from './types.js'
 import { watch } from './watch.js'
 import { standingPrefix, standingWrittenBy } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
+import { isInRange } from '../base/prefixes.js'
 import type { StandingView } from '../queries/index.js'
 import type { Json } from '../signing/index.js'
 
@@ -164,14 +166,19 @@ export function openClient(options: ConnectOptions): OpenedClient {
         deflate: true,
         lineage: proofs?.requiresLineage === true,
       }
+      const range = { prefix, ...definedFields(from, ['within']) }
       let receiptSet: Uint8Array | undefined
       const list = await allPages(from.limit, async (limit, _before, after) => {
-        const request = { prefix, local, limit, after, longPage, ...proof, ...readerOf(from) }
+        const request = { ...range, local, limit, after, longPage, ...proof, ...readerOf(from) }
         const page = await read(configMethods.list, request, from)
         receiptSet ??= inflateSet(page).receiptSet
         return { items: page.entries, revision: page.revision, next: page.next }
       })
-      return { ...list, ...(receiptSet && { receiptSet }) }
+      // An older node sends all of the prefix.
+      const value = from.within
+        ? list.value.filter(({ path }) => isInRange(range, path))
+        : list.value
+      return { ...list, value, ...(receiptSet && { receiptSet }) }
     },
     receipts([changeId, ...moreChangeIds], from, asSet = false) {
       const lineage = from.lineage ?? proofs?.requiresLineage === true
@@ -322,8 +329,8 @@ export function openClient(options: ConnectOptions): OpenedClient {
         silenceMs: options.watchSilenceMs ?? defaults.watchSilenceMs,
         closed: closing.signal,
         snapshot: () => {
-          const { prefix, signal } = watchOptions
-          const how = { ...(reader && { reader }), ...(signal && { signal }) }
+          const { prefix, within, signal } = watchOptions
+          const how = definedFields({ reader, within, signal })
           return proven?.snapshot(prefix, how) ?? plain.list(prefix, how)
         },
       })

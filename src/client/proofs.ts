@@ -198,7 +198,7 @@ export class Proofs {
    * Checks that a batch has exactly the change's writes under the prefix. The batch of a later stage may omit some,
    * which are returned in `left`. Throws UNPROVEN.
    */
-  checkBatch(batch: Batch, prefix: string): ProvenBatch {
+  checkBatch(batch: Batch, prefix: string | readonly string[]): ProvenBatch {
     const { revision, at, changeId, written, receipt } = batch
     if (receipt === undefined) throw unproven(`change ${changeId} came without its receipt`)
     const proven = writesAt(this.open(receipt), revision)
@@ -238,8 +238,9 @@ export function unproven(
   return new CountersignError('UNPROVEN', message, { details: { finding, ...advice } })
 }
 
-/** Reports whether a path equals `prefix`, or is under it if `prefix` ends in `/`. */
-export function isBelow(path: Path, prefix: string): boolean {
+/** Reports whether a path equals `prefix`, or is under it if `prefix` ends in `/`. Of several prefixes, one will do. */
+export function isBelow(path: Path, prefix: string | readonly string[]): boolean {
+  if (typeof prefix !== 'string') return prefix.some((one) => isBelow(path, one))
   return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }
 

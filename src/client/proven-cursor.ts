@@ -32,7 +32,7 @@ type Batch = Extract<WatchResponse, { kind: 'batch' }>
 export class ProvenCursor implements Cursor {
   complete: number | undefined
   marks: BatchMarks = {}
-  readonly #prefix: string
+  readonly #prefix: string | readonly string[]
   readonly #proofs: Pick<Proofs, 'checkBatch'>
   /** The revision after which the watch began, or 0 until that is known. */
   #start: number
@@ -45,7 +45,7 @@ export class ProvenCursor implements Cursor {
 
   constructor(
     afterRevision: number | undefined,
-    prefix: string,
+    prefix: string | readonly string[],
     proofs: Pick<Proofs, 'checkBatch'>,
     everyStage = false,
   ) {

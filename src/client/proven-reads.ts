@@ -145,7 +145,7 @@ export class ProvenReads {
 
   /** Returns the verified revision of the latest restore, or 0 if the cluster was never restored. */
   async #restoredAt(from: ReadFrom): Promise<number> {
-    const { value: entries } = await this.#reads.list(epochPath, from)
+    const { value: entries } = await this.#reads.list(epochPath, { ...from, within: undefined })
     const epoch = entries.find(({ path }) => path === epochPath)
     if (epoch === undefined) return 0
     if (epoch.changeId !== restoreId) throw unproven(`no restore has written ${epochPath}`)

@@ -21,7 +21,8 @@ export type LateBatch = Extract<WatchEvent, { kind: 'batch' }> & {
   readonly late: { readonly revision: number; readonly paths: ReadonlySet<string> }
 }
 
-interface SkippingParts extends Pick<WatchOptions, 'prefix'> {
+interface SkippingParts {
+  readonly prefixes: readonly string[]
   readonly skips: Skips
   readonly proofs: Proofs
   readonly cursor: ProvenCursor
@@ -97,7 +98,7 @@ export class Skipping {
    * still lacks it. Returns false if the watch must go on with a new stream.
    */
   async *recheck(address: string): AsyncGenerator<LateBatch | WatchEvent, boolean> {
-    const { skips, cursor, proofs, prefix, addresses } = this.#parts
+    const { skips, cursor, proofs, prefixes, addresses } = this.#parts
     for (let skip = skips.nextToRecheck(); skip; skip = skips.nextToRecheck()) {
       const listing = await this.#listPastDeletions()
       if (listing !== undefined) {
@@ -110,7 +111,7 @@ export class Skipping {
       const answer = await this.#answerTo(skip, address)
       if (answer === undefined) break
       if (answer.kind === 'batch' && answer.restricted === undefined) {
-        const own = new ProvenCursor(skip.revision - 1, prefix, proofs)
+        const own = new ProvenCursor(skip.revision - 1, prefixes, proofs)
         if (own.takes(answer) !== true) return false
         const late = {
           revision: cursor.complete ?? 0,
@@ -162,7 +163,7 @@ export class Skipping {
   #skipIn({ revision, changeId, restricted: writes = [] }: Batch): Skip | CountersignError {
     const isValid =
       /^[0-9a-f]{32}$/.test(changeId) &&
-      writes.every((one) => isSkippable(one) && isBelow(one.path, this.#parts.prefix))
+      writes.every((one) => isSkippable(one) && isBelow(one.path, this.#parts.prefixes))
     return isValid
       ? { revision, changeId, writes }
       : unproven('a change that cannot be skipped came without its receipt')

@@ -188,6 +188,8 @@ export interface ConfigReadOptions extends ReadOptions {
   readonly reader?: Viewer
   /** The most values that `list` returns. Default: all. */
   readonly limit?: number
+  /** Narrows `list` to these prefixes under its own, which are then read at one revision. */
+  readonly within?: readonly string[] | undefined
 }
 
 export interface ChangesQuery extends ReadOptions {
@@ -213,6 +215,8 @@ export interface HistoryQuery extends ReadOptions {
 export interface WatchOptions {
   /** A path, or a prefix ending in `/` for everything under it. */
   readonly prefix: string
+  /** Narrows the watch to these prefixes under `prefix`. A change to several of them is one batch. */
+  readonly within?: readonly string[] | undefined
   /**
    * Delivers activations after this revision. Default: from now on. With `trust`, the default is to list the prefix
    * first and begin after its newest verified entry.

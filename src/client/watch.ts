@@ -9,6 +9,7 @@ import { toBuffer } from '../base/bytes.js'
 import { definedFields } from '../base/defined-fields.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
+import { prefixesIn } from '../base/prefixes.js'
 import { configMethods, type WatchResponse } from '../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
 import { backoffOf, cancelled, retryElsewhere, retryLater, hintMs, type Attempts } from './calls.js'
@@ -17,6 +18,7 @@ import { isClockSkew } from './read-token.js'
 import { Skipping, type SkippingOptions } from './skipping.js'
 import type { Snapshot, WatchEvent } from './types.js'
 import { ProvenCursor, type Cursor } from './proven-cursor.js'
+import { narrowTo } from './narrow-watch.js'
 
 const method = configMethods.watch
 
@@ -35,7 +37,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   const cursor: Cursor =
     proofs === null
       ? new PlainCursor(plan.afterRevision)
-      : new ProvenCursor(plan.afterRevision, plan.prefix, proofs, plan.everyStage)
+      : new ProvenCursor(plan.afterRevision, prefixesIn(plan), proofs, plan.everyStage)
   const backoff = backoffOf(attempts)
   const signal =
     plan.signal === undefined ? plan.closed : AbortSignal.any([plan.closed, plan.signal])
@@ -140,12 +142,12 @@ async function* followOne(
 }
 
 function skippingOf(plan: WatchPlan, cursor: Cursor, signal: AbortSignal): Skipping | undefined {
-  const { skips, proofs, prefix, attempts } = plan
+  const { skips, proofs, attempts } = plan
   if (skips === undefined || proofs === null || !(cursor instanceof ProvenCursor)) return undefined
   return new Skipping({
     skips,
     proofs,
-    prefix,
+    prefixes: prefixesIn(plan),
     cursor,
     addresses: () => attempts.search.addresses,
     ask: (address, revision) =>
@@ -252,7 +254,7 @@ async function* messages(
     ...(plan.proofs !== null && { receipts: plan.proofs.level }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
-    ...definedFields(plan, ['readMode']),
+    ...definedFields(plan, ['readMode', 'within']),
     ...(plan.reader !== undefined && { reader: plan.reader }),
     ...(plan.everyStage === true && { everyStage: true }),
   })
@@ -265,6 +267,7 @@ async function* messages(
   signal.addEventListener('abort', cancel, { once: true })
   // The caller may have given up while the address was chosen.
   if (signal.aborted) cancel()
+  const narrow = narrowTo(plan)
   try {
     for await (const bytes of withSilence(call, plan.silenceMs)) {
       if (signal.aborted) return
@@ -274,7 +277,7 @@ async function* messages(
         plan.onMembers?.(membersDigest)
         // The events of the client's own watch keep their released fields.
         yield plan.skips === undefined ? progress : { ...progress, ...definedFields({ caughtUp }) }
-      } else yield message
+      } else yield* narrow(message)
     }
   } catch (error) {
     if (error instanceof CountersignError) {

@@ -1,6 +1,7 @@
 /** The state machine as nodes and tools use it: `apply`, and every query of its state. */
 import { hasFeature } from '../approval/index.js'
 import type { Genesis, RecoverBody, Hex16, Hex32, Path, Revision } from '../approval/index.js'
+import type { Reads } from '../base/prefixes.js'
 import type { MapProof } from '../audit/index.js'
 import type { Json } from '../signing/index.js'
 import { auditFacts, type AuditFacts } from '../state-machine/audit/certify.js'
@@ -84,13 +85,13 @@ class QueriedMachine extends StateMachine {
    * Returns the writes under `prefix` after `revision`, in log order: the same batches that a live watch got from the
    * events. Without `viewer`, the reader is anonymous.
    */
-  *writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch> {
-    for (const step of this.catchUp(revision, prefix, viewer)) yield* step
+  *writtenSince(revision: Revision, reads: Reads, viewer?: Audience): Iterable<WrittenBatch> {
+    for (const step of this.catchUp(revision, reads, viewer)) yield* step
   }
 
   /** Like {@link writtenSince}, in small steps between which entries may be applied. */
-  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep> {
-    return catchUp({ current: () => this.state, prefix, viewer }, revision)
+  catchUp(revision: Revision, reads: Reads, viewer?: Audience): IterableIterator<CatchUpStep> {
+    return catchUp({ current: () => this.state, reads, viewer }, revision)
   }
 
   timedPending(): TimedPending {

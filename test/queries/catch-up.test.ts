@@ -32,9 +32,16 @@ note(harness.tick(11 * minute))
 others(30)
 
 await t.test('it gets what it would have got live', (t) => {
-  for (const prefix of ['/prod/own/', '/prod/own/staged', '/prod/wide/', '/prod/busy', '/none/']) {
+  for (const prefix of [
+    '/prod/own/',
+    '/prod/own/staged',
+    '/prod/wide/',
+    '/prod/busy',
+    '/none/',
+    ['/prod/own/', '/prod/wide/'],
+  ]) {
     const isBelow = (path: string): boolean =>
-      prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
+      [prefix].flat().some((one) => (one.endsWith('/') ? path.startsWith(one) : path === one))
     for (const viewer of [undefined, 'tree', ...units.slice(0, 3)] as const) {
       for (const after of [start, staged, staged + 200]) {
         const expected = live
@@ -45,7 +52,7 @@ await t.test('it gets what it would have got live', (t) => {
           }))
           .filter(({ written }) => written.length > 0)
         const got = [...harness.machine.writtenSince(after, prefix, viewer)]
-        t.strictSame(got, expected, `${prefix} after ${after}`)
+        t.strictSame(got, expected, `${String(prefix)} after ${after}`)
       }
     }
   }

@@ -1,6 +1,7 @@
 /** Adapts the replica to the read interface of a node, so that the edge can reuse the node's HTTP and gRPC servers. */
 import { CountersignError } from '../../base/errors.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { isInRange, prefixesIn } from '../../base/prefixes.js'
 import { turns } from '../../base/turns.js'
 import type {
   ConfigPort,
@@ -11,7 +12,7 @@ import type {
   WatchRequest,
   WatchSubscription,
 } from '../../node/ports/index.js'
-import { covers, WatchHub } from '../../node/engine/watch-hub.js'
+import { WatchHub } from '../../node/engine/watch-hub.js'
 import type { ProvenLevel } from '../../audit/receipt/index.js'
 import { watchersMax } from './limits.js'
 import type { Replica } from './replica.js'
@@ -98,9 +99,10 @@ export class EdgePort implements ConfigPort {
   }
 
   /** Reports whether a watcher lacks a skipped change. Another edge keeps track of those that it was told of. */
-  isLacking({ prefix, everyStage }: WatchRequest): boolean {
+  isLacking(request: WatchRequest): boolean {
     const { skipped } = this.#replica
-    return everyStage === true ? skipped.hasUntold : skipped.under(prefix).length > 0
+    if (request.everyStage === true) return skipped.hasUntold
+    return prefixesIn(request).some((prefix) => skipped.under(prefix).length > 0)
   }
 
   read<T>(
@@ -116,9 +118,10 @@ export class EdgePort implements ConfigPort {
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
     this.#replica.requireComplete()
     const { view, skipped } = this.#replica
-    const { prefix, reader, afterRevision, isProven = false, everyStage = false } = request
+    const { reader, afterRevision, isProven = false, everyStage = false } = request
     // A watch from the beginning stands in for a listing.
-    if (afterRevision === 0 && !isProven && skipped.missingIn(prefix, reader).length > 0) {
+    for (const prefix of afterRevision === 0 && !isProven ? prefixesIn(request) : []) {
+      if (skipped.missingIn(prefix, reader).length === 0) continue
       const message = `This edge cannot verify all values of ${prefix}. List them to see which one, or ask a node.`
       throw new CountersignError('UNPROVEN', message)
     }
@@ -128,7 +131,7 @@ export class EdgePort implements ConfigPort {
     const onLate = (batch: WatchBatch): void => {
       const written = batch.written.filter(
         ({ path, modRevision, content }) =>
-          covers(prefix, path) &&
+          isInRange(request, path) &&
           view.get(path, reader)?.modRevision ===
             (content.kind === 'deleted' ? undefined : modRevision),
       )

@@ -1,4 +1,5 @@
 /** An edge is a non-voting copy of the configuration that keeps serving when its upstreams are down. */
+import { prefixesIn } from '../../base/prefixes.js'
 import { Callers } from '../../server/access/index.js'
 import {
   fittingShare,
@@ -112,7 +113,9 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
         source: port,
         whyStale: (request, person) =>
           follower.freshness.why?.code ??
-          (unreadable.affects(request.prefix, person) ? 'NOT_A_READER' : undefined) ??
+          (prefixesIn(request).some((one) => unreadable.affects(one, person))
+            ? 'NOT_A_READER'
+            : undefined) ??
           (port.isLacking(request) ? 'UNPROVEN' : undefined),
         callers: access,
         reports: reports.intake,

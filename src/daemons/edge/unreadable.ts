@@ -1,7 +1,7 @@
 /** An edge hears of no write to a path that it may not read, so it must not confirm it (docs/edge.md#restricted-paths). */
 import type { Id, Path, Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { covers } from '../../node/engine/watch-hub.js'
+import { covers } from '../../base/prefixes.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import type { ReadFilter } from '../../queries/index.js'
 import { isActivePerson } from '../../server/access/index.js'

@@ -18,6 +18,8 @@ import {
   type Person,
 } from '../../approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
+import { minOf } from '../../base/lists.js'
+import { covers, rangeOf, type Reads } from '../../base/prefixes.js'
 import {
   isFor,
   Touches,
@@ -31,7 +33,7 @@ import {
 } from '../../queries/index.js'
 import { SortedList, type WrittenPath } from '../../state-machine/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
-import { covers, prefixesOf } from '../../node/engine/watch-hub.js'
+import { prefixesOf } from '../../node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { deliveryAfter, isEverywhere, type HeldBatch } from './rollouts.js'
 
@@ -327,21 +329,24 @@ export class View {
   /** Yields the batches after a revision, one revision per step. The view may change between steps. */
   *catchUp(
     after: number,
-    prefix: string,
+    reads: Reads,
     audience?: Audience,
     { withNotices = false } = {},
   ): Generator<readonly WatchBatch[], void, undefined> {
+    const prefixes = [reads].flat()
+    const { prefix: common } = rangeOf(prefixes)
     for (let from = after; ;) {
-      const batches = this.#byPrefix.get(prefix) ?? []
-      const at = firstAfter(batches, from)
-      const next = batches[at]
-      if (next === undefined) return
-      from = next.revision
+      const lists = prefixes.map((prefix) => this.#byPrefix.get(prefix) ?? [])
+      from = minOf(lists.map((list) => list[firstAfter(list, from)]?.revision ?? Infinity))
+      if (from === Infinity) return
+      // Only this list has the order within a revision.
+      const batches = this.#byPrefix.get(common) ?? []
       const own = batches
-        .slice(at, firstAfter(batches, from))
+        .slice(firstAfter(batches, from - 1), firstAfter(batches, from))
         .filter((one) => (one.isSkipped ? withNotices : isFor(one, audience)))
+        .filter(({ written }) => written.some(({ path }) => covers(reads, path)))
       yield own.map((batch) => {
-        const written = batch.written.filter(({ path }) => covers(prefix, path))
+        const written = batch.written.filter(({ path }) => covers(reads, path))
         return written.length === batch.written.length ? batch : { ...batch, written }
       })
     }

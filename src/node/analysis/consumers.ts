@@ -2,6 +2,7 @@
  * Tracks which services read which paths, for risk reports. A watcher may name itself and may connect to any node, but
  * only the leader analyses changes. So each follower periodically sends its named watchers to the leader.
  */
+import { covers } from '../../base/prefixes.js'
 import type { Turns } from '../../base/turns.js'
 import type { NodeId } from '../../raft/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
@@ -9,7 +10,7 @@ import type { Json } from '../../signing/index.js'
 import type { Machine } from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { LeadershipTracker } from '../engine/leadership.js'
-import { covers, watchModesMax } from '../engine/watch-hub.js'
+import { watchModesMax } from '../engine/watch-hub.js'
 import type { Clock, Consumer, NodePort, Peers, WatchMode } from '../ports/index.js'
 import type { ServiceReview } from './services/service-review.js'
 

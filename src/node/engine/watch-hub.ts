@@ -8,6 +8,7 @@
  */
 import { readModeLengthMax } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { prefixesIn } from '../../base/prefixes.js'
 import type { Turns } from '../../base/turns.js'
 import { isFor, type Audience, type WrittenBatch } from '../../queries/index.js'
 import type {
@@ -27,15 +28,21 @@ export const watchModesMax = 64
  */
 type CatchUp = (
   revision: number,
-  prefix: string,
+  prefixes: readonly string[],
   reader: Audience | undefined,
 ) => Iterator<readonly WatchBatch[]>
 
 /** Revisions queued for a live watcher. A watcher that falls further behind catches up from the state. */
 const queuedMax = 64
 
+/** The watchers of the same prefixes. They get the same objects, so that each batch is encoded once. */
+interface Group {
+  readonly prefixes: readonly string[]
+  readonly watchers: Set<Watcher>
+}
+
 interface Watcher {
-  readonly prefix: string
+  readonly group: Group
   readonly consumer: string | undefined
   readonly reader: Audience | undefined
   readonly next: (batch: WatchBatch) => void
@@ -52,7 +59,8 @@ export class WatchHub {
   readonly #modes = new Map<string, { readonly mode: WatchMode; readonly watchers: Set<Watcher> }>()
   readonly #watchersMax: number
   readonly #watchers = new Set<Watcher>()
-  readonly #byPrefix = new Map<string, Set<Watcher>>()
+  readonly #groups = new Map<string, Group>()
+  readonly #byPrefix = new Map<string, Set<Group>>()
   /** Undelivered batches of each live watcher, grouped by revision. */
   readonly #queued = new Map<Watcher, (readonly WatchBatch[])[]>()
   #isDraining = false
@@ -77,8 +85,9 @@ export class WatchHub {
 
   consumers(): readonly Consumer[] {
     const found = new Map<string, Consumer>()
-    for (const { consumer: name, prefix } of this.#watchers) {
-      if (name !== undefined) found.set(`${name} ${prefix}`, { name, prefix })
+    for (const { consumer: name, group } of this.#watchers) {
+      if (name === undefined) continue
+      for (const prefix of group.prefixes) found.set(`${name} ${prefix}`, { name, prefix })
     }
     return [...found.values()]
   }
@@ -88,10 +97,11 @@ export class WatchHub {
   }
 
   /** Returns the function that forgets it again. */
-  #noteMode({ prefix, readMode }: WatchRequest, watcher: Watcher): () => void {
+  #noteMode({ prefix, within, readMode }: WatchRequest, watcher: Watcher): () => void {
     if (readMode === undefined || readMode.length > readModeLengthMax) return () => undefined
-    const key = `${prefix} ${readMode}`
-    const alike = this.#modes.get(key) ?? { mode: { prefix, readMode }, watchers: new Set() }
+    const key = `${watcher.group.prefixes.join()} ${readMode}`
+    const mode = { prefix, ...(within && { within }), readMode }
+    const alike = this.#modes.get(key) ?? { mode, watchers: new Set() }
     if (this.#modes.size < watchModesMax) this.#modes.set(key, alike)
     alike.watchers.add(watcher)
     return () => {
@@ -108,7 +118,7 @@ export class WatchHub {
       )
     }
     const watcher: Watcher = {
-      prefix: request.prefix,
+      group: this.#groupOf(prefixesIn(request)),
       consumer: request.consumer,
       reader: request.everyStage === true ? 'every-stage' : request.reader,
       next,
@@ -116,8 +126,7 @@ export class WatchHub {
       isLive: false,
     }
     this.#watchers.add(watcher)
-    const alike = this.#byPrefix.get(watcher.prefix) ?? new Set()
-    this.#byPrefix.set(watcher.prefix, alike.add(watcher))
+    watcher.group.watchers.add(watcher)
     const forgetMode = this.#noteMode(request, watcher)
     void this.#runCatchUp(watcher)
     return {
@@ -133,8 +142,8 @@ export class WatchHub {
 
   /** Delivers the batches of an entry that was just applied. They all have the same revision. */
   written(batches: readonly WrittenBatch[]): void {
-    for (const [prefix, below] of this.#splitByPrefix(batches)) {
-      for (const watcher of [...(this.#byPrefix.get(prefix) ?? [])]) {
+    for (const [group, below] of this.#splitByGroup(batches)) {
+      for (const watcher of [...group.watchers]) {
         if (!watcher.isLive || !this.#watchers.has(watcher)) continue
         const own = below.filter((one) => one.revision > watcher.from && isFor(one, watcher.reader))
         if (own.length > 0) this.#give(watcher, own)
@@ -149,25 +158,33 @@ export class WatchHub {
 
   close(): void {
     this.#watchers.clear()
+    this.#groups.clear()
     this.#byPrefix.clear()
     this.#queued.clear()
   }
 
-  /** Splits batches by watched prefix. All watchers of a prefix share one object, so that it is encoded once. */
-  #splitByPrefix(batches: readonly WrittenBatch[]): ReadonlyMap<string, readonly WrittenBatch[]> {
-    const parts = new Map<string, WrittenBatch[]>()
+  #groupOf(prefixes: readonly string[]): Group {
+    const group = this.#groups.get(prefixes.join()) ?? { prefixes, watchers: new Set() }
+    this.#groups.set(prefixes.join(), group)
+    for (const prefix of prefixes)
+      this.#byPrefix.set(prefix, (this.#byPrefix.get(prefix) ?? new Set<Group>()).add(group))
+    return group
+  }
+
+  #splitByGroup(batches: readonly WrittenBatch[]): ReadonlyMap<Group, readonly WrittenBatch[]> {
+    const parts = new Map<Group, WrittenBatch[]>()
     if (this.#byPrefix.size === 0) return parts
     for (const batch of batches) {
-      const below = new Map<string, WatchBatch['written'][number][]>()
+      const below = new Map<Group, WatchBatch['written'][number][]>()
       for (const one of batch.written) {
         for (const prefix of prefixesOf(one.path)) {
-          if (this.#byPrefix.has(prefix)) append(below, prefix, one)
+          for (const group of this.#byPrefix.get(prefix) ?? []) append(below, group, one)
         }
       }
-      for (const [prefix, written] of below) {
+      for (const [group, written] of below) {
         append(
           parts,
-          prefix,
+          group,
           written.length === batch.written.length ? batch : { ...batch, written },
         )
       }
@@ -221,7 +238,7 @@ export class WatchHub {
   /** Reads nothing ahead, because a slow reader closes its watch after a few batches and opens another. */
   async #runCatchUp(watcher: Watcher): Promise<void> {
     await this.#turns.next()
-    const steps = this.#catchUp(watcher.from, watcher.prefix, watcher.reader)
+    const steps = this.#catchUp(watcher.from, watcher.group.prefixes, watcher.reader)
     while (this.#watchers.has(watcher)) {
       const step = steps.next()
       if (step.done === true) {
@@ -248,8 +265,13 @@ export class WatchHub {
   #remove(watcher: Watcher): void {
     this.#watchers.delete(watcher)
     this.#queued.delete(watcher)
-    const alike = this.#byPrefix.get(watcher.prefix)
-    if (alike?.delete(watcher) === true && alike.size === 0) this.#byPrefix.delete(watcher.prefix)
+    const { group } = watcher
+    if (!group.watchers.delete(watcher) || group.watchers.size > 0) return
+    this.#groups.delete(group.prefixes.join())
+    for (const prefix of group.prefixes) {
+      const groups = this.#byPrefix.get(prefix)
+      if (groups?.delete(group) === true && groups.size === 0) this.#byPrefix.delete(prefix)
+    }
   }
 }
 
@@ -263,9 +285,4 @@ function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void 
 export function* prefixesOf(path: string): Generator<string, void, undefined> {
   for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) yield path.slice(0, at + 1)
   yield path
-}
-
-/** True if `prefix` is the path itself, or ends in `/` and contains the path. */
-export function covers(prefix: string, path: string): boolean {
-  return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }

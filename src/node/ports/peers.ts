@@ -1,5 +1,6 @@
 import type { CertificateSummary } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
+import type { Range } from '../../base/prefixes.js'
 import type { Message, NodeId } from '../../raft/index.js'
 import type {
   FetchAnswer,
@@ -185,7 +186,6 @@ export interface Peers {
 }
 
 /** How a watcher says that it reads (approval/read-mode.ts). */
-export interface WatchMode {
-  readonly prefix: string
+export interface WatchMode extends Range {
   readonly readMode: string
 }

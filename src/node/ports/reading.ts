@@ -1,4 +1,5 @@
 import type { Reader } from '../../approval/index.js'
+import type { Range } from '../../base/prefixes.js'
 import type { NodeId } from '../../raft/index.js'
 import type { MachineReads, MachineStatus, Viewer } from '../../queries/index.js'
 import type { WrittenPath } from '../../state-machine/index.js'
@@ -26,9 +27,7 @@ export interface WatchSubscription extends Subscription {
   delivered(): number
 }
 
-export interface WatchRequest {
-  /** A path, or a prefix that ends in `/`. */
-  readonly prefix: string
+export interface WatchRequest extends Range {
   /** Deliver activations after this revision. Default: from now on. */
   readonly afterRevision?: number
   /** The name that the watching service gives itself. */

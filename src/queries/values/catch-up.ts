@@ -5,9 +5,10 @@
  * writes under its prefix is short for a service whose values rarely change. Each irrelevant activation that is read
  * also advances the second search by one step, so the cost is about twice that of the cheaper way.
  */
-import type { Path, Revision } from '../../approval/index.js'
+import type { Revision } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { pushAll } from '../../base/lists.js'
+import { covers, type Reads } from '../../base/prefixes.js'
 import type { Activation, WrittenPath } from '../../state-machine/events.js'
 import {
   deliveryAt,
@@ -26,7 +27,7 @@ export type CatchUpStep = readonly WrittenBatch[]
 interface WatchScope {
   /** Called again after each step, because a snapshot may have replaced the state. */
   readonly current: () => State
-  readonly prefix: Path
+  readonly reads: Reads
   readonly viewer: Audience | undefined
 }
 
@@ -67,16 +68,18 @@ function revisionAfter({ writeIndex, stageIndex }: State, revision: Revision): R
  * Returns, in ascending order, every revision up to `upTo` at which a value under the prefix may have reached a reader.
  */
 function* ownRevisions(
-  { current, prefix }: WatchScope,
+  { current, reads }: WatchScope,
   after: Revision,
 ): Generator<void, { readonly revisions: Iterable<Revision>; readonly upTo: Revision }> {
   const upTo = current().stored.appliedIndex
   const hasStages = current().stageIndex.startsSince(after).next().done !== true
-  const start = prefix.endsWith('/') ? prefix : `${prefix}@`
   const found = new Set<Revision>()
-  for (let from: string | null = start; from !== null;) {
-    from = collectWrites(current(), { start, from, after, hasStages }, found)
-    if (from !== null) yield
+  for (const read of [reads].flat()) {
+    const start = read.endsWith('/') ? read : `${read}@`
+    for (let from: string | null = start; from !== null;) {
+      from = collectWrites(current(), { start, from, after, hasStages }, found)
+      if (from !== null) yield
+    }
   }
   for (const written of hasStages ? [...found] : []) {
     for (const { changeId, stages } of activationsAt(current(), written)) {
@@ -146,7 +149,7 @@ function startsAt({ stageIndex }: State, revision: Revision): readonly StageStar
 
 /** Takes one step for each value, because an activation may have written hundreds, or large ones. */
 function* batchesAt(
-  { current, prefix, viewer }: WatchScope,
+  { current, reads, viewer }: WatchScope,
   revision: Revision,
 ): Generator<CatchUpStep, CatchUpStep, undefined> {
   const batches: WrittenBatch[] = []
@@ -158,7 +161,7 @@ function* batchesAt(
     const written: WrittenPath[] = []
     if (!isFor({ ...head, written }, viewer)) return
     for (const one of activation.written) {
-      if (!isBelow(one.path, prefix)) continue
+      if (!covers(reads, one.path)) continue
       pushAll(written, read(one))
       yield []
     }
@@ -181,9 +184,4 @@ function* batchesAt(
     ])
   }
   return batches
-}
-
-/** A prefix that ends in `/` matches everything under it. Any other matches only that path. */
-function isBelow(path: Path, prefix: Path): boolean {
-  return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }

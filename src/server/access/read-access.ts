@@ -10,6 +10,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
+import { prefixesIn } from '../../base/prefixes.js'
 import { shortId } from '../../base/short-id.js'
 import type {
   AnswerVersions,
@@ -84,7 +85,8 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
         query(entriesFor(reads, permissions())),
       ),
     watch(request, next, ended = () => undefined) {
-      permissions().admit(rootOf(request.prefix))
+      const roots = prefixesIn(request).flatMap(rootOf)
+      permissions().admit(roots)
       return port.watch(request, (batch) => {
         // End the watch. If it continued anonymously, the restricted paths would appear to have stopped changing.
         const problem = reader.person === null ? null : reader.notCounted()
@@ -98,7 +100,7 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
           return
         }
         // So does a restriction of the whole prefix, with the error that a new watch would get.
-        const [hidden] = rootOf(request.prefix).filter((path) => !sees(path))
+        const [hidden] = roots.filter((path) => !sees(path))
         if (hidden !== undefined) {
           ended(permissions().denied(hidden, { path: hidden }))
           return

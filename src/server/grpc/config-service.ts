@@ -1,6 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { ReaderPort } from '../access/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { prefixesIn } from '../../base/prefixes.js'
 import type { Steps } from '../../base/steps.js'
 import type { EntryReads } from '../../node/ports/index.js'
 import { configMethods } from '../../wire/index.js'
@@ -40,7 +41,7 @@ export function configService(
     }),
     list: unary(context, configMethods.list, async (request, caller) => {
       const query = {
-        prefix: fields.prefix(request.prefix),
+        ...fields.range(request),
         limit: fields.limit(request.limit, listLimitMax),
         isLong: request.longPage === true,
         ...(request.after !== '' && { after: fields.path(request.after) }),
@@ -72,7 +73,7 @@ export function configService(
       const reader = fields.reader(given, consumer)
       const query = {
         ...rest,
-        prefix: fields.prefix(request.prefix),
+        ...fields.range(request),
         ...(consumer !== undefined && { consumer }),
         ...(reader !== undefined && { reader }),
       }
@@ -83,9 +84,11 @@ export function configService(
         query,
         level && { level, lineage, observer: observeWatch(context, call, query) },
       )
-      const over = reader && context.reports?.reading(reader, query.prefix, context.reader)
+      const ends =
+        reader &&
+        prefixesIn(query).map((one) => context.reports?.reading(reader, one, context.reader))
       // grpc-js reports every finished call as cancelled.
-      if (over !== undefined) call.once('cancelled', over)
+      if (ends !== undefined) call.once('cancelled', () => ends.forEach((end) => end?.()))
     }),
     history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)

@@ -9,6 +9,7 @@ import {
   type Label,
   type Reader,
 } from '../../approval/index.js'
+import { covers, withoutCovered, type Range } from '../../base/prefixes.js'
 import type { Consistency, ReceiptLevel } from '../../node/ports/index.js'
 import type { Viewer } from '../../queries/index.js'
 import { listLimitMax, listStatesMax } from './limits.js'
@@ -24,6 +25,19 @@ export function path(text: string): string {
 export function prefix(text: string): string {
   if (text === '/' || isPath(text.endsWith('/') ? text.slice(0, -1) : text)) return text
   throw invalid('prefix', 'is not a path, or a prefix that ends in "/"')
+}
+
+/** Returns `within` sorted and without overlaps, so that equal ranges share their prepared answers. */
+export function range(asked: Range): Range {
+  const [whole, { within = [] }] = [prefix(asked.prefix), asked]
+  if (within.length === 0) return { prefix: whole }
+  const isInside = (one: string): boolean => one.endsWith('/') && covers(whole, prefix(one))
+  if (within.length <= limits.reportReadsMax && within.every(isInside))
+    return { prefix: whole, within: withoutCovered(within).toSorted() }
+  throw invalid(
+    'within',
+    `is not a list of at most ${limits.reportReadsMax} prefixes under ${whole}`,
+  )
 }
 
 export function changeId(text: string): string {

@@ -1,4 +1,5 @@
 /** Encodes a page of `Config.List`, once for all callers who would get the same bytes. */
+import { prefixesIn, type Range } from '../../base/prefixes.js'
 import type { Steps } from '../../base/steps.js'
 import type { AnswerVersions, EntryReads } from '../../node/ports/index.js'
 import type { Viewer } from '../../queries/index.js'
@@ -13,8 +14,7 @@ const preparedPagesBytesMax = 16 * 1024 * 1024
 const longPageMax = { count: 16_384, ms: 200 }
 const bytesPerChangeId = 64
 
-interface PageQuery {
-  readonly prefix: string
+interface PageQuery extends Range {
   readonly after?: string
   readonly limit: number
   /** If true, `limit` is only the least that the page has. */
@@ -39,11 +39,14 @@ export function listPage(
   versions: AnswerVersions | undefined,
   query: PageQuery,
 ): (now: () => EntryReads) => Steps<ListPage> {
-  const { prefix, after, limit, isLong, bytesMax, viewer } = query
+  const { after, limit, isLong, bytesMax, viewer } = query
+  const prefixes = prefixesIn(query)
   const untilMs = performance.now() + longPageMax.ms
   const versionNow = (): string | null => {
-    const version = versions?.ofList(prefix, viewer) ?? null
-    return version && JSON.stringify([version, prefix, after, limit, isLong, bytesMax])
+    const all = prefixes.map((prefix) => versions?.ofList(prefix, viewer) ?? null)
+    return all.includes(null)
+      ? null
+      : JSON.stringify([all, prefixes, after, limit, isLong, bytesMax])
   }
   return function* (now) {
     const steps = encodePage(now, query, untilMs)

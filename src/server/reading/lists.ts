@@ -1,5 +1,6 @@
 import { isAtOrBelow } from '../../approval/index.js'
 import { pushAll } from '../../base/lists.js'
+import { prefixesIn, type Range } from '../../base/prefixes.js'
 import type { Steps } from '../../base/steps.js'
 import type { ChangeFilter, ConfigReads, EntryReads } from '../../node/ports/index.js'
 import type { ChangeSummary, EntryView, IncidentSummary, Viewer } from '../../queries/index.js'
@@ -8,9 +9,8 @@ import { pageOf, type Finished } from './page.js'
 const pathsInStep = 256
 const incidentsInStep = 8
 
-interface EntriesQuery {
-  /** Selects this path and all paths under it. */
-  readonly prefix: string
+/** A path selects itself and all paths under it. `within` must be sorted. */
+interface EntriesQuery extends Range {
   readonly after?: string
   readonly limit: number
   readonly isEnough?: (count: number) => boolean
@@ -23,9 +23,10 @@ interface EntriesQuery {
  */
 export function* entriesPage<Item>(
   now: () => EntryReads,
-  { prefix, after, limit, isEnough, bytesMax, viewer }: EntriesQuery,
+  { after, limit, isEnough, bytesMax, viewer, ...range }: EntriesQuery,
   finish: (entry: EntryView) => Finished<Item>,
 ): Steps<{ readonly items: readonly Item[]; readonly next: string | null }> {
+  const prefixes = prefixesIn(range)
   const { items, isShort } = yield* pageOf(now, {
     limit,
     isEnough,
@@ -33,10 +34,18 @@ export function* entriesPage<Item>(
     scan(from: string | undefined) {
       const start = from ?? after
       const portion = { limit: pathsInStep, ...(start !== undefined && { after: start }) }
-      const { paths, next } = now().paths(prefix, portion, viewer)
-      return { candidates: paths.map((path) => ({ name: path, position: path })), upTo: next }
+      const candidates: { name: string; position: string }[] = []
+      for (const prefix of prefixes) {
+        const { paths, next } = now().paths(prefix, portion, viewer)
+        for (const path of paths) candidates.push({ name: path, position: path })
+        if (next !== null) return { candidates, upTo: next }
+      }
+      return { candidates, upTo: null }
     },
-    positionOf: (name) => (isAtOrBelow(name, prefix) && name > (after ?? '') ? name : undefined),
+    positionOf: (name) =>
+      prefixes.some((prefix) => isAtOrBelow(name, prefix)) && name > (after ?? '')
+        ? name
+        : undefined,
     read: (path) => now().get(path, viewer),
     finish(entry: EntryView) {
       const { item, bytes } = finish(entry)

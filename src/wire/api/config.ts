@@ -149,6 +149,7 @@ export const configMethods = {
     'Config/List',
     request(() => v1.ListEntriesRequest, {
       prefix: text,
+      within: optional(texts),
       local: flag,
       /** 0 means the server's default. */
       limit: number,
@@ -174,6 +175,7 @@ export const configMethods = {
       'Config/Watch',
       request(() => v1.WatchRequest, {
         prefix: text,
+        within: optional(texts),
         /** The receipt level; absent for no receipts. The server validates it. */
         receipts: optional(text),
         lineage: optional(flag),

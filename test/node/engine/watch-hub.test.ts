@@ -37,7 +37,7 @@ function fixture(
   let deferred: (() => void)[] = []
   let [steps, gathered] = [0, 0]
   const hub = new WatchHub({
-    *catchUp(after, prefix, reader) {
+    *catchUp(after, prefixes, reader) {
       for (let from = after; ;) {
         const next = applied.find(({ revision }) => revision > from)?.revision
         if (next === undefined) return
@@ -46,7 +46,7 @@ function fixture(
         yield applied.filter(
           (batch) =>
             batch.revision === next &&
-            batch.written[0]?.path.startsWith(prefix) === true &&
+            prefixes.some((prefix) => batch.written[0]?.path.startsWith(prefix)) &&
             isFor(batch, reader),
         )
       }
