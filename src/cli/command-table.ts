@@ -556,6 +556,7 @@ const reading: CommandRows = {
     examples: [
       'exec -- node server.js',
       'exec /prod/payments/ -- node server.js',
+      'exec --dev --service payments-staging -- npm start',
       'exec --as payments-staging --cache cache -- ./server',
     ],
     learnsNodes: 'meanwhile',

@@ -14,15 +14,17 @@ export { listJoinedServices } from '../client/joined-folder.js'
 
 export interface CachedScope {
   readonly prefixes: readonly string[]
-  /** The one that `exec` reads unless it is given another. Version 0.3 reads and writes only this field. */
+  /** Those that `exec` reads unless it is given others. Absent unless the service shares values. */
+  readonly defaultPrefixes?: readonly string[]
+  /** The one that `exec` reads without them. Version 0.3 reads and writes only this field. */
   readonly prefix: string | undefined
   /** Prefixes that have left the scope. A command that still names one goes on working, with a warning. */
   readonly former: readonly string[]
-  /** The revision that wrote the scope, or 0 if it was never verified. */
+  /** The revision that last wrote the scope or its default prefixes, or 0 if it was never verified. */
   readonly revision: number
 }
 
-export type ApprovedScope = Pick<CachedScope, 'prefixes' | 'revision'>
+export type ApprovedScope = Pick<CachedScope, 'prefixes' | 'defaultPrefixes' | 'revision'>
 
 type Cluster = Pick<ClusterDirectory, 'clusterId' | 'restores'>
 
@@ -39,11 +41,12 @@ export const scopeFileOf = (folder: string, id: string): string =>
 /** A scope that only gains a prefix changes nothing for `exec`. Among several new ones, nothing is guessed. */
 export function withApproved(
   before: CachedScope,
-  { prefixes, revision }: ApprovedScope,
+  { prefixes, defaultPrefixes = [], revision }: ApprovedScope,
 ): CachedScope {
   const known = new Set([...before.former, ...before.prefixes])
   return {
     prefixes,
+    ...(defaultPrefixes.length > 0 && { defaultPrefixes }),
     prefix: prefixes.find((one) => prefixes.length === 1 || one === before.prefix),
     former: [...known].filter((one) => !prefixes.includes(one)),
     revision,
@@ -67,6 +70,7 @@ export async function readScope(file: string, cluster: Cluster): Promise<CachedS
   const revision = isVerified ? Number(stored['revision']) : 0
   const scope = {
     prefixes,
+    defaultPrefixes: prefixesIn(stored['defaultPrefixes']),
     prefix: textOf(stored['prefix']),
     former: prefixesIn(stored['former']),
     revision,

@@ -2,13 +2,13 @@
 import { isLayoutPath, listOfPart } from '../approval/index.js'
 import { copyJson } from '../base/copy-json.js'
 import { CountersignError } from '../base/errors.js'
+import { covers, type Reads } from '../base/prefixes.js'
 import { isObject } from '../base/unknown-json.js'
 import { hasPlaceholder, openWithParts } from '../formats/settings/sealed-parts.js'
 import {
   isEmptyMapping,
   jsonOf,
   treeAt,
-  treeOf,
   withoutFilledMappings,
   withPartsJoined,
 } from '../formats/settings/tree.js'
@@ -17,6 +17,7 @@ import { freshText, type Freshness, type FreshnessEvents } from '../client/follo
 import { sealedIn } from '../client/held-sealed.js'
 import { openSealed, openSealedJson } from '../client/index.js'
 import type { OpenedSecrets, VersionedValue } from '../unit/index.js'
+import { joinedTreeOf } from '../formats/settings/several-prefixes.js'
 import { SettingNames, type ValuesView } from './setting-names.js'
 
 export interface ConfigChange {
@@ -55,7 +56,7 @@ export interface ConfigEvents {
 }
 
 /**
- * Values to read. Names are relative to the service's prefix; a name that begins with `/` is a full path. Each object
+ * Values to read. Names are relative to the service's prefixes; a name that begins with `/` is a full path. Each object
  * or list that is returned is a copy, so changing it has no effect on the configuration. A name may be spelled as in
  * the imported file (`orders:refund`), or as in its path (`orders~3Arefund`).
  */
@@ -76,7 +77,7 @@ export interface ConfigValues {
    * everything. The name of a value gives that value. Throws INPUT_INVALID if a path is both a value and a folder.
    */
   tree(name?: string): Json
-  /** The full path of a name. */
+  /** The full path of a name: under the prefix that has it, or else under the first. */
   pathOf(name: string): string
 }
 
@@ -106,7 +107,7 @@ export interface Source {
 }
 
 export class HeldConfig implements Config, FreshnessEvents {
-  readonly #prefix: string
+  readonly #prefixes: readonly string[]
   #values: ValuesView
   readonly #secrets: OpenedSecrets | undefined
   readonly #listeners: Listeners = {
@@ -127,8 +128,8 @@ export class HeldConfig implements Config, FreshnessEvents {
   #isOpen = false
   #isWarned = false
 
-  constructor(prefix: string, values: ValuesView, secrets?: OpenedSecrets) {
-    this.#prefix = prefix
+  constructor(prefixes: Reads, values: ValuesView, secrets?: OpenedSecrets) {
+    this.#prefixes = [prefixes].flat()
     this.#values = values
     this.#secrets = secrets
   }
@@ -152,10 +153,10 @@ export class HeldConfig implements Config, FreshnessEvents {
   get(name: string, ...fallback: readonly unknown[]): unknown {
     const path = this.#settingPathOf(name)
     if (fallback.length === 0) {
-      return copyJson((this.#heldAt(path) ?? this.#mappingAt(path) ?? refuseUnset(path)).value)
+      return copyJson((this.#heldAt(path) ?? this.#mappingAt(name) ?? refuseUnset(path)).value)
     }
     const [usual] = fallback
-    const held = this.#heldAt(path) ?? (takesMapping(usual) ? this.#mappingAt(path) : undefined)
+    const held = this.#heldAt(path) ?? (takesMapping(usual) ? this.#mappingAt(name) : undefined)
     if (held === undefined) return usual
     if (hasFormOf(held.value, usual)) return copyJson(held.value)
     if (!this.#reported.has(held)) {
@@ -180,19 +181,21 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   list(prefix = ''): ReadonlyMap<string, Json> {
-    const all = this.pathOf(prefix)
-    const found = [...withPartsJoined(withoutFilledMappings(this.stored()), all)].filter(
-      ([path]) => path.startsWith(all) && !isLayoutPath(path),
+    const values = withoutFilledMappings(this.stored())
+    const found = this.pathsOf(prefix).flatMap((all) =>
+      [...withPartsJoined(values, all)]
+        .filter(([path]) => path.startsWith(all) && !isLayoutPath(path))
+        .map(([path, value]) => [path.slice(all.length), copyJson(value)] as const),
     )
-    return new Map(found.map(([path, value]) => [path.slice(all.length), copyJson(value)]))
+    return new Map(found)
   }
 
   tree(name = ''): Json {
     const path = this.pathOf(name)
-    const values = withoutFilledMappings(this.stored())
-    if (path.endsWith('/')) return jsonOf(treeOf(path, values))
-    const value = treeAt(path, values)
-    return jsonOf(value === undefined ? treeOf(`${path}/`, values) : value)
+    const values = new Map(withoutFilledMappings(this.stored()))
+    const value = path.endsWith('/') ? undefined : treeAt(path, values)
+    const folders = this.pathsOf(name).map((one) => one.replace(/\/?$/, '/'))
+    return jsonOf(value === undefined ? joinedTreeOf(folders, values) : value)
   }
 
   /** All values by their full paths, with the layouts. They are no copies, so this is not part of {@link Config}. */
@@ -208,9 +211,8 @@ export class HeldConfig implements Config, FreshnessEvents {
       const before = path
       path = this.#settingPathOf(name)
       const isMapping = takesMapping(fallback) && isEmptyMapping(this.#heldAt(path)?.value ?? {})
-      const isChanged =
-        path !== before ||
-        paths.some((one) => one === path || (isMapping && one.startsWith(`${path}/`)))
+      const folders = isMapping ? this.#settingPathsOf(name).map((one) => `${one}/`) : []
+      const isChanged = path !== before || paths.some((one) => one === path || covers(folders, one))
       return isChanged ? use(this.get(name, fallback)) : undefined
     })
   }
@@ -234,9 +236,15 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   pathOf(name: string): string {
-    const spelled = this.#inFull(name)
+    return this.#storedAmong(this.pathsOf(name))
+  }
+
+  /** The path that a name has under each prefix. */
+  pathsOf(name: string): readonly string[] {
     const names = this.#namesNow()
-    return spelled.endsWith('/') ? `${names.pathOf(spelled.slice(0, -1))}/` : names.pathOf(spelled)
+    return this.#inFull(name).map((spelled) =>
+      spelled.endsWith('/') ? `${names.pathOf(spelled.slice(0, -1))}/` : names.pathOf(spelled),
+    )
   }
 
   async close(): Promise<void> {
@@ -295,19 +303,31 @@ export class HeldConfig implements Config, FreshnessEvents {
     )
   }
 
-  #mappingAt(path: string): VersionedValue | undefined {
-    return this.#namesNow().mappingAt(path, (thrown) => {
+  #mappingAt(name: string): VersionedValue | undefined {
+    return this.#namesNow().mappingAt(this.#settingPathsOf(name), (thrown) => {
       this.problem(CountersignError.from(thrown))
     })
   }
 
   /** Unlike in `pathOf`, a slash at the end is part of the name. */
   #settingPathOf(name: string): string {
-    return this.#namesNow().pathOf(this.#inFull(name))
+    return this.#storedAmong(this.#settingPathsOf(name))
   }
 
-  #inFull(name: string): string {
-    return name.startsWith('/') ? name : this.#prefix + name
+  #settingPathsOf(name: string): readonly string[] {
+    return this.#inFull(name).map((spelled) => this.#namesNow().pathOf(spelled))
+  }
+
+  #inFull(name: string): readonly string[] {
+    return name.startsWith('/') ? [name] : this.#prefixes.map((prefix) => prefix + name)
+  }
+
+  /** The unit refuses clashes, so at most one value is found. An empty mapping gives way, as it does within one prefix. */
+  #storedAmong(paths: readonly string[]): string {
+    const [first = '/'] = paths
+    if (paths.length === 1) return first
+    const stored = paths.filter((path) => this.#namesNow().isStored(path.replace(/\/$/, '')))
+    return stored.find((path) => !isEmptyMapping(this.#heldAt(path)?.value)) ?? stored[0] ?? first
   }
 
   #namesNow(): SettingNames {

@@ -10,6 +10,7 @@ import { Upstreams } from '../client/follow/index.js'
 import { readClusterDirectory, type ReadAs } from '../client/index.js'
 import { cacheFolderOf, listJoinedServices, makeCacheFolder } from '../client/joined-folder.js'
 import { OpenedSecrets, Values } from '../unit/index.js'
+import { checkPrefixes } from '../formats/settings/several-prefixes.js'
 import { CacheFile } from './cache-file.js'
 import { HeldConfig, warn, type Config } from './config.js'
 import { checkUnitOptions, reportKeyOf } from './unit-options.js'
@@ -41,15 +42,12 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
 /** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
 export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSource> {
   const { prefix = '/', service, cacheDir } = options
-  if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
-    throw new CountersignError(
-      'INPUT_INVALID',
-      `The prefix "${prefix}" must begin and end with "/".`,
-    )
-  }
+  const prefixes = [prefix].flat()
+  checkPrefixes(prefixes)
   // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
-  checkUnitOptions({ ...options, ...(reader && { reader }) })
+  if (role.supervised?.isUnnamed !== true)
+    checkUnitOptions({ ...options, ...(reader && { reader }) })
   const upstreams = await upstreamsOf(options)
   const { trust = upstreams.trust } = options
   if (options.revertAfterMs !== undefined && trust === undefined) {
@@ -65,7 +63,8 @@ export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSo
     unit: [...cluster, JSON.stringify(reader ?? ''), ...drills],
     service: [...cluster, service ?? key?.person ?? JSON.stringify(reader ?? ''), ...drills],
   }
-  const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, owner)
+  const cache =
+    cacheDir === undefined ? null : new CacheFile(cacheDir, prefixes.toSorted().join(' '), owner)
   const found =
     (await cache?.read().catch((thrown: unknown) => CountersignError.from(thrown))) ?? null
   const kept = found instanceof CountersignError ? null : found
@@ -79,7 +78,7 @@ export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSo
       ...(key && { readAs: { ...key, notCounted, isRequired: role.supervised !== undefined } }),
     })
   const aside = openClient(upstreams.place)
-  const parts = { options, role, prefix, reader, key, cache, kept, dial, aside }
+  const parts = { options, role, prefixes, reader, key, cache, kept, dial, aside }
   const source = new UnitSource({ ...parts, upstreams, trust })
   if (found instanceof CountersignError) role.listener.problem(found)
   try {

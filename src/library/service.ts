@@ -1,6 +1,6 @@
 /** A service that uses the library, as the program of its unit. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { isLayoutPath } from '../approval/index.js'
+import { isLayoutPath, listOfPart } from '../approval/index.js'
 import { messageOf, type CountersignError } from '../base/errors.js'
 import {
   refusalBy,
@@ -12,6 +12,8 @@ import {
   type Program,
   type Values,
 } from '../unit/index.js'
+import { SecretOpener } from '../client/secret-opener.js'
+import { findClashes, refuseClashes } from '../formats/settings/several-prefixes.js'
 import { HeldConfig, warn, type Source } from './config.js'
 import { validateMsMax } from './limits.js'
 import type { ConfigOptions } from './types.js'
@@ -55,8 +57,9 @@ export class Service implements Program, Source {
   async check(values: Values): Promise<Fault | null> {
     const { options, secrets } = this.#parts
     const { prefix = '/', validate } = options
-    if (validate === undefined) return null
     try {
+      if (typeof prefix !== 'string') await this.#refuseClashes(prefix, values)
+      if (validate === undefined) return null
       const candidate = new HeldConfig(prefix, values, secrets)
       await withinTime(() => validate(candidate), validateMsMax, '`validate`')
       return null
@@ -121,6 +124,19 @@ export class Service implements Program, Source {
     this.noteHealth()
     this.#isClosed = true
     return this.#parts.source.close()
+  }
+
+  /** Only secrets that have one name are opened, to see whether they are copies. */
+  async #refuseClashes(prefixes: readonly string[], values: Values): Promise<void> {
+    const stored = new Map(values.plain())
+    const paths = new Set([...findClashes(prefixes, stored)].flatMap((clash) => clash.paths))
+    if (paths.size === 0) return
+    const opener = new SecretOpener({
+      identity: this.#parts.secrets.identity,
+      whyClosed: () => null,
+    })
+    const opened = await opener.open(stored, (path) => paths.has(listOfPart(path) ?? path))
+    refuseClashes(prefixes, opened.values)
   }
 
   #isHealthy(): boolean {

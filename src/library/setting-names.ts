@@ -1,9 +1,10 @@
 /** Finds a setting by the name that it has in an imported file. `import` escapes names, and stores a mapping as a folder. */
 import { isLayoutPath, isPath, segmentsOfName } from '../approval/index.js'
 import { hasPlaceholder, joinParts } from '../formats/settings/sealed-parts.js'
-import { isEmptyMapping, jsonOf, layoutPathsOver, treeOf } from '../formats/settings/tree.js'
+import { isEmptyMapping, jsonOf, layoutPathsOver } from '../formats/settings/tree.js'
 import type { Json } from '../signing/index.js'
 import type { VersionedValue } from '../unit/index.js'
+import { joinedTreeOf } from '../formats/settings/several-prefixes.js'
 
 export interface ValuesView extends Iterable<readonly [string, VersionedValue]> {
   readonly revision: number
@@ -35,6 +36,11 @@ export class SettingNames {
     return found ?? parts.flatMap((part) => (part === '' ? part : segmentsOfName(part))).join('/')
   }
 
+  /** True for a value, and for a folder that has one. */
+  isStored(path: string): boolean {
+    return this.#values.get(path) !== undefined || this.#pathsIn(path).length > 0
+  }
+
   /** Returns a value with its parts in it. They stay sealed, as the secrets of a folder do. */
   valueAt(path: string): VersionedValue | undefined {
     const held = this.#values.get(path)
@@ -48,22 +54,33 @@ export class SettingNames {
     return joined
   }
 
-  /** Returns the values in a folder as one object. If they form no tree, `onFault` is called once. */
-  mappingAt(folder: string, onFault: (thrown: unknown) => void): VersionedValue | undefined {
-    const paths = this.#pathsIn(folder)
-    if (paths.length === 0 || this.#mappings.has(folder)) return this.#mappings.get(folder)
-    const entries = [...layoutPathsOver(folder), ...paths].flatMap((path): [string, Json][] => {
-      const held = this.#values.get(path)
-      return held === undefined ? [] : [[path, held.value]]
-    })
+  /** Returns the values in these folders as one object. If they form no tree, `onFault` is called once. */
+  mappingAt(
+    folders: readonly string[],
+    onFault: (thrown: unknown) => void,
+  ): VersionedValue | undefined {
+    const key = folders.join()
+    const paths = folders.flatMap((folder) => this.#pathsIn(folder))
+    if (paths.length === 0 || this.#mappings.has(key)) return this.#mappings.get(key)
+    const entries = [...folders.flatMap((folder) => layoutPathsOver(folder)), ...paths].flatMap(
+      (path): [string, Json][] => {
+        const held = this.#values.get(path)
+        return held === undefined ? [] : [[path, held.value]]
+      },
+    )
     let mapping: VersionedValue | undefined
     try {
-      const value = jsonOf(treeOf(`${folder}/`, entries))
+      const value = jsonOf(
+        joinedTreeOf(
+          folders.map((folder) => `${folder}/`),
+          new Map(entries),
+        ),
+      )
       if (!paths.every(isLayoutPath)) mapping = { value, revision: this.revision }
     } catch (thrown) {
       onFault(thrown)
     }
-    this.#mappings.set(folder, mapping)
+    this.#mappings.set(key, mapping)
     return mapping
   }
 
@@ -73,9 +90,10 @@ export class SettingNames {
     for (let count = 1; count <= parts.length; count += 1) {
       const [segment = '', ...more] = segmentsOfName(parts.slice(0, count).join('/'))
       const path = `${folder}/${segment}`
-      const isStored = this.#values.get(path) !== undefined || this.#pathsIn(path).length > 0
       const found =
-        isStored && more.length === 0 ? this.#search(path, parts.slice(count)) : undefined
+        this.isStored(path) && more.length === 0
+          ? this.#search(path, parts.slice(count))
+          : undefined
       if (found !== undefined) return found
     }
     return undefined

@@ -31,8 +31,11 @@ export interface ConfigOptions {
    * `genesis.json` of the folder. With addresses and no `trust`, values are not verified.
    */
   readonly trust?: TrustOptions
-  /** The prefix that the service reads, such as `/prod/payments/`. Default: everything. */
-  readonly prefix?: string
+  /**
+   * The prefix that the service reads, such as `/prod/payments/`, or a list with its own prefix first and then shared ones
+   * (docs/shared-values.md). Default: everything.
+   */
+  readonly prefix?: string | readonly string[]
   /** The name of the service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
   readonly service?: string
   /** The process, for staged rollouts: `{ unit: 'payments-7' }`. Default: the service as a whole. */
@@ -83,6 +86,8 @@ interface Supervised {
   readonly takesTurns: boolean
   /** A job uses its key only to read. */
   readonly isJob: boolean
+  /** A run on a developer's machine tells the nodes nothing about itself, so that they take it for no unit. */
+  readonly isUnnamed?: boolean
   /** Labels that only its reports carry. */
   readonly labels: NonNullable<Reader['labels']>
   readonly readMode?: ReadMode

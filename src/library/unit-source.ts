@@ -3,6 +3,7 @@ import { writeReadMode, type Reader, type ReadMode } from '../approval/index.js'
 import { pause } from '../base/backoff.js'
 import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
+import { rangeOf } from '../base/prefixes.js'
 import type { OpenedClient } from '../client/client.js'
 import type { Freshness, Upstreams } from '../client/follow/index.js'
 import type { TrustOptions } from '../client/index.js'
@@ -30,7 +31,7 @@ import type { ReportKey } from './unit-options.js'
 interface Parts {
   readonly options: UnitOptions
   readonly role: Role
-  readonly prefix: string
+  readonly prefixes: readonly string[]
   readonly reader: Reader | undefined
   readonly key: ReportKey | undefined
   readonly cache: CacheFile | null
@@ -58,7 +59,7 @@ export class UnitSource {
   #closed: Promise<void> | undefined
 
   constructor(parts: Parts) {
-    const { options, role, prefix, kept, trust, reader, aside } = parts
+    const { options, role, prefixes, kept, trust, reader, aside } = parts
     const { supervised } = role
     this.#parts = parts
     this.#opened = parts.dial((why) => {
@@ -72,7 +73,7 @@ export class UnitSource {
     const record = recordOf(kept ?? undefined, Date.now())
     const ledger = trust && ledgerOf({ client, trust, reader, signal: this.#stop.signal })
     this.unit = new Unit({
-      prefix,
+      ...rangeOf(prefixes),
       record: options.revertAfterMs === undefined ? withoutCutOffs(record) : record,
       keep: () => this.#writeCache(),
       reporter,
@@ -84,6 +85,10 @@ export class UnitSource {
     })
     if (supervised === undefined) this.unit.runsWith(kept?.revision ?? 0)
     this.#feed = this.#newFeed()
+  }
+
+  get client(): Pick<OpenedClient['client'], 'get' | 'list'> {
+    return this.#opened.client
   }
 
   get freshness(): Freshness {
@@ -121,18 +126,19 @@ export class UnitSource {
     }
   }
 
-  /** The latest writes under the prefix, also those that no stage has brought to it. Empty unless a node says that one is staged. */
+  /** The latest writes under its prefixes, also those that no stage has brought to it. Empty unless a node says that one is staged. */
   async latestEntries(signal: AbortSignal): Promise<readonly EntryView[]> {
     if (!this.freshness.isFresh) return []
     const { client, plain } = this.#opened
-    const how = { reader: 'tree', signal, deadlineMs: usualStartMs } as const
+    const { prefix, within } = rangeOf(this.#parts.prefixes)
+    const how = { reader: 'tree', within, signal, deadlineMs: usualStartMs } as const
     // An edge has no status, and a node that is behind may not know of a rollout yet.
     const status = await client
       .status(this.#feed.follower.address ?? undefined, how)
       .catch(() => undefined)
     if (status?.rollouts.length === 0 && status.appliedIndex >= this.#feed.revision) return []
     const listBy = async (reads: OpenedClient['plain']) =>
-      (await reads.list(this.#parts.prefix, how).catch(() => undefined))?.value ?? []
+      (await reads.list(prefix, how).catch(() => undefined))?.value ?? []
     // No receipt shows that nothing is staged, so that answer is not worth verifying every value again.
     const isStaged = (await listBy(plain)).some(({ rollout }) => rollout !== undefined)
     return isStaged ? listBy(client) : []
@@ -140,7 +146,7 @@ export class UnitSource {
 
   /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */
   async adoptions(signal: AbortSignal, changeIds: readonly string[]): Promise<readonly Adoption[]> {
-    const of = { changeIds: changeIds.filter((id) => id !== ''), paths: [this.#parts.prefix] }
+    const of = { changeIds: changeIds.filter((id) => id !== ''), paths: this.#parts.prefixes }
     const asked = this.#opened.client.adoption(of, { signal, deadlineMs: usualStartMs })
     return (await asked.catch(() => undefined))?.value ?? []
   }
@@ -176,21 +182,27 @@ export class UnitSource {
   }
 
   #newFeed(): Feed {
-    const { options, role, prefix, reader, kept, upstreams, trust } = this.#parts
+    const { options, role, prefixes, reader, kept, upstreams, trust } = this.#parts
     const { startWithinMs: deadlineMs = usualStartMs } = options
     const [{ client }, { signal }] = [this.#opened, this.#stop]
-    const readMode = this.reporter ? undefined : writeReadMode(this.#readMode())
+    const { prefix, within } = rangeOf(prefixes)
+    const readMode =
+      this.reporter || role.supervised?.isUnnamed ? undefined : writeReadMode(this.#readMode())
     return new Feed({
       client,
       upstreams,
       signal,
-      watch: { prefix, ...definedFields({ reader, consumer: options.service, readMode }) },
+      watch: { prefix, ...definedFields({ within, reader, consumer: options.service, readMode }) },
       stored: this.unit.record.running,
       seen: trust && kept?.received,
       confirmedAt: kept?.confirmedAt,
       skipped: kept?.skipped,
       async list() {
-        const { revision, value: entries } = await client.list(prefix, { deadlineMs, signal })
+        const { revision, value: entries } = await client.list(prefix, {
+          within,
+          deadlineMs,
+          signal,
+        })
         return { revision, entries }
       },
       take: async (snapshot) => {
@@ -225,14 +237,14 @@ export class UnitSource {
   }
 
   #newReporter(): Reporter | undefined {
-    const { options, prefix, reader, key, role } = this.#parts
+    const { options, prefixes, reader, key, role } = this.#parts
     const { report = false, health } = options
     const { supervised, listener, healthChanged, secrets } = role
     if (report === false || reader === undefined || supervised?.isJob === true) return undefined
     const labels = [...(reader.labels ?? []), ...(supervised?.labels ?? [])]
     return new Reporter({
       client: this.#parts.aside.client,
-      reads: [prefix],
+      reads: prefixes,
       readMode: this.#readMode(),
       key,
       reader: { ...reader, ...(labels.length > 0 && { labels }) },

@@ -26,7 +26,7 @@ export class PastWrites {
   readonly #read = new Set<string>()
   readonly #missed = new Set<string>()
   readonly #histories = new Map<string, readonly ClaimedWrite[]>()
-  #recentPaths: readonly string[] | undefined
+  readonly #recentPaths = new Map<string, readonly string[]>()
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
@@ -98,7 +98,9 @@ export class PastWrites {
   }
 
   async recentPaths(prefix: string): Promise<readonly string[]> {
-    return (this.#recentPaths ??= await this.#ledger.recentPaths(prefix))
+    const paths = this.#recentPaths.get(prefix) ?? (await this.#ledger.recentPaths(prefix))
+    this.#recentPaths.set(prefix, paths)
+    return paths
   }
 
   /** Returns the write that gave the path this value, which may be a rollback. */

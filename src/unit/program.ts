@@ -1,5 +1,6 @@
 /** What the library, `exec` and the file agent do for a unit: they check, apply and probe. They choose no values. */
 import { CountersignError, messageOf } from '../base/errors.js'
+import type { Reads } from '../base/prefixes.js'
 import { Undeliverable } from '../formats/settings/undeliverable.js'
 import type { Apply, Fault, Health, Traits } from './decision/types.js'
 import type { Values } from './decision/values.js'
@@ -46,24 +47,30 @@ export interface Program {
 export function refusalBy(
   thrown: unknown,
   { revision }: Values,
-  prefix: string,
+  prefixes: Reads,
   why = messageOf(thrown),
 ): Fault {
   const message = `The service has refused the values of index ${revision}: ${why}`
   const details = { why, ...(thrown instanceof CountersignError && { cause: thrown.code }) }
   const error = new CountersignError('VALUES_REFUSED', message, { details })
-  return { ...blameOf(thrown, prefix), error }
+  const reads = [prefixes].flat()
+  return { ...blameOf(thrown, reads[0] ?? '/', reads), error }
 }
 
 /** Returns what a failed check blames. Without better knowledge, that is all that the program reads. */
 export function blameOf(
   thrown: unknown,
   prefix: string,
-  reads: readonly string[] = [prefix],
+  reads: readonly string[],
 ): Omit<Fault, 'error'> {
   if (thrown instanceof Undeliverable) return thrown.blame
   const { code, details } = (thrown ?? {}) as Partial<CountersignError>
   const path = details?.['path']
-  if (code === 'UNKNOWN_PATH' && typeof path === 'string') return { paths: [path, `${path}/`] }
+  if (code === 'UNKNOWN_PATH' && typeof path === 'string') {
+    // A name that the library misses may have been deleted from any of its prefixes.
+    const isName = reads[0] === prefix && path.startsWith(prefix)
+    const paths = isName ? reads.map((one) => one + path.slice(prefix.length)) : [path]
+    return { paths: paths.flatMap((one) => [one, `${one}/`]) }
+  }
   return { paths: reads, whole: prefix, isVague: true, mayLackIdentity: code === 'CANNOT_OPEN' }
 }

@@ -1,7 +1,7 @@
 /** The loop of a unit: whenever something has changed, it asks for a decision, carries that out, and stores its record. */
-import { isAtOrBelow } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import { minOf } from '../base/lists.js'
+import type { Range } from '../base/prefixes.js'
 import type { Contact } from './contact.js'
 import {
   afterApply,
@@ -16,6 +16,7 @@ import {
   withOver,
 } from './decision/record.js'
 import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
+import { isReadBy } from './decision/values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
 import { retryMs, timerMsMax } from './limits.js'
@@ -38,8 +39,7 @@ import { Retries } from './retries.js'
 import { realClock, type Clock } from './time.js'
 import { Turns, type AskNode } from './turns.js'
 
-export interface UnitOptions {
-  readonly prefix: string
+export interface UnitOptions extends Range {
   readonly record: UnitRecord
   /** Stores the record. It does not reject. */
   readonly keep: (record: UnitRecord) => Promise<void> | undefined
@@ -228,21 +228,21 @@ export class Unit {
 
   /** A program that does not run cannot reject values. It would just fail to start with them. */
   async #learnRejections(program: Program): Promise<void> {
-    const { askReplicas, prefix } = this.#options
+    const { askReplicas } = this.#options
     const { values } = this.#snapshot ?? {}
     const { running, verdict } = this.#record
     if (askReplicas === undefined || values === undefined || program.health() === 'healthy') return
     if (verdict === 'proven' && values.equals(running?.values)) return
     for (const writes of await askReplicas('rejected')) {
       const own = writes.filter(
-        ({ path, undoes }) => undoes === undefined && isAtOrBelow(path, prefix),
+        ({ path, undoes }) => undoes === undefined && isReadBy(this.#options, path),
       )
       this.#record = afterRejectionElsewhere(this.#record, own, values)
     }
   }
 
   #situation(program: Program): Situation {
-    const { prefix, askTurn, contact, ledger, mayStop = false } = this.#options
+    const { prefix, within, askTurn, contact, ledger, mayStop = false } = this.#options
     const { delayMs = 0, spreadMs = 0 } = program.delays?.() ?? {}
     const nowMs = this.#clock.now()
     this.#keep(afterTime(this.#record, nowMs))
@@ -254,6 +254,7 @@ export class Unit {
       nowMs,
       traits: {
         prefix,
+        within,
         mayStop,
         takesTurns: askTurn !== undefined,
         delayMs: this.#share * delayMs,

@@ -75,15 +75,16 @@ export function define(command: Command, open: OpenSession): void {
       const isUsual = plan.memory === `${session.resolve(file)}.memory`
       const memory =
         joined && isUsual ? await findMemoryFile(session, joined.id, plan.memory) : plan.memory
+      const placed = { ...plan, memory, scope: joined?.prefixes }
       const live = async (): Promise<void> => {
         const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
-        const opened = await withIdentity({ ...plan, memory }, joined)
+        const opened = await withIdentity(placed, joined)
         const skipsReload = !reload && planned !== undefined
         await install(session, opened, { ...options, ...unit, skipsReload }, startWithinMs)
       }
       if (plan.trial === undefined || (options.once === true && !forTrials)) return live()
       const { programOfPlan, tryAlone, tryBeside } = await import('./trials.js')
-      const tried = { ...plan, memory, service: requireJoinedForTrials(joined).id }
+      const tried = { ...placed, service: requireJoinedForTrials(joined).id }
       const program = programOfPlan(tried, plan.trial, session.environment.variables)
       const trials = { session, program, nodeFile: nodeFileOf(tried) }
       return forTrials ? tryAlone(trials, options) : tryBeside(trials, live)

@@ -1,7 +1,7 @@
 /** Asks the cluster for the scope of a service that is starting. A cluster that is down must not delay that start. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { serviceRecordOf, type Person } from '../../approval/index.js'
+import { serviceRecordOf, type Person, type Service } from '../../approval/index.js'
 import { openClient } from '../../client/client.js'
 import { Upstreams } from '../../client/follow/index.js'
 import { valueOf } from '../../client/index.js'
@@ -48,10 +48,17 @@ export async function readApprovedScope(
   const path = `/sys/people/${id}`
   const ask = async (address: string): Promise<ApprovedScope | undefined> => {
     const from = { address, signal }
-    const [claimed] = (await plain.list(path, from)).value
+    const { value: people } = await plain.list(path, from)
+    // Only a service with several prefixes has a choice among them.
+    const isSharing = scopeIn(people).prefixes.length > 1
+    const documents = isSharing ? (await plain.list(`/sys/services/${id}`, from)).value : []
     // What an earlier start has verified needs no second receipt.
-    if (claimed && known.revision > 0 && isDeepStrictEqual(scopeIn(claimed), known)) return known
-    const scope = scopeIn((await client.get(path, from)).value)
+    if (known.revision > 0 && isDeepStrictEqual(scopeIn([...people, ...documents]), known))
+      return known
+    const paths = documents.length === 0 ? [path] : [path, `/sys/services/${id}`]
+    const scope = scopeIn(
+      await Promise.all(paths.map(async (one) => (await client.get(one, from)).value)),
+    )
     return scope.revision >= known.revision ? scope : undefined
   }
   return firstAnswer(place.addresses, ask).finally(() => {
@@ -59,9 +66,14 @@ export async function readApprovedScope(
   })
 }
 
-function scopeIn({ content, modRevision }: EntryView): ApprovedScope {
-  const record = serviceRecordOf(valueOf(content) as unknown as Person)
-  return { prefixes: record?.prefixes ?? [], revision: modRevision }
+function scopeIn([person, document]: readonly EntryView[]): ApprovedScope {
+  const { prefixes = [], defaultPrefixes = [] } =
+    serviceRecordOf(
+      person && (valueOf(person.content) as unknown as Person),
+      document && (valueOf(document.content) as unknown as Service),
+    ) ?? {}
+  const revision = Math.max(person?.modRevision ?? 0, document?.modRevision ?? 0)
+  return { prefixes, defaultPrefixes, revision }
 }
 
 /** Asks each address once. The next one is asked as soon as the previous one has failed, or is slow. */

@@ -93,7 +93,8 @@ async function readService(
   const cached = await readNewestScope(session, id)
   const nodeFiles =
     nodeFile === undefined ? (await cacheFoldersOf(session, id)).map(nodeFileIn) : [nodeFile]
-  const known = { prefixes: cached.prefixes, revision: cached.revision }
+  const { prefixes, defaultPrefixes = [], revision } = cached
+  const known = { prefixes, defaultPrefixes, revision }
   const approved = await readApprovedScope(session, { id, known, nodeFiles })
   const scope = approved === undefined ? cached : withApproved(cached, approved)
   if (!isDeepStrictEqual(scope, cached)) await keepScope(session, id, scope)

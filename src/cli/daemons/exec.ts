@@ -4,7 +4,7 @@ import { Option, type Command } from 'commander'
 import { isId } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
-import { failure, usage, withAdvice } from '../../base/failures.js'
+import { usage, withAdvice } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
 import {
   checkMsMax,
@@ -16,11 +16,13 @@ import {
   type Ending,
   type RunOptions,
 } from '../../daemons/exec/index.js'
+import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
 import type { OpenSession } from '../command-module.js'
 import { identityOption, readIdentities } from '../sealing/identities.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, gather, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
+import { choosePrefixes, example } from './exec-prefixes.js'
 import { failureText } from './failure-line.js'
 import {
   actAsService,
@@ -28,7 +30,6 @@ import {
   findService,
   nodeFileIn,
   requireJoinedForTrials,
-  type JoinedService,
 } from './as-service.js'
 import { openDefaultCache } from './service-state.js'
 import { cacheFolderOf } from '../../client/joined-folder.js'
@@ -43,6 +44,7 @@ interface Options extends ReaderOptions {
   readonly ready?: string
   readonly startTimeout?: string
   readonly spread?: string
+  readonly dev?: true
   readonly once?: boolean
   readonly trial?: true
   readonly trialRequest?: readonly string[]
@@ -52,15 +54,20 @@ interface Options extends ReaderOptions {
   readonly cache?: string | undefined
 }
 
+const forServices = ['onChange', 'health', 'ready', 'spread', 'trial', 'check', 'recheck']
+
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
-    .usage('[prefix] [options] -- <program...>')
+    .usage('[prefix...] [options] -- <program...>')
     .argument(
       '[prefix]',
-      'the values that become variables (default: those of the service that joined here)',
+      'one or more, whose values become variables (default: those of the service that joined here)',
     )
     .argument('[program...]', 'the program and its arguments, after --')
-    .option('--service <name>', 'name of the service, for risk reports and as the default unit')
+    .option(
+      '--service <name>',
+      'name of the service, for risk reports, as the default unit, and for --dev',
+    )
     .option(
       '--identity <file>',
       'identity file of the service (default: $COUNTERSIGN_IDENTITY, or that of `join`)',
@@ -80,15 +87,15 @@ export function define(command: Command, open: OpenSession): void {
     .option('--ready <host:port>', 'answer readiness probes here, and fail them before a restart')
     .option('--spread <time>', 'delay each restart at random by up to this time; 0 for at once')
     .addOption(
-      new Option('--once', 'run a job: take no changes, and send no reports').conflicts([
-        'onChange',
-        'health',
-        'ready',
-        'spread',
-        'trial',
-        'check',
-        'recheck',
-      ]),
+      new Option('--once', 'run a job: take no changes, and send no reports').conflicts(
+        forServices,
+      ),
+    )
+    .addOption(
+      new Option(
+        '--dev',
+        'run on your own machine, as no unit, with secrets from your environment',
+      ).conflicts([...forServices, 'unit', 'label', 'cache']),
     )
     .option(
       '--cache <dir>',
@@ -113,28 +120,35 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, environment } = session
       const program = session.afterDashes
-      if (program.length === 0 || rest.length > program.length) {
+      const given = [first ?? '', ...rest].slice(0, -program.length)
+      if (program.length === 0 || given.slice(1).some((word) => !word.startsWith('/'))) {
         throw usage('The program must come after --.', `Write it like this: ${example}`)
       }
       if (output.json) throw usage('exec has no --json, because stdout belongs to the program.')
-      const given = rest.length === program.length ? first : undefined
       const onlyTries = options.check === true || options.recheck !== undefined
       const tries = onlyTries || options.trial === true
       if (!tries && options.trialRequest !== undefined)
         throw usage('--trial-request needs --trial.', 'Add --trial.')
       if (!tries && options.trialCopy !== undefined)
         throw usage('--trial-copy needs --trial.', 'Add --trial.')
-      const { joined, startWithinMs } = await (onlyTries ? findService : actAsService)(session, {
-        reads: given === undefined ? [] : [given],
-        name: options.service,
-        nodeFile:
-          options.cache === undefined ? undefined : nodeFileIn(session.resolve(options.cache)),
-      })
-      const prefix = given ?? joined?.prefix ?? (await refuseWithoutPrefix(session, joined))
+      const dev =
+        options.dev && (await (await import('./dev-run.js')).planDevRun(session, given, options))
+      const { joined, startWithinMs } = dev
+        ? { joined: undefined, startWithinMs: session.timeoutMs() }
+        : await (onlyTries ? findService : actAsService)(session, {
+            reads: given,
+            name: options.service,
+            nodeFile:
+              options.cache === undefined ? undefined : nodeFileIn(session.resolve(options.cache)),
+          })
+      const [prefix = '/', ...shared] =
+        dev?.prefixes ?? (await choosePrefixes(session, given, joined))
+      checkPrefixes([prefix, ...shared])
       const { COUNTERSIGN_IDENTITY: named = '' } = environment.variables
       const file = options.identity ?? (named === '' ? (joined?.identityFile ?? '') : named)
       const described = {
         prefix,
+        shared,
         command: program,
         allowed: options.allow ?? [],
         startMs: parseTimer(options.startTimeout),
@@ -161,7 +175,10 @@ export function define(command: Command, open: OpenSession): void {
           stopMs: parseTime(options.stopTimeout),
           spreadMs: parseTimer(options.spread),
           readyAt: options.ready === undefined ? undefined : splitAddress(options.ready),
-          isJob: options.once === true,
+          isJob: options.once === true || dev !== undefined,
+          leftOut: dev?.leftOut,
+          follows: given.length === 0 ? joined?.id : undefined,
+          isUnconfirmed: joined?.isConfirmed === false,
           identity: file === '' ? undefined : await readIdentities(session, file),
           identityOption: identityOption(session),
           reading: {
@@ -197,44 +214,12 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-const example = 'countersign exec /prod/payments/ -- node server.js'
-
 const remarks = `
 The program gets only verified values: db/host becomes db_host. Signals and the
 exit status are passed on. A change that cannot become an environment is refused,
 and the program keeps running. After \`invite NAME --reads PREFIX\` and \`join\`, it
 needs no options to open secrets and to report what it has applied or refused.
 See docs/exec.md and docs/trials.md`
-
-async function refuseWithoutPrefix(
-  session: Session,
-  joined: JoinedService | undefined,
-): Promise<never> {
-  if (joined !== undefined) throw whyNoPrefix(joined)
-  const { directory } = await session.cluster()
-  const person = session.person()
-  throw usage(
-    `No prefix is given, and no service ${person === undefined ? '' : `${person} `}has joined in ${directory}.`,
-    `Ask a member for the line of \`countersign invite NAME --reads PREFIX\`, and run it here. Or write: ${example}`,
-  )
-}
-
-function whyNoPrefix({ id, prefixes, isConfirmed }: JoinedService): CountersignError {
-  const [first] = prefixes
-  if (first !== undefined) {
-    return usage(
-      `${id} may read ${prefixes.join(' and ')}, and a program gets the values of one prefix.`,
-      `Name it, as in: countersign exec ${first} -- PROGRAM`,
-    )
-  }
-  if (isConfirmed)
-    return usage(`${id} has no approved scope.`, `Name the prefix, as in: ${example}`)
-  return failure(
-    'UNREACHABLE',
-    `No node has confirmed the scope of ${id}, and services/${id}.json names none.`,
-    `Start it when the cluster answers, or write that file like {"prefix": "/prod/${id}/"}.`,
-  )
-}
 
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
 function throwWithNextStep(thrown: unknown): never {
@@ -298,20 +283,20 @@ async function readingOf(
   options: Options,
   cache: string | undefined,
 ): Promise<RunOptions['reading']> {
-  const { service } = options
+  const service = options.dev ? undefined : options.service
   if (service !== undefined && !isId(service)) {
     throw usage(`"${service}" is not the name of a service.`, 'Use a to z, 0 to 9 and "-".')
   }
   const cacheDir = cache === undefined ? undefined : session.resolve(cache)
   const cluster = await session.upstreams(cacheDir && nodeFileIn(cacheDir))
   const { readAs } = await session.readAs()
-  if (readAs?.signer.mayAskOwner === true) {
+  if (readAs?.signer.mayAskOwner === true && !options.dev) {
     throw usage(
       'exec signs a report every few seconds, and this key may ask its owner each time.',
       'Give the key file of a service with --key, or leave out --as.',
     )
   }
-  const unit = options.unit ?? service ?? readAs?.person
+  const unit = options.dev ? undefined : (options.unit ?? service ?? readAs?.person)
   const { audience } = session.options
   // A service soon corrects old values. A job, such as a migration, would do its whole work with them.
   const mayBeStale = options.once !== true || options.cache !== undefined

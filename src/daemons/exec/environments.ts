@@ -4,12 +4,15 @@ import { SecretOpener } from '../../client/secret-opener.js'
 import { isUnset } from '../../unit/index.js'
 import { deliver, type Environment } from '../../formats/settings/deliver.js'
 import type { Json } from '../../signing/index.js'
+import { withoutClosedSecrets, type ClosedSecret } from './closed-secrets.js'
 
 export type { Environment }
 type Values = readonly (readonly [path: string, value: Json])[]
 
 export interface EnvironmentOptions {
   readonly prefix: string
+  /** Further prefixes, whose values join those of `prefix`. */
+  readonly shared?: readonly string[]
   readonly command: readonly string[]
   readonly inherited: Readonly<Record<string, string | undefined>>
   readonly systemBytesMax?: number | undefined
@@ -21,6 +24,8 @@ export interface EnvironmentOptions {
   readonly service?: string | undefined
   /** What an error suggests if there is no identity. */
   readonly identityOption?: string
+  /** If set, a secret that does not open is left to the inherited environment, and named here. */
+  readonly leftOut?: ((secret: ClosedSecret) => void) | undefined
 }
 
 export class Environments {
@@ -49,9 +54,10 @@ export class Environments {
   }
 
   async #make(values: Values): Promise<Environment> {
-    const { prefix, allowed, command, systemBytesMax } = this.#options
+    const { prefix, shared = [], allowed, command, systemBytesMax, leftOut } = this.#options
+    const prefixes = [prefix, ...shared]
     if (isUnset(values)) {
-      throw badInput(`Nothing that this reader may read is set under ${prefix}.`)
+      throw badInput(`Nothing that this reader may read is set under ${prefixes.join(' or ')}.`)
     }
     const inherited = new Map<string, string>()
     for (const [name, text] of Object.entries(this.#options.inherited)) {
@@ -61,13 +67,15 @@ export class Environments {
     const opened = await this.#opener.open(values)
     const reading = {
       from: prefix,
+      shared,
       as: 'environment',
       allowed,
       inherited,
       command,
       systemBytesMax,
     } as const
-    return deliver(reading, opened.values, opened.secrets)
+    const given = leftOut ? withoutClosedSecrets(prefixes, opened, leftOut) : opened.values
+    return deliver(reading, given, opened.secrets)
   }
 }
 

@@ -9,6 +9,7 @@ import { ProcessTree } from './process-tree.js'
 import { findStartBytesMax, type Ending } from './program.js'
 import { asksToEnd, findIgnoredSignals } from './signals.js'
 import { Supervisor, type SupervisorOptions } from './supervisor.js'
+import { refuseOutdatedPrefixes } from './moved-values.js'
 
 /** Default time for a program and its children to end. Exceeded: they are killed. See docs/limits.md#exec. */
 export const usualStopMs = 10_000
@@ -16,13 +17,16 @@ export const usualStopMs = 10_000
 export interface RunOptions
   extends
     EnvironmentOptions,
-    Omit<SupervisorOptions, 'tree' | 'bystanders' | 'ignored' | 'reportsAs'> {
+    Omit<SupervisorOptions, 'prefixes' | 'tree' | 'bystanders' | 'ignored' | 'reportsAs'> {
   readonly reading: Omit<UnitOptions, 'prefix' | 'identity'>
+  /** True if the prefixes that it follows are only the last known ones. */
+  readonly isUnconfirmed?: boolean
 }
 
 /** Resolves when the program has ended and the cluster has been told. */
 export async function runProgram(options: RunOptions): Promise<Ending> {
-  const { reading, prefix, onChange, isJob, note } = options
+  const { reading, prefix, shared = [], follows, onChange, isJob, note } = options
+  const prefixes = [prefix, ...shared]
   if (process.pid === 1) {
     note(
       'As process 1, exec cannot collect orphans, so they stay as zombies. Use `docker run --init`, or put `tini --` before it.',
@@ -39,7 +43,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')
   const source = await openUnit(
-    { ...reading, prefix },
+    { ...reading, prefix: prefixes },
     {
       listener: {
         stale: ({ code, message }) => note(`${message} (${code})`),
@@ -50,6 +54,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
       },
       supervised: {
         isJob,
+        isUnnamed: options.leftOut !== undefined,
         takesTurns: options.spreadMs !== 0,
         labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
         readMode: {
@@ -60,12 +65,24 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
       },
     },
   ).finally(restoreV8Settings)
+  if (follows !== undefined && options.isUnconfirmed === true && source.freshness.isFresh) {
+    await refuseOutdatedPrefixes({ client: source.client, service: follows, prefixes }).catch(
+      async (thrown: unknown) => {
+        await source.close()
+        throw thrown
+      },
+    )
+  }
   const reportsAs = reading.report === undefined ? undefined : reading.reader?.unit
   // They start before the tree sets its mark, so that they do not end with a program.
   const bystanders = new Bystanders()
   const tree = new ProcessTree()
   await bystanders.catchUp()
-  return new Supervisor({ ...options, tree, bystanders, ignored, reportsAs }, source, environments)
+  return new Supervisor(
+    { ...options, prefixes, tree, bystanders, ignored, reportsAs },
+    source,
+    environments,
+  )
     .run()
     .finally(() => bystanders.close())
     .finally(applyV8Settings('reader'))

@@ -22,6 +22,7 @@ import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
 import { drainMs, serveReadiness } from './readiness.js'
 import { asksToEnd } from './signals.js'
+import { refuseMovedValues } from './moved-values.js'
 
 // A signal to a whole group may end the program before we hear it.
 const lingerMs = 100
@@ -30,7 +31,9 @@ const askAgainMs = 500
 const startsSpread = 8
 
 export interface SupervisorOptions extends Launch {
-  readonly prefix: string
+  readonly prefixes: readonly string[]
+  /** The service, if the prefixes are those of its record and not of the command line. */
+  readonly follows?: string | undefined
   readonly onChange: 'restart' | NodeJS.Signals
   readonly health: HealthCheck | undefined
   /** Where readiness probes are answered. */
@@ -136,11 +139,18 @@ export class Supervisor implements UnitProgram {
     }
   }
 
-  check(values: Values): Promise<Fault | null> {
-    return this.#environments.of(values.plain()).then(
-      () => null,
-      (thrown: unknown) => refusalBy(thrown, values, this.#options.prefix),
-    )
+  async check(values: Values): Promise<Fault | null> {
+    const { prefixes, follows: service } = this.#options
+    const { client, unit } = this.#source
+    const { running } = unit.record
+    try {
+      if (service !== undefined && running !== undefined && this.#early === undefined)
+        await refuseMovedValues({ client, service, prefixes }, running.values, values)
+      await this.#environments.of(values.plain())
+      return null
+    } catch (thrown) {
+      return refusalBy(thrown, values, prefixes)
+    }
   }
 
   async interrupts(values: Values): Promise<boolean> {
@@ -205,7 +215,7 @@ export class Supervisor implements UnitProgram {
 
   waiting(): void {
     this.warn(
-      `Waiting for the first values under ${this.#options.prefix}. None is set, no stage has reached this unit, or it may not read them.`,
+      `Waiting for the first values under ${this.#options.prefixes.join(' or ')}. None is set, no stage has reached this unit, or it may not read them.`,
     )
   }
 

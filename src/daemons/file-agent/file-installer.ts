@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { prefixesIn, type Range } from '../../base/prefixes.js'
 import type { CountersignClient } from '../../client/index.js'
 import { textsIn } from '../../formats/settings/deliver.js'
 import {
@@ -33,15 +34,15 @@ import { putInPlace, recover, Rejected, restoreMissing, type Unloaded } from './
 import { readModeOf, type Plan, type Reload } from './read-plan.js'
 import { contentOf, openValues, renderFiles, type OpenedValues } from './render-files.js'
 import { ServiceWatch } from './service-watch.js'
+import { readingOf } from './layouts-above.js'
 
 /** A service that is down loses nothing by a reload, and its report should soon say that it is up again. */
 const reloadAgainMs = 5_000
 /** A reload may fail once because the one before it has not finished. */
 const secondReloadMs = 1_000
 
-interface Cluster {
-  /** The prefix that the agent follows. */
-  readonly prefix: string
+/** The range is what the agent follows. */
+interface Cluster extends Range {
   readonly client: Pick<CountersignClient, 'turn'>
   readonly ledger: Ledger | undefined
 }
@@ -66,7 +67,7 @@ export class FileInstaller implements Installer, Program {
   #retry = new AbortController()
   #retried: Promise<void> = Promise.resolve()
 
-  constructor(options: InstallerOptions, { prefix, client, ledger }: Cluster) {
+  constructor(options: InstallerOptions, { client, ledger, ...range }: Cluster) {
     const { plan, memory, aside, isOnce, variables, wallMs, warn } = options
     this.#options = options
     const reporter = (this.#reporter = createReporter(options, {
@@ -86,7 +87,7 @@ export class FileInstaller implements Installer, Program {
     const record = memory.record(wallMs())
     const askReplicas = replicasOf(reporter, client, ledger)
     const unit = (this.#unit = new Unit({
-      prefix,
+      ...range,
       record: plan.revertAfterMs === undefined ? withoutCutOffs(record) : record,
       keep: (changed) => {
         memory.learnRecord(changed)
@@ -364,11 +365,12 @@ function secretsIn({ values, secrets }: OpenedValues): readonly string[] {
   )
 }
 
-/** Returns what the templates read, or their common prefix if a report cannot hold that. */
-function readsOf({ files, prefix }: Plan): readonly string[] {
-  const reads = [...new Set(files.flatMap(({ template }) => template.reads))]
+/** Returns what the templates read, or their prefixes if a report cannot hold that. */
+function readsOf(plan: Plan): readonly string[] {
+  const reading = readingOf(plan)
+  const reads = [...new Set(reading.reads)]
   const fits =
     reads.length <= limits.reportReadsMax &&
     reads.join('').length <= limits.reportedUnitBytesMax / 2
-  return fits && reads.length > 0 ? reads : [prefix]
+  return fits && reads.length > 0 ? reads : prefixesIn(reading)
 }

@@ -2,12 +2,13 @@
 import { writeReadMode } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import type { Range } from '../../base/prefixes.js'
 import { staleError, type Upstreams } from '../../client/follow/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { Feed, ledgerOf, Values, type Listing, type Selection } from '../../unit/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
-import { prefixWithLayout, readingOf, rememberedPrefix } from './layouts-above.js'
+import { rangeWithLayouts, readingOf, rememberedRange } from './layouts-above.js'
 import { markPlan } from './mark-plan.js'
 import { Memory } from './memory.js'
 import { recover } from './put-in-place.js'
@@ -39,7 +40,7 @@ export async function openMemory(
 /** Resolves after one update with `isOnce`, and otherwise after an interrupt. */
 export async function runAgent(options: AgentOptions): Promise<void> {
   const { plan, memory, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
-  const { prefix, listing, outage } = await readFirst(options)
+  const { range, listing, outage } = await readFirst(options)
   const stop = new AbortController()
   const { signal } = stop
   const end = (): void => {
@@ -49,21 +50,21 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   const ledger = trust && ledgerOf({ client, trust, reader, signal })
   const installer =
     options.createInstaller?.(options, end) ??
-    new FileInstaller(options, { prefix, client, ledger })
+    new FileInstaller(options, { ...range, client, ledger })
   const feed: Feed = new Feed({
     client,
     upstreams,
     signal,
     watch: {
-      prefix,
+      ...range,
       consumer: plan.service,
       reader,
       ...(options.key === undefined && { readMode: writeReadMode(readModeOf(plan)) }),
     },
-    stored: outage && storedValues(options),
+    stored: outage && storedValues(options, range),
     seen: outage && memory.configuration?.revision,
     skipped: memory.skipped,
-    list: async () => listing ?? (await list({ ...options, signal }, prefix)).listing,
+    list: async () => listing ?? (await list({ ...options, signal }, range)).listing,
     take(snapshot) {
       memory.learnSkipped(feed.follower.skipped)
       return installer.use(snapshot)
@@ -101,7 +102,7 @@ export async function runAgent(options: AgentOptions): Promise<void> {
 }
 
 interface Start {
-  readonly prefix: string
+  readonly range: Range
   readonly listing?: Listing
   /** Why the agent starts from its memory. */
   readonly outage?: CountersignError
@@ -124,13 +125,13 @@ async function readFirst(options: AgentOptions): Promise<Start> {
       throw thrown
     }
     await memory.checkWritable()
-    return { prefix: rememberedPrefix(readingOf(plan), configuration.values), outage }
+    return { range: rememberedRange(readingOf(plan), configuration.values), outage }
   }
 }
 
 async function list(
   options: AgentOptions & { readonly signal?: AbortSignal },
-  known?: string,
+  known?: Range,
   local = false,
 ): Promise<Required<Omit<Start, 'outage'>>> {
   const { plan, memory, client, reader, startWithinMs, signal } = options
@@ -141,16 +142,19 @@ async function list(
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }
   try {
-    const prefix =
-      known ?? (await prefixWithLayout(readingOf(plan), (path) => client.get(path, how)))
-    const { value: entries, revision } = await client.list(prefix, how)
+    const range =
+      known ?? (await rangeWithLayouts(readingOf(plan), (path) => client.get(path, how)))
+    const { value: entries, revision } = await client.list(range.prefix, {
+      ...how,
+      within: range.within,
+    })
     if (local && known === undefined && revision < (memory.configuration?.revision ?? 0))
       throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
     if (local && options.isOnce)
       options.warn(
         `An edge has answered, so the values of index ${revision} may not be the latest.`,
       )
-    return { prefix, listing: { revision, entries } }
+    return { range, listing: { revision, entries } }
   } catch (thrown) {
     // An edge serves only local reads. They will do for files, if a watch follows or no service is reloaded.
     const mayLag = plan.release === undefined && (!options.isOnce || plan.reload === undefined)
@@ -159,8 +163,13 @@ async function list(
   }
 }
 
-function storedValues({ plan, memory, wallMs }: AgentOptions): Selection | undefined {
+function storedValues(
+  { plan, memory, wallMs }: AgentOptions,
+  { within }: Range,
+): Selection | undefined {
   const { running } = memory.record(wallMs())
+  // The plan may have gained a prefix since, whose older values no watch would bring.
+  if (running !== undefined && within !== undefined) return { ...running, isWhole: false }
   if (running === undefined || plan.release === undefined) return running
   // A release is never held back. Its memory does not say which revision wrote it, so any write replaces it.
   const undated = running.values

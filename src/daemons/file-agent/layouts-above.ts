@@ -1,33 +1,50 @@
 /** A layout lies at the prefix of the imported file, which may be above everything that the plan reads. */
-import { isAtOrBelow } from '../../approval/index.js'
+import { isAtOrBelow, limits, placesOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { prefixesIn, rangeOf, withoutCovered, type Range } from '../../base/prefixes.js'
 import type { CountersignClient } from '../../client/index.js'
 import { layoutPathsOver } from '../../formats/index.js'
 import type { Plan } from './read-plan.js'
 
-/** What a program reads. */
-export interface Reading {
-  /** A prefix that covers all of `reads`. */
-  readonly prefix: string
+/** What a program reads. The range covers all of `reads`. */
+export interface Reading extends Range {
   /** Paths, and prefixes that end with a slash. */
   readonly reads: readonly string[]
   readonly usesLayouts?: boolean
 }
 
-export function readingOf({ files, prefix }: Pick<Plan, 'files' | 'prefix'>): Reading {
-  return {
-    prefix,
-    reads: files.flatMap(({ template }) => template.reads),
-    usesLayouts: files.some(({ template }) => template.laidOut.length > 0),
-  }
+type Planned = Pick<Plan, 'files' | 'prefix' | 'scope'>
+type Get = (path: string) => ReturnType<CountersignClient['get']>
+
+export function readingOf(plan: Planned): Reading {
+  const { files, prefix } = plan
+  const reads = files.flatMap(({ template }) => template.reads)
+  const usesLayouts = files.some(({ template }) => template.laidOut.length > 0)
+  return { prefix, within: separatePrefixesOf(plan, reads), reads, usesLayouts }
 }
 
-/** Returns the prefix, widened so that one list and one watch also deliver the layout that applies. */
-export async function prefixWithLayout(
-  reading: Reading,
-  get: (path: string) => ReturnType<CountersignClient['get']>,
-): Promise<string> {
-  for (const path of layoutsAbove(reading)) {
+/** The folder above a service's own and shared prefixes has the values of other services, which it may not even read. */
+function separatePrefixesOf(
+  { files, scope = [] }: Planned,
+  reads: readonly string[],
+): Range['within'] {
+  const joined = files.flatMap(({ template }) => template.inputs).filter(({ shared }) => shared)
+  const known = [...scope, ...joined.flatMap(placesOf)]
+  if (known.length < 2) return undefined
+  const prefixes = withoutCovered(
+    reads.map((read) => known.find((one) => read.startsWith(one)) ?? folderOf(read)),
+  )
+  return prefixes.length > 1 && prefixes.length <= limits.reportReadsMax ? prefixes : undefined
+}
+
+/** Returns the range, widened so that one list and one watch also deliver the layouts that apply. */
+export async function rangeWithLayouts(reading: Reading, get: Get): Promise<Range> {
+  const widened = prefixesIn(reading).map((prefix) => prefixWithLayout(reading, prefix, get))
+  return rangeOf(withoutCovered(await Promise.all(widened)))
+}
+
+async function prefixWithLayout(reading: Reading, prefix: string, get: Get): Promise<string> {
+  for (const path of layoutsAbove(reading, prefix)) {
     try {
       await get(path)
       return folderOf(path)
@@ -36,17 +53,20 @@ export async function prefixWithLayout(
       if (code !== 'UNKNOWN_PATH' && code !== 'NOT_A_READER') throw thrown
     }
   }
-  return reading.prefix
+  return prefix
 }
 
 /** The same for a start without the cluster, from the remembered values. */
-export function rememberedPrefix(reading: Reading, values: ReadonlyMap<string, unknown>): string {
-  const path = layoutsAbove(reading).find((each) => values.has(each))
-  return path === undefined ? reading.prefix : folderOf(path)
+export function rememberedRange(reading: Reading, values: ReadonlyMap<string, unknown>): Range {
+  const widened = prefixesIn(reading).map((prefix) => {
+    const path = layoutsAbove(reading, prefix).find((each) => values.has(each))
+    return path === undefined ? prefix : folderOf(path)
+  })
+  return rangeOf(withoutCovered(widened))
 }
 
 /** The nearest comes first, because it decides. */
-function layoutsAbove({ usesLayouts, prefix }: Reading): readonly string[] {
+function layoutsAbove({ usesLayouts }: Reading, prefix: string): readonly string[] {
   if (usesLayouts !== true) return []
   const over = layoutPathsOver(prefix)
   // The layout of a prefix is under it, but still hides those above.

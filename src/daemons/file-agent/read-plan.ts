@@ -6,6 +6,7 @@ import { releasePath } from '../../kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
+import { commonFolderOf } from '../../base/prefixes.js'
 import { isTarget } from '../../client/deployments/index.js'
 import { revertAfterMsMin, timerMsMax } from '../../unit/index.js'
 import {
@@ -19,6 +20,7 @@ import {
 import { parseTime } from '../../base/time-text.js'
 import { parseHealthUrl, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
+import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
 import { escapeNames } from './escape-names.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
@@ -52,6 +54,8 @@ export interface Plan {
   readonly memory: string
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
+  /** The scope of the service, if it has joined. */
+  readonly scope?: readonly string[] | undefined
 }
 
 /** How to ask the service which files it has loaded. */
@@ -201,7 +205,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
 
 interface FileEntry {
   readonly source:
-    { readonly file: string; readonly name: string } | Pick<WholeFile, 'from' | 'format'>
+    { readonly file: string; readonly name: string } | Pick<WholeFile, 'from' | 'shared' | 'format'>
   readonly to: string
   readonly mode: number | undefined
   readonly allowEmpty: boolean
@@ -233,11 +237,14 @@ function templateOf(fields: Fields, folder: string): FileEntry['source'] {
 }
 
 function fromOf(fields: Fields, to: string): FileEntry['source'] {
-  const from = escapeNames(fields.text('from'))
+  const isList = Array.isArray(fields.any('from'))
+  const places = (isList ? fields.texts('from') : [fields.text('from')]).map(escapeNames)
+  const [from = '', ...shared] = places
+  if (isList) checkPrefixes(places)
   if (fields.has('template')) {
     throw badInput(`${fields.place('from')} cannot go with a template.`, 'Leave one of them out.')
   }
-  if (!isPath(from.replace(/(.)\/$/, '$1'))) {
+  if (!places.every((place) => isPath(place.replace(/(.)\/$/, '$1')))) {
     throw badInput(
       `${fields.place('from')} is not a path.`,
       'Write a prefix such as /prod/shop/, or the path of one value. Put a name with spaces or signs in quotes: /prod/shop/"my name".',
@@ -251,7 +258,7 @@ function fromOf(fields: Fields, to: string): FileEntry['source'] {
   if (isNeeded && !known.some((each) => each === format)) {
     throw badInput(`${fields.place('format')} must be one of ${known.join(', ')}.`)
   }
-  return { from, format }
+  return { from, ...(shared.length > 0 && { shared }), format }
 }
 
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */
@@ -471,10 +478,5 @@ function modeOf(fields: Fields): number | undefined {
 /** Returns the narrowest prefix of the paths. A single path is returned as it is, and no path gives `/`. */
 export function commonPrefix(reads: readonly string[]): string {
   const [first = '/', ...others] = reads
-  if (others.every((each) => each === first)) return first
-  let prefix = first.slice(0, first.lastIndexOf('/') + 1)
-  while (!reads.every((each) => each.startsWith(prefix))) {
-    prefix = prefix.slice(0, prefix.lastIndexOf('/', prefix.length - 2) + 1)
-  }
-  return prefix
+  return others.every((each) => each === first) ? first : commonFolderOf(reads)
 }

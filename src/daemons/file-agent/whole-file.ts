@@ -1,6 +1,7 @@
 /** A file without a template: the values under a prefix, or one value, in a format. */
-import { isLayoutPath, listOfPart, pathOfName } from '../../approval/index.js'
+import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
+import { covers } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
 import {
@@ -8,17 +9,19 @@ import {
   isEmptyMapping,
   lineWriters,
   treeAt,
-  treeOf,
   writeSettings,
   type SettingsFormat,
 } from '../../formats/index.js'
 import { deliver, Undeliverable } from '../../formats/settings/deliver.js'
+import { joinedTreeOf } from '../../formats/settings/several-prefixes.js'
 import type { Values } from './template-scope.js'
 import type { Template } from './template.js'
 
 export interface WholeFile {
   /** A path, or a prefix that ends in "/". */
   readonly from: string
+  /** Further prefixes, whose values join those of `from`. */
+  readonly shared?: readonly string[]
   readonly to: string
   /** If undefined, a string is written as it is, and anything else in the format of the extension of `to`. */
   readonly format: SettingsFormat | undefined
@@ -26,25 +29,26 @@ export interface WholeFile {
 }
 
 export function wholeFile(file: WholeFile): Template {
-  const { from } = file
+  const { from, shared } = file
   const mayMean = from.endsWith('/') ? [] : [`${from}/`]
   const render: Template['render'] = (values, _warn, secrets) => {
     refuseUnset(file, values)
     const isBinary = secrets?.get(from)?.kind === 'binary'
     const as = isBinary ? (file.format ?? 'text') : formatFor(file, values)
-    return deliver({ from, as, file: file.to }, values, secrets)
+    return deliver({ from, shared, as, file: file.to }, values, secrets)
   }
   return {
-    reads: [from],
+    reads: placesOf(file),
     inputs: [
       {
         from,
+        ...(shared && { shared }),
         as: file.format ?? `text-or-${formatOf(file.to) ?? 'text'}`,
         isOptional: file.allowEmpty,
       },
     ],
     mayMean,
-    laidOut: [from],
+    laidOut: placesOf(file),
     render,
     locateLines: (values) => locateLines(file, values),
   }
@@ -52,7 +56,9 @@ export function wholeFile(file: WholeFile): Template {
 
 function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
   const format = formatFor(file, values)
-  const tree = file.from.endsWith('/') ? treeOf(file.from, values) : treeAt(file.from, values)
+  const tree = file.from.endsWith('/')
+    ? joinedTreeOf(placesOf(file), values)
+    : treeAt(file.from, values)
   // The lines of a secret are not known here, so no line after it can be placed.
   const hasSecret = [...values].some(
     ([path, value]) => isRead(file, listOfPart(path) ?? path) && sealedIn(value) !== null,
@@ -66,9 +72,8 @@ function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
   }
   let line = 0
   return lineWriters[format](tree).flatMap(({ text, place, isVerbatim }) => {
-    let [path, depth] = [file.from.replace(/\/$/, ''), 0]
-    while ((!values.has(path) || isEmptyMapping(values.get(path))) && depth < place.length)
-      path = pathOfName(path, String(place[depth++]))
+    const from = file.shared?.find((one) => values.has(descend(one, place, values).path))
+    const { path, depth } = descend(from ?? file.from, place, values)
     line = isVerbatim === true ? line + 1 : 0
     const found = {
       path: path || '/',
@@ -79,8 +84,20 @@ function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
   })
 }
 
-const isRead = ({ from }: WholeFile, path: string): boolean =>
-  from.endsWith('/') ? path.startsWith(from) && !isLayoutPath(path) : path === from
+/** Returns the path of the value that holds a place of the tree, and how many steps lead to it. */
+function descend(
+  from: string,
+  place: readonly (string | number)[],
+  values: Values,
+): { readonly path: string; readonly depth: number } {
+  let [path, depth] = [from.replace(/\/$/, ''), 0]
+  while ((!values.has(path) || isEmptyMapping(values.get(path))) && depth < place.length)
+    path = pathOfName(path, String(place[depth++]))
+  return { path, depth }
+}
+
+const isRead = (file: WholeFile, path: string): boolean =>
+  path === file.from || (covers(placesOf(file), path) && !isLayoutPath(path))
 
 function formatFor({ from, to, format }: WholeFile, values: Values): SettingsFormat {
   const isText = typeof values.get(from) === 'string'
@@ -88,14 +105,14 @@ function formatFor({ from, to, format }: WholeFile, values: Values): SettingsFor
 }
 
 function refuseUnset(file: WholeFile, values: Values): void {
-  const { from, allowEmpty } = file
-  if (allowEmpty || [...values.keys()].some((path) => isRead(file, path))) return
+  const paths = placesOf(file)
+  if (file.allowEmpty || [...values.keys()].some((path) => isRead(file, path))) return
   const next =
     'Check the path: a prefix ends in /, and a value does not. For an empty file, add allowEmpty: true to its entry in the plan.'
   const why = failure(
     'UNKNOWN_PATH',
-    `Nothing is set at ${from}, so the file would be empty.`,
+    `Nothing is set at ${paths.join(' or ')}, so the file would be empty.`,
     next,
   )
-  throw new Undeliverable(why, { paths: [from] })
+  throw new Undeliverable(why, { paths })
 }

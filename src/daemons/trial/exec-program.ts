@@ -1,5 +1,6 @@
 /** The trial of a program under `exec`. */
 import { badInput } from '../../base/failures.js'
+import { rangeOf } from '../../base/prefixes.js'
 import { isUnset } from '../../unit/index.js'
 import { deliver } from '../../formats/settings/deliver.js'
 import { programIdOf, trialMemoryBytes, trialStartMs, type TriedProgram } from './program.js'
@@ -7,6 +8,7 @@ import { inheritedStandIns } from './stand-ins/index.js'
 
 interface ExecTrial extends Pick<TriedProgram, 'service' | 'health' | 'requests'> {
   readonly prefix: string
+  readonly shared?: readonly string[]
   readonly command: readonly string[]
   readonly allowed: readonly string[]
   readonly inherited: Readonly<NodeJS.ProcessEnv>
@@ -18,17 +20,25 @@ interface ExecTrial extends Pick<TriedProgram, 'service' | 'health' | 'requests'
 }
 
 export function programOfExec(exec: ExecTrial): TriedProgram {
-  const { service, health, requests, prefix, command, allowed, hidden } = exec
+  const { service, health, requests, prefix, shared = [], command, allowed, hidden } = exec
   const { workingDirectory: folder, startMs: timeoutMs = trialStartMs } = exec
   const [program = '', ...parameters] = command
+  const reads = [prefix, ...shared]
   return {
     service,
-    id: programIdOf('exec', prefix, command),
-    reading: { prefix, reads: [prefix] },
+    id: programIdOf('exec', reads.join(' '), command),
+    reading: { ...rangeOf(reads), reads },
     render: ({ values, secrets }) => {
-      if (isUnset([...values])) throw badInput(`Nothing is set under ${prefix}.`)
+      if (isUnset([...values])) throw badInput(`Nothing is set under ${reads.join(' or ')}.`)
       const inherited = new Map(Object.entries(inheritedStandIns(exec.inherited)))
-      const reading = { from: prefix, as: 'environment', allowed, inherited, command } as const
+      const reading = {
+        from: prefix,
+        shared,
+        as: 'environment',
+        allowed,
+        inherited,
+        command,
+      } as const
       return { files: [], variables: Object.fromEntries(deliver(reading, values, secrets)) }
     },
     validator: undefined,

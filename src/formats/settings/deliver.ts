@@ -26,6 +26,7 @@ export {
   type Secret,
   type Secrets,
 } from './secret-guards.js'
+export { variablesOf } from './write/write-env.js'
 export { Undeliverable }
 
 /** One variable, with its name. Linux takes no more. Exceeded: the change is held back. See docs/limits.md#exec. */
@@ -104,7 +105,7 @@ function attempt(
   if (whole?.kind === 'binary' && reading.as === 'text') return whole.bytes
   const reads = placesOf(reading)
   const isRead = (path: string): boolean =>
-    reads.some((read) => covers(read, path)) && listOfPart(path) === listOfPart(from)
+    covers(reads, path) && listOfPart(path) === listOfPart(from)
   try {
     const parts = new Set(
       [...values].flatMap(([path, value]) =>

@@ -2,7 +2,7 @@
  * Joins the values of several prefixes into one set of names (docs/shared-values.md). No prefix takes precedence, because
  * the one that did could be the one with the laxer rules. The library imports this file, so it must not import a parser.
  */
-import { flattenPath, isLayoutPath, pathOfName } from '../../approval/index.js'
+import { flattenPath, isLayoutPath, limits, pathOfName } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { isObject } from '../../base/unknown-json.js'
@@ -27,6 +27,22 @@ interface Setting {
   /** The rest of the path, with a slash in front. */
   readonly name: string
   readonly value: Json
+}
+
+/** Throws INPUT_INVALID unless a unit can read these prefixes together. */
+export function checkPrefixes(prefixes: readonly string[]): void {
+  if (prefixes.length === 0 || prefixes.length > limits.reportReadsMax)
+    throw badInput(`Name 1 to ${limits.reportReadsMax} prefixes.`)
+  for (const [at, prefix] of prefixes.entries()) {
+    if (!prefix.startsWith('/') || !prefix.endsWith('/'))
+      throw badInput(`The prefix "${prefix}" must begin and end with "/".`)
+    const inner = prefixes.find((other, its) => its !== at && other.startsWith(prefix))
+    if (inner !== undefined)
+      throw badInput(
+        `The prefix ${prefix} already has the values of ${inner}.`,
+        'Leave one of them out.',
+      )
+  }
 }
 
 /** Names are compared as policies compare them, because many programs take `db/host` and `DB_HOST` for one setting. */

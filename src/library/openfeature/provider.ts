@@ -9,7 +9,7 @@ import {
   type ResolutionDetails,
 } from '@openfeature/server-sdk'
 import { nameOfSegment, segmentsOfName } from '../../approval/index.js'
-import type { Config } from '../index.js'
+import type { Config, HeldConfig } from '../config.js'
 import { evaluateFlag } from './evaluate-flag.js'
 
 /**
@@ -138,9 +138,12 @@ export class CountersignProvider implements Provider {
 
   /** Returns each key that finds a changed value: in both spellings, and also those of the folders above it. */
   #keysOf(paths: readonly string[]): string[] {
-    const all = this.#config.pathOf(this.#prefix)
+    const config: Config & Partial<Pick<HeldConfig, 'pathsOf'>> = this.#config
+    const folders = config.pathsOf?.(this.#prefix) ?? [config.pathOf(this.#prefix)]
     const keys = new Set<string>()
-    for (const path of paths.filter((one) => one.startsWith(all))) {
+    for (const path of paths) {
+      const all = folders.find((folder) => path.startsWith(folder))
+      if (all === undefined) continue
       let [stored, named] = ['', '']
       for (const segment of path.slice(all.length).split('/')) {
         const name = this.#nameOf(all + stored, segment)

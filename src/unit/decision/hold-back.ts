@@ -4,11 +4,12 @@
  * cluster's history, so a new replica chooses as a unit does that has run all along.
  */
 import { isAtOrBelow, isLayoutPath } from '../../approval/index.js'
+import { prefixesIn } from '../../base/prefixes.js'
 import { heldChangesMax } from '../limits.js'
 import type { Check } from './faults.js'
 import { ask, hasEnded, type Asking, type PastWrite } from './questions.js'
 import type { Choice, Fault, Selection, Situation } from './types.js'
-import { isSame, isUnset, type Values } from './values.js'
+import { isReadBy, isSame, isUnset, type Values } from './values.js'
 
 interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs' | 'hasGivenUp'> {
   readonly newest: Selection
@@ -139,10 +140,11 @@ function* blamedPaths(search: Search, fault: Fault, values: Values): Asking<read
   if (fault.isVague === true && search.isAdded && (yield* canRunOn(search)))
     return [...running.editsTo(values).keys()].filter(isBlamed)
   const named = fault.paths.filter((path) => !path.endsWith('/'))
-  const recent =
-    named.length < fault.paths.length ? yield* ask('recentPaths', search.traits.prefix) : []
+  const recent: (readonly string[])[] = []
+  for (const prefix of named.length < fault.paths.length ? prefixesIn(search.traits) : [])
+    recent.push(yield* ask('recentPaths', prefix))
   const known = [...values, ...running].map(([path]) => path)
-  return [...new Set([...named, ...known, ...recent])].filter(isBlamed)
+  return [...new Set([...named, ...known, ...recent.flat()])].filter(isBlamed)
 }
 
 function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
@@ -153,7 +155,7 @@ function* without(search: Search, held: readonly Suspect[]): Asking<Attempt> {
   const standIns = new Map<string, PastWrite>()
   let standInEndsAt: number | undefined
   for (const { path, value } of writes) {
-    const isRead = isAtOrBelow(path, search.traits.prefix)
+    const isRead = isReadBy(search.traits, path)
     if (!isRead || edits.has(path) || !isSame(value, values.get(path))) continue
     const origin = yield* ask('originOf', path, values.get(path))
     if (typeof origin === 'string' || !writes.has(origin)) continue
@@ -201,8 +203,13 @@ function* standInFor(
 function* isFirst(search: Search, { write, fault }: Suspect, attempt: Attempt): Asking<boolean> {
   const { whole } = fault
   if (whole === undefined) return false
+  const { within = [] } = search.traits
+  // A service may have nothing but shared values.
+  const hasOnlyShared =
+    within.includes(whole) &&
+    isUnset([...search.newest.values].filter(([path]) => path.startsWith(whole)))
   const isOwn = ([path]: readonly [string, unknown]): boolean =>
-    path.startsWith(whole) && !isLayoutPath(path)
+    (hasOnlyShared || path.startsWith(whole)) && !isLayoutPath(path)
   const left = [...attempt.values].filter(isOwn)
   if (left.some(([, { revision }]) => revision < write.revision)) return false
   // The change has replaced an earlier value, even if no node can prove that one.

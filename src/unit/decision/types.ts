@@ -1,5 +1,6 @@
 /** What goes into the decision of a unit, and what comes out. */
 import type { CountersignError } from '../../base/errors.js'
+import type { Range } from '../../base/prefixes.js'
 import type { Blame } from '../../formats/settings/undeliverable.js'
 import type { Values, VersionedValue } from './values.js'
 
@@ -26,10 +27,8 @@ export interface Situation {
  */
 export type Health = 'idle' | 'starting' | 'unready' | 'healthy' | 'failing'
 
-/** How one kind of reader differs from the others. */
-export interface Traits {
-  /** A change may also write the paths of other services. */
-  readonly prefix: string
+/** How one kind of reader differs from the others. A change may also write paths outside its range. */
+export interface Traits extends Range {
   readonly takesTurns: boolean
   /** How long a change waits before its turn, and how long if no node gives out turns. */
   readonly delayMs: number

@@ -1,5 +1,6 @@
-/** The values under a prefix at one revision. */
-import { isLayoutPath } from '../../approval/index.js'
+/** The values of a unit at one revision. */
+import { isAtOrBelow, isLayoutPath } from '../../approval/index.js'
+import { prefixesIn, type Range } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/held-sealed.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 
@@ -25,6 +26,9 @@ export function isUnset(values: Iterable<readonly [path: string, value: unknown]
   for (const [path] of values) if (!isLayoutPath(path)) return false
   return true
 }
+
+export const isReadBy = (range: Range, path: string): boolean =>
+  prefixesIn(range).some((prefix) => isAtOrBelow(path, prefix))
 
 /** They never change. An edit gives new ones. */
 export class Values {

@@ -11,7 +11,7 @@ import { mapInGroups } from '../../../base/map-in-groups.js'
 import { valueOf, type CountersignClient, type OpenedRevision } from '../../../client/index.js'
 import { afterEndText, type PendingEnd } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
-import { rememberedPrefix, type Reading } from '../layouts-above.js'
+import { rememberedRange, type Reading } from '../layouts-above.js'
 import { written, writtenBy } from './open-change.js'
 
 type Values = ReadonlyMap<string, Json>
@@ -102,7 +102,7 @@ async function readEnds(
   active: Values,
 ): Promise<readonly End[]> {
   const { value: listed } = await client.listStanding({
-    endsUnder: rememberedPrefix(reading, active),
+    endsUnder: rememberedRange(reading, active).prefix,
   })
   const ends: End[] = []
   for (const { returns, ...end } of listed.ends ?? []) {

@@ -9,7 +9,7 @@ import {
 import { failure } from '../../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
-import { prefixWithLayout, type Reading } from '../layouts-above.js'
+import { rangeWithLayouts, type Reading } from '../layouts-above.js'
 
 /** Reads the latest writes, also those of a rollout in progress, because every unit will get them. */
 export async function readLatestValues(
@@ -18,8 +18,10 @@ export async function readLatestValues(
   person: string,
 ): Promise<ReadonlyMap<string, Json>> {
   await refuseHidden(client, reading.reads, person)
-  const prefix = await prefixWithLayout(reading, (path) => client.get(path, { reader: 'tree' }))
-  const { value: entries } = await client.list(prefix, { reader: 'tree' })
+  const { prefix, within } = await rangeWithLayouts(reading, (path) =>
+    client.get(path, { reader: 'tree' }),
+  )
+  const { value: entries } = await client.list(prefix, { within, reader: 'tree' })
   return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
 }
 

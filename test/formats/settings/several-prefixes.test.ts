@@ -1,8 +1,8 @@
 import t from 'tap'
-import { parseReadMode, writeReadMode } from '../../src/approval/index.js'
-import { deliver, findUndeliverable } from '../../src/formats/settings/deliver.js'
-import { findClashes } from '../../src/formats/settings/several-prefixes.js'
-import type { Json } from '../../src/signing/index.js'
+import { parseReadMode, writeReadMode } from '../../../src/approval/index.js'
+import { deliver, findUndeliverable } from '../../../src/formats/settings/deliver.js'
+import { findClashes } from '../../../src/formats/settings/several-prefixes.js'
+import type { Json } from '../../../src/signing/index.js'
 
 type Names = Readonly<Record<string, Json>>
 
