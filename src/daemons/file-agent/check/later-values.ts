@@ -8,6 +8,7 @@ import {
   type CheckOutcome,
 } from '../../../approval/index.js'
 import { mapInGroups } from '../../../base/map-in-groups.js'
+import { prefixesIn } from '../../../base/prefixes.js'
 import { valueOf, type CountersignClient, type OpenedRevision } from '../../../client/index.js'
 import { afterEndText, type PendingEnd } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
@@ -101,19 +102,21 @@ async function readEnds(
   reading: Reading,
   active: Values,
 ): Promise<readonly End[]> {
-  const { value: listed } = await client.listStanding({
-    endsUnder: rememberedRange(reading, active).prefix,
-  })
-  const ends: End[] = []
-  for (const { returns, ...end } of listed.ends ?? []) {
+  // Under the common folder of several prefixes, the ends of other services would use up the limit.
+  const lists = await mapInGroups(prefixesIn(rememberedRange(reading, active)), (endsUnder) =>
+    client.listStanding({ endsUnder }),
+  )
+  const ends = new Map<string, End>()
+  for (const { returns, ...end } of lists.flatMap(({ value }) => value.ends ?? [])) {
     const returning = await mapInGroups(readAmong(returns, reading), async ({ path, revision }) => {
       if (revision === 0) return [path, undefined] as const
       const [write] = (await client.history(path, { before: revision + 1, limit: 1 })).value
       return [path, write && valueOf(write.content)] as const
     })
-    ends.push({ ...end, returning })
+    const elsewhere = ends.get(end.changeId)?.returning ?? []
+    ends.set(end.changeId, { ...end, returning: [...elsewhere, ...returning] })
   }
-  return ends
+  return [...ends.values()]
 }
 
 /** A standing approval has many choices and lasts for months, so it is tried only with the values that stay. */
