@@ -520,7 +520,7 @@ const reading: CommandRows = {
         load: () => import('./sealing/sealed-key.js'),
       },
       reseal: {
-        summary: 'seal secrets again after the identity of their service was replaced',
+        summary: 'seal secrets again for a new reader, or for the new identity of a service',
         examples: ['sealed reseal --for payments --identity payments.identity --as alice'],
         load: () => import('./sealing/sealed-reseal.js'),
       },
@@ -788,6 +788,7 @@ const governing: CommandRows = {
       'invite alice --as alice',
       "invite pipeline --kind agent --sponsor alice --scope '/deployments/**' --as alice",
       'invite shop --reads /prod/shop/ --as alice',
+      'invite shop --reads /prod/shop/ --reads /prod/shared/ --as alice',
       'invite --read-only',
       'invite erin --withdraw --as alice',
       'invite --node node-4 --as alice',

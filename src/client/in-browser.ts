@@ -20,7 +20,13 @@ export { previousVersions, type VersionSource } from './proposals/previous-versi
 export { ordinaryInstead, ordinaryInsteadText, requestOfInverse } from './proposals/inverse.js'
 export { earlierTierOf, requestOf, type ProposalRequest } from './proposals/request.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
-export { recipientsOf, sealValue, verifiedDocuments } from './sealing.js'
+export { fitsOneSecret, recipientsOf, sealValue, verifiedDocuments } from './sealing.js'
+export {
+  chooseRecipients,
+  recordsAmong,
+  verifyRecipients,
+  type RecipientChoice,
+} from './secret-recipients.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
 export { diffRollbackPlan, nextRevisionOf, openComment, openRevision, readCurrent } from './raw.js'
 export type { OpenedRevision } from './signed-content.js'

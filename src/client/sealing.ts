@@ -9,6 +9,7 @@ import {
   isBinary,
   isSealedJson,
   jsonMark,
+  limits,
   placeStanza,
   readAgeHeader,
   readSealedFor,
@@ -20,7 +21,7 @@ import {
 } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import { canonicalText, fromBase64, toBase64, type Json } from '../signing/index.js'
-import { badInput } from '../base/failures.js'
+import { badInput, failure } from '../base/failures.js'
 import { entriesAt } from './raw.js'
 import { claimOf, type ClaimedDiff, type ShownDiff } from './shown-diff.js'
 import type { CountersignClient } from './types.js'
@@ -129,12 +130,26 @@ export async function sealWithKey(
   return { ...sealed, fileKey }
 }
 
+/** A sealed value names each of its services with the beginning of its key, and the nodes limit the length of that list. */
+export function fitsOneSecret(names: readonly Id[]): boolean {
+  const recipient = 'age1'.padEnd(62, 'q')
+  const reference = writeSealedFor(names.map((name) => ({ name, recipient })))
+  return reference.length <= limits.keyReferenceBytesMax
+}
+
 async function seal(
   { path, mark }: { readonly path: Path; readonly mark: string },
   secret: Uint8Array | string,
   services: readonly SealTarget[],
   keyCopy?: Uint8Array,
 ): Promise<SealedContent> {
+  if (!fitsOneSecret(services.map(({ name }) => name))) {
+    throw failure(
+      'BODY_INVALID',
+      `${path} cannot be sealed for ${services.length} services: their list is longer than ${limits.keyReferenceBytesMax} bytes, which is enough for about a dozen.`,
+      'Divide the services among several prefixes, and seal the secret under each. One change can write them all.',
+    )
+  }
   const age = await import('age-encryption')
   const encrypter = new age.Encrypter()
   encrypter.addRecipient({

@@ -7,13 +7,16 @@ import type {
   SignalSource,
   SourceUnits,
 } from '../approval/documents/types.js'
+import { defaultPrefixesIn, readsOfDefaultPrefixes } from '../approval/index.js'
 import {
   compareFields,
   inSubject,
+  isSame,
   items,
   names,
   nested,
   quoted,
+  without,
   type FieldWording,
   type Sides,
   type Wording,
@@ -23,6 +26,7 @@ import { length } from './rule.js'
 import {
   clause,
   insteadOf,
+  listed,
   prefixed,
   unmarked,
   type Clause,
@@ -130,6 +134,20 @@ const call: Wording<ServiceCall> = {
   pool: amount('the limit on concurrent calls'),
 }
 
+/** The scope is in another document, so each clause must be true with and without one. */
+function describeNewReads({ before, after }: Sides<Service>): readonly Clause[] {
+  const prefixes = defaultPrefixesIn(after)
+  const folders = readsOfDefaultPrefixes(prefixes)
+  const globs = without(after?.reads ?? [], [...(before?.reads ?? []), ...folders])
+  const delivery = `reads ${listed(folders)}. From its next start, its program gets all values there that are in its scope`
+  return [
+    ...(globs.length === 0 ? [] : [clause(`reads ${listed(globs)}, unless it has a scope`)]),
+    ...(prefixes.length === 0 || isSame(prefixes, defaultPrefixesIn(before))
+      ? []
+      : [clause(delivery)]),
+  ]
+}
+
 export function describeService(
   { before, after }: Sides<Service>,
   { isClaimed }: DescriptionContext,
@@ -139,14 +157,16 @@ export function describeService(
   const isWatched = (before?.signals ?? []).length > 0
   const wording: Wording<Service> = {
     name: () => [clause(after === undefined ? 'is deleted' : 'is new')],
-    reads: names(
-      (text) => clause(`reads ${text}, unless it has a scope`),
-      (text, removed) =>
-        clause(
-          `no longer reads ${text}`,
-          isWatched && globs.outside(removed, after?.reads ?? []).length > 0 && 'monitoring',
-        ),
-    ),
+    reads: (old = [], now = []) => {
+      const lost = without(old, now)
+      const hides = isWatched && globs.outside(lost, now).length > 0
+      return [
+        ...(lost.length === 0
+          ? []
+          : [clause(`no longer reads ${listed(lost)}`, hides && 'monitoring')]),
+        ...describeNewReads({ before, after }),
+      ]
+    },
     oneWay: names(
       (text, added) =>
         clause(

@@ -13,6 +13,7 @@ import {
   addsOnlyTrialKey,
   addsReportingKey,
   addsScopedService,
+  invitedPerson,
   servicePath,
   signRecipient,
   signTrialKey,
@@ -34,6 +35,7 @@ import {
   writeScope,
   type ApprovedScope,
 } from '../joined-services.js'
+import { closedSecretsText, findClosedSecrets } from '../sealing/closed-secrets.js'
 import { readService } from '../sealing/read-service.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -137,16 +139,17 @@ interface Joined {
 }
 
 export async function finishService(
-  { output }: Session,
+  session: Session,
   cluster: ClusterDirectory,
   { terms, service, where }: Joined,
 ): Promise<void> {
+  const { output } = session
   const { name, prefixes } = service
   const folder = cluster.directory
   const file = scopeFileOf(folder, name)
   const scope = withApproved(await readScope(file, cluster), service)
   await writeScope(file, cluster, scope)
-  const asked = (serviceScopeOf(terms.program) ?? []).join(' and ')
+  const asked = (serviceScopeOf(invitedPerson(terms)) ?? []).join(' and ')
   const approved = prefixes.join(' and ')
   if (asked !== approved) {
     output.warn(
@@ -160,15 +163,42 @@ export async function finishService(
     )
     return
   }
-  const problem = await findRecipientProblem(folder, service)
+  const problem =
+    (await findRecipientProblem(folder, service)) ??
+    (await findSecretsProblem(session, cluster, service))
   if (problem !== undefined) output.warn(problem)
   const as = (await listJoinedServices(folder)).length > 1 ? ` --as ${name}` : ''
   output.note('Keep that folder secret, and keep a copy. Replicas share it.')
   output.note(
     escapeLine(
-      `Next: countersign exec${scope.prefix === undefined ? ' PREFIX/' : ''}${as}${where} -- PROGRAM`,
+      `Next: countersign exec${(service.defaultPrefixes ?? scope.prefix) === undefined ? ' PREFIX/' : ''}${as}${where} -- PROGRAM`,
     ),
   )
+}
+
+/** The service has joined by now, so a read that fails must not fail the command. */
+async function findSecretsProblem(
+  session: Session,
+  cluster: ClusterDirectory,
+  service: ServiceRecord,
+): Promise<string | undefined> {
+  const { name, prefixes, defaultPrefixes = prefixes } = service
+  const client = await connectTo(session, cluster)
+  try {
+    const lists = await Promise.all(
+      defaultPrefixes.map((one) => client.list(one, { reader: 'tree' })),
+    )
+    const closed = findClosedSecrets(
+      service,
+      lists.flatMap(({ value }) => value),
+    )
+    return closed.length === 0 ? undefined : closedSecretsText(name, closed, 'For that')
+  } catch (thrown) {
+    if (!(thrown instanceof CountersignError)) throw thrown
+    return `the secrets of ${name} could not be checked. Before you start it, see \`countersign sealed list --for ${name}\`.`
+  } finally {
+    client.close()
+  }
 }
 
 async function findRecipientProblem(

@@ -1,12 +1,5 @@
 /** Checks whom the user invites, and as what. */
-import {
-  isId,
-  features,
-  hasFeature,
-  isFolderGlob,
-  serviceScopeOf,
-  type Person,
-} from '../../approval/index.js'
+import { isId, features, hasFeature, serviceScopeOf, type Person } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, failure } from '../../base/failures.js'
@@ -23,6 +16,7 @@ import { readNodes, type Governance } from '../governed-documents.js'
 import { readService } from '../sealing/read-service.js'
 import { escapeLine } from '../terminal-text.js'
 import { groupNamed, nameOf } from './find-person.js'
+import { parsePrefixes } from './invited-prefixes.js'
 import { usesOf } from './key-request-file.js'
 import {
   agentFieldsIn,
@@ -33,7 +27,7 @@ import {
 
 export interface InvitationOptions extends ProgramOptions {
   readonly group?: readonly string[]
-  readonly reads?: string
+  readonly reads?: readonly string[]
   readonly uses?: string
   readonly sealed?: true
   readonly node?: string
@@ -115,20 +109,11 @@ async function newService(
   client: CountersignClient,
   found: Governance,
   id: string,
-  reads: string,
+  reads: readonly string[],
   options: InvitationOptions,
 ): Promise<Subject> {
-  const glob = reads.replace(/(\/|\/\*\*)?$/, '/**')
-  if (!isFolderGlob(glob)) {
-    throw usage(`"${reads}" is not a prefix of settings.`, `Write it like --reads /prod/${id}/.`)
-  }
-  const known = found.governed.person(id)
-  if (known !== undefined) {
-    throw badInput(
-      `The id ${id} is taken.`,
-      `Each environment has its own, such as ${id}-staging. A replica needs only a copy of the folder that \`join\` made. For another key: countersign invite ${id}`,
-    )
-  }
+  const scope = parsePrefixes(id, reads).map((prefix) => `${prefix}**`)
+  if (found.governed.person(id) !== undefined) throw idTaken(id)
   if (!hasFeature(await readLevel(client), 'scopedServices')) {
     throw failure(
       'FEATURE_LEVEL',
@@ -136,8 +121,18 @@ async function newService(
       `Raise the level (docs/operating.md), or invite ${id} once with --sealed and once with --kind service.`,
     )
   }
-  const program = programIn({ kind: 'service', scope: [glob], uses: ['report'] }, id)
+  const program = programIn({ kind: 'service', scope, uses: ['report'] }, id)
   return { adds: 'person', id, groups: groupsIn(found, options), program }
+}
+
+export function idTaken(
+  id: string,
+  otherwise = 'A replica needs only a copy of the folder that `join` made.',
+): CountersignError {
+  return badInput(
+    `The id ${id} is taken.`,
+    `Each environment has its own, such as ${id}-staging. ${otherwise} For another key: countersign invite ${id}`,
+  )
 }
 
 function groupsIn(found: Governance, options: InvitationOptions): readonly string[] {

@@ -1,4 +1,5 @@
-import type { Command } from 'commander'
+import type { Command, Option } from 'commander'
+import { serviceScopeOf } from '../../approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { exists } from '../../base/durable-files.js'
 import { errorTable } from '../../base/error-table.js'
@@ -12,12 +13,15 @@ import {
 } from '../../client/invitations/index.js'
 import { defaultCaKeyFile } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
+import { readGovernance } from '../governed-documents.js'
 import { proposeNewNode } from '../nodes/node-change.js'
 import { proposeRecipient } from '../sealing/invited-recipient.js'
 import type { Session } from '../session.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
+import { addPrefixes } from './add-prefixes.js'
+import { parsePrefixes } from './invited-prefixes.js'
 import { findInvited } from './invited.js'
-import { invitedId, type InvitationOptions } from './invitation-subject.js'
+import { idTaken, invitedId, type InvitationOptions } from './invitation-subject.js'
 import { makeInvitation, showReaderLine } from './make-invitation.js'
 import { proposeNewKey } from './new-key.js'
 import { addProgramOptions } from './program-options.js'
@@ -48,7 +52,8 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option(
       '--reads <prefix>',
-      'invite a service that reads this prefix, opens its secrets and reports',
+      'invite a service that reads this prefix, opens its secrets and reports; repeatable, its own first',
+      gather,
     )
     .option('--group <name>', 'a group for the new member; repeatable', gather)
   const described = addProgramOptions(command)
@@ -91,6 +96,7 @@ export function define(command: Command, open: OpenSession): void {
         await withdrawInvitations(session, invitedId(person, options))
         return
       }
+      if (await addsToService(session, invitedId(person, options), options, given)) return
       const invitation = await makeInvitation(session, person, options)
       const { terms } = invitation
       const invitationId = invitationIdOf(signedTermsOf(invitation))
@@ -111,7 +117,31 @@ const remarks = `
 Prints a line to send, waits for the request, and proposes it. An invitation lets
 its holder ask to join, and nothing else: the change needs the usual approvals.
 Compare the short code by phone or in person, because anybody who sees the
-invitation can use it.`
+invitation can use it.
+
+For a service that exists, --reads invites nobody. It proposes that the service
+reads those prefixes too.`
+
+const onlyForInvitations = ['--group', '--sealed', '--for', '--page', '--no-wait']
+
+/** Returns false unless `--reads` is given for a service that exists. */
+async function addsToService(
+  session: Session,
+  id: string,
+  options: Options,
+  given: readonly Option[],
+): Promise<boolean> {
+  if (options.reads === undefined) return false
+  const prefixes = parsePrefixes(id, options.reads)
+  await session.signer() // Report a missing key first.
+  const { genesis } = await session.cluster()
+  const known = (await readGovernance(await session.client(), genesis)).governed.person(id)
+  if (known?.status !== 'active' || serviceScopeOf(known) === undefined) return false
+  const unfit = onlyForInvitations.find((flag) => given.some(({ long }) => long === flag))
+  if (unfit !== undefined) throw idTaken(id, `To add a prefix to it, leave out ${unfit}.`)
+  await addPrefixes(session, known, prefixes, options)
+  return true
+}
 
 async function canPropose(session: Session, { adds }: Terms, options: Options): Promise<boolean> {
   const { environment, output } = session

@@ -1,4 +1,5 @@
 /** Signs an invitation and prints it. */
+import { serviceScopeOf } from '../../approval/index.js'
 import { isLoopback, splitAddress } from '../../base/address.js'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
@@ -22,10 +23,12 @@ import {
 } from '../../client/invitations/index.js'
 import { shortCode } from '../../signing/index.js'
 import { readGovernance, readNodes, type Governance } from '../governed-documents.js'
+import type { ClosedSecret } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine, plainStyle, shellWord } from '../terminal-text.js'
 import { sendRecord } from './invitation-records.js'
 import { invitedId, subjectOf, subjectText, type InvitationOptions } from './invitation-subject.js'
+import { checkPrefixes } from './invited-prefixes.js'
 import { qrLines } from './qr-lines.js'
 import { idleAgentWarning } from './rights.js'
 
@@ -57,6 +60,9 @@ export async function makeInvitation(
     notAfter: Math.round(session.environment.wallMs() + lifeMs),
   }
   refuseInviter(found, inviter, { ...offer, keyId: signer.keyId })
+  const checked = addsScopedService(subject)
+    ? await checkPrefixes(session, { name: id, prefixes: serviceScopeOf(subject.program) ?? [] })
+    : undefined
   const listed = nodes.filter((node) => node.joined !== true || members.includes(node.id))
   const invitation = await signInvitation(pinsOf(cluster, listed), offer, signer)
   await sendRecord(session, { terms: signedTermsOf(invitation) }).catch((thrown: unknown) => {
@@ -68,7 +74,8 @@ export async function makeInvitation(
   const page = !isForHuman(subject)
     ? undefined
     : (options.page ?? (await pageOf(session, client, listed)))
-  print(session, invitation, page)
+  print(session, invitation, page, checked?.sealAgain)
+  for (const warning of checked?.warnings ?? []) session.output.warn(warning)
   const idle = subject.adds === 'person' && idleAgentWarning(found.governed, invitedPerson(subject))
   if (typeof idle === 'string') session.output.warn(idle)
   return invitation
@@ -135,6 +142,7 @@ function print(
   { output, environment, route }: Session,
   invitation: MemberInvitation,
   page?: string,
+  sealAgain?: readonly ClosedSecret[],
 ): void {
   const { terms, nodes } = invitation
   const token = encodeInvitation(invitation)
@@ -145,7 +153,7 @@ function print(
   if (link !== undefined && environment.stderr.isTerminal) {
     output.note(qrLines(link, environment.stderr.columns, output.remarkStyle !== plainStyle))
   }
-  output.result({ event: 'invited', ...terms, invitation: token, line, link }, () => [
+  output.result({ event: 'invited', ...terms, invitation: token, line, link, sealAgain }, () => [
     `Invitation for ${subjectText(terms)}, valid until ${timeText(terms.notAfter)}`,
     '',
     line,
@@ -173,6 +181,8 @@ function sendText(terms: Terms): string {
   if (addsOnlyTrialKey(terms))
     return `Run the line with the folder of ${id}, and with version 0.4 or newer. Send it privately.`
   const text = `Run the line where ${id} will run. Send it privately.`
+  if (addsScopedService(terms) && program?.scope?.length !== 1)
+    return `${text} Several prefixes need version 0.5 or newer, there and on the nodes.`
   if (program?.kind === 'agent') {
     return `${text} For a pipeline, run it in the repository and add --dir deploy/countersign.`
   }

@@ -93,7 +93,9 @@ export async function proposePerson(session: Session, id: string, options: Optio
       putKey(keyDocument(request)),
       ...(request.invited ? trialKeyOps(request.invited) : []),
       ...groups.map((name) => withMember(groupNamed(found, name), id)),
-      ...(request.invited ? serviceOps(request.invited, await readService(client, id)) : []),
+      ...(request.invited
+        ? serviceOps(request.invited, document, await readService(client, id))
+        : []),
     ]
     return {
       ops,

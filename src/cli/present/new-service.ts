@@ -17,17 +17,20 @@ export function newServiceLines(diff: readonly ShownDiff[], style: Style): strin
   const [person, service] = items.map(newDocument)
   if (person === undefined || service === undefined) return undefined
   const id = textOf(person['id'])
-  const glob = textOf(listOf(person['scope'])[0])
+  const folders = listOf(service['reads']).map((read) => textOf(read))
+  const shares = folders.length > 1
+  const scope = shares ? folders.map((one) => `${one}/**`) : [textOf(listOf(person['scope'])[0])]
   const recipient = textOf(service['recipient'])
   const uses = ['report'] as const
   // Version 0.3 proposes a copy of the scope.
-  const reads = listOf(service['reads']).length === 0 ? [] : [glob]
+  const reads = folders.length === 1 ? scope : folders
   const rebuilt = [
-    [`/sys/people/${id}`, invitedPerson({ id, program: { kind: 'service', scope: [glob], uses } })],
+    [`/sys/people/${id}`, invitedPerson({ id, program: { kind: 'service', scope, uses } })],
     [servicePath(id), withRecipient(id, { reads }, recipient)],
   ]
   const written = items.slice(0, 2).map((item) => [item?.path, newDocument(item)])
-  if (!isId(id) || !isFolderGlob(glob) || !isDeepStrictEqual(written, rebuilt)) return undefined
+  if (!isId(id) || !scope.every(isFolderGlob) || !isDeepStrictEqual(written, rebuilt))
+    return undefined
   const code = plainKeyCode(items[2], id, 'report')
   const trialCode = plainKeyCode(trialKey, id, 'check')
   if (code === undefined || (trialKey !== undefined && trialCode === undefined)) return undefined
@@ -41,8 +44,11 @@ export function newServiceLines(diff: readonly ShownDiff[], style: Style): strin
         ]
   return [
     style.green(
-      `+ service ${id}: reads ${escapeLine(glob)} and opens what is sealed for it. ${keys}.`,
+      `+ service ${id}: reads ${escapeLine(scope.join(', '))} and opens what is sealed for it. ${keys}.`,
     ),
+    ...(shares
+      ? ['  Its program gets the values of these prefixes together. The first is its own.']
+      : []),
     `  Ask its operator whether \`join\` showed ${count} short codes:`,
     `  ${style.bold(code)} (its key), ${style.bold(recipientCode(recipient))} (for sealed values)${third}`,
   ]

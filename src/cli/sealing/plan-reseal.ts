@@ -1,21 +1,15 @@
-/** Opens secrets that are sealed for a replaced identity, and seals them for the current ones of the same services. */
+/** Opens secrets and seals them for the current identities of the same services, and for the readers that they lack. */
 import { limits, openStates, type Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  claimOf,
-  readByMajority,
-  readReadership,
-  resealValue,
-  verifiedDiff,
-} from '../../client/changes/index.js'
+import { claimOf, readReadership, resealValue, verifiedDiff } from '../../client/changes/index.js'
 import type { ProposedOp, SealTarget } from '../../client/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { findSealTargets } from './read-service.js'
-import { recipientsAmong, type SealedValue } from './seal-status.js'
+import { readRecipients } from './recipients.js'
+import type { SealedValue } from './seal-status.js'
 
 export interface LeftOut {
   readonly path: Path
@@ -41,13 +35,20 @@ export async function planReseal(
   const due = outdated.filter(({ entry }) => !busy.has(entry.path))
   if (due.length === 0) return { batches: [], waiting, unopened: [] }
   await refuseUnverified(session, due)
-  const known = await readTargets(session, due)
+  const recipients = await readRecipients(session)
+  const stays = (id: string): boolean =>
+    recipients.records.some(
+      (one) => one.name === id && one.recipient !== undefined && one.status !== 'removed',
+    )
   const ops: ProposedOp[] = []
   const unopened: SealedValue[] = []
   for (const value of due) {
     const { path, content } = value.entry
-    const targets = known.filter(({ name }) => value.services.includes(name))
-    const gone = value.services.filter((one) => !targets.some(({ name }) => name === one))
+    const targets = [
+      ...(await recipients.named(value.services.filter(stays))),
+      ...(await recipients.at(path, { only: value.missing })),
+    ]
+    const gone = value.services.filter((one) => !stays(one))
     if (gone.length > 0) {
       const then =
         targets.length > 0
@@ -129,13 +130,10 @@ export async function readTargets(
   session: Session,
   values: readonly Pick<SealedValue, 'services'>[],
 ): Promise<readonly SealTarget[]> {
-  const { entries } = await readByMajority(
-    session,
-    async (node, how) => (await node.list('/sys/services/', how)).value,
-  )
-  const recipients = recipientsAmong(entries)
-  const names = values.flatMap(({ services }) => services).filter((name) => recipients.has(name))
-  return names.length === 0 ? [] : findSealTargets(session, '/', names)
+  const { records, named } = await readRecipients(session)
+  const hasKey = (id: string): boolean =>
+    records.some(({ name, recipient }) => name === id && recipient !== undefined)
+  return named(values.flatMap(({ services }) => services).filter(hasKey))
 }
 
 /** The rest of a signed body is left for its title, stages and other fields. */

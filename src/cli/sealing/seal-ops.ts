@@ -7,7 +7,7 @@ import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { secretBytesMax } from '../../client/import/index.js'
-import { findSealTargets } from './read-service.js'
+import { readRecipients } from './recipients.js'
 
 export interface SealOptions {
   readonly seal?: readonly string[]
@@ -21,8 +21,10 @@ export async function sealOps(
   if (seal.length === 0) return []
   const next = 'Write --seal <path> --for <service>.'
   const ops: ProposedOp[] = []
-  for (const { path, from } of parseSealPlaces(seal)) {
-    const targets = await findSealTargets(session, path, names)
+  const places = parseSealPlaces(seal)
+  const recipients = await readRecipients(session)
+  for (const { path, from } of places) {
+    const targets = await (names.length > 0 ? recipients.named(names) : recipients.at(path))
     if (targets.length === 0) throw usage(`No service was invited to read ${path}.`, next)
     const secret = await readSecret(session, path, from)
     if (isBinary(secret)) {

@@ -1,9 +1,15 @@
-/** Finds sealed values, and tells which are sealed for a key that their service no longer has. */
-import { recipientMark, readSealedFor, type Service } from '../../approval/index.js'
+/** Finds sealed values, and tells which lack one of their readers, or are sealed for a key that their service no longer has. */
+import {
+  ownsPlace,
+  recipientMark,
+  readSealedFor,
+  type ServiceRecord,
+} from '../../approval/index.js'
 import type { SealedContent } from '../../client/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
+import { readServiceRecords } from './read-service.js'
 
 export interface SealStatus {
   /** `unknown`: the reference names a key outside of the cluster. */
@@ -11,6 +17,8 @@ export interface SealStatus {
   readonly services: readonly string[]
   /** Services whose encryption key (`recipient`) was replaced or removed after the value was sealed. */
   readonly changed: readonly string[]
+  /** Active services that read the path and have a key, and for which the value is not sealed. */
+  readonly missing: readonly string[]
 }
 
 export interface SealedValue extends SealStatus {
@@ -30,41 +38,48 @@ export async function readSealedValues(
   { service, ...read }: { readonly service: string | undefined; readonly reader?: 'tree' },
 ): Promise<SealedValues> {
   const client = await session.client()
-  const [{ value: entries, revision }, services] = await Promise.all([
+  const [{ value: entries, revision }, records] = await Promise.all([
     client.list(prefix, read),
-    client.list('/sys/services/'),
+    readServiceRecords(client),
   ])
-  const recipients = recipientsAmong(services.value)
   const values = entries.flatMap(({ content, ...entry }) => {
     if (content.kind !== 'sealed') return []
-    const status = sealStatusOf(content.keyReference, recipients)
-    const isWanted = service === undefined || status.services.includes(service)
+    const status = sealStatusOf(entry.path, content.keyReference, records)
+    const isWanted =
+      service === undefined || [...status.services, ...status.missing].includes(service)
     return isWanted ? [{ entry: { ...entry, content }, ...status }] : []
   })
   return { values, revision, unreadable: await warnOfUnreadable(session, prefix) }
 }
 
-/** Takes the entries under /sys/services/, and returns the recipients by service. */
-export function recipientsAmong(services: readonly EntryView[]): ReadonlyMap<string, string> {
-  return new Map(
-    services.flatMap(({ content }) => {
-      if (content.kind !== 'value') return []
-      const { name, recipient } = content.value as unknown as Service
-      return recipient === undefined ? [] : [[name, recipient] as const]
-    }),
-  )
-}
-
-function sealStatusOf(keyReference: string, recipients: ReadonlyMap<string, string>): SealStatus {
+function sealStatusOf(
+  path: string,
+  keyReference: string,
+  records: readonly ServiceRecord[],
+): SealStatus {
   const sealedFor = readSealedFor(keyReference)
-  if (sealedFor === null) return { state: 'unknown', services: [], changed: [] }
+  if (sealedFor === null) return { state: 'unknown', services: [], changed: [], missing: [] }
+  const services = sealedFor.map(({ service }) => service)
   const changed = sealedFor.filter(({ service, mark }) => {
-    const recipient = recipients.get(service)
+    const recipient = records.find(({ name }) => name === service)?.recipient
     return recipient === undefined || recipientMark(recipient) !== mark
   })
+  const missing = records.filter(
+    (one) => ownsPlace(one, path) && one.recipient !== undefined && !services.includes(one.name),
+  )
   return {
-    state: changed.length === 0 ? 'current' : 'seal-again',
-    services: sealedFor.map(({ service }) => service),
+    state: changed.length + missing.length === 0 ? 'current' : 'seal-again',
+    services,
     changed: changed.map(({ service }) => service),
+    missing: missing.map(({ name }) => name),
   }
+}
+
+export function sealStateText({ state, changed, missing }: SealStatus): string {
+  if (state !== 'seal-again') return state === 'current' ? state : 'external key'
+  const reasons = [
+    ...(changed.length === 0 ? [] : [`${changed.join(', ')} changed`]),
+    ...(missing.length === 0 ? [] : [`${missing.join(', ')} cannot open it`]),
+  ]
+  return `seal again: ${reasons.join('; ')}`
 }

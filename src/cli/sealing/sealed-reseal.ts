@@ -3,6 +3,7 @@ import { hasFeature } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
+import { firstFew } from '../../base/wording.js'
 import {
   composeChange,
   type ChangeRequest,
@@ -27,13 +28,16 @@ interface Options extends TextOptions {
 }
 
 const whoRuns =
-  'A person who may propose these paths runs this command, with --as NAME. Give them a file with only the old identity: the new one is not needed.'
+  'A person who may propose these paths runs this command, with --as NAME. Give them a file with only an identity that opens the secrets now: the new one is not needed.'
 
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[prefix]', 'a path, or a prefix ending in "/"', '/')
-    .option('--identity <file>', 'file that has the old identity (default: $COUNTERSIGN_IDENTITY)')
-    .option('--for <service>', 'only values sealed for this service')
+    .option(
+      '--identity <file>',
+      'identity file that opens them now (default: $COUNTERSIGN_IDENTITY)',
+    )
+    .option('--for <service>', 'only values that this service has or lacks; adds no other reader')
   addTextOptions(command)
     .addHelpText('after', `\n${whoRuns.replace('. ', '.\n')}`)
     .action((prefix: string, options: Options) => reseal(open(), prefix, options))
@@ -46,7 +50,11 @@ async function reseal(session: Session, prefix: string, options: Options): Promi
     service: options.for,
     reader: 'tree',
   })
-  const outdated = values.filter(({ state }) => state === 'seal-again')
+  const outdated = values
+    .map((one) => ({ ...one, missing: one.missing.filter((id) => id === (options.for ?? id)) }))
+    .filter(({ changed, missing }) => changed.length + missing.length > 0)
+  const isRotation = outdated.some(({ changed }) => changed.length > 0)
+  const newReaders = [...new Set(outdated.flatMap(({ missing }) => missing))]
   const { batches, waiting, unopened } = await planReseal(session, outdated, identities)
   for (const { path, why } of waiting) output.warn(escapeLine(`${path} is left out: ${why}.`))
 
@@ -56,7 +64,8 @@ async function reseal(session: Session, prefix: string, options: Options): Promi
     null,
     await session.client(),
   )
-  const { title = 'Seal the same secrets for a new identity' } = options
+  const whom = newReaders.length === 0 ? 'a new identity' : `${firstFew(newReaders, 2)} too`
+  const { title = `Seal the same secrets for ${whom}` } = options
   const texts = definedFields(options, ['reason', 'ticket'])
   const result: Output['result'] = (value, lines) => {
     if (!output.json) output.result(value, lines)
@@ -80,10 +89,12 @@ async function reseal(session: Session, prefix: string, options: Options): Promi
 
   output.note(
     outdated.length === 0 &&
-      `Of ${values.length} sealed values that you may read, none is sealed for a replaced identity.`,
-    changes.length > 0 && 'Every replica needs the new identity before this is approved.',
+      `Of ${values.length} sealed values that you may read, none is sealed for a replaced identity or lacks ${options.for ?? 'a reader'}.`,
+    isRotation &&
+      changes.length > 0 &&
+      'Every replica needs the new identity before this is approved.',
     waiting.length > 0 && 'Run this again when those changes are finished or withdrawn.',
-    outdated.length > 0 &&
+    isRotation &&
       'Keep the old identity until `countersign sealed list` shows every value as current.',
   )
   if (unopened.length > 0)
@@ -126,7 +137,7 @@ function cannotOpen(values: readonly SealedValue[], proposed: readonly string[])
     ({ entry, services }) => `  ${entry.path} (sealed for ${services.join(', ')})`,
   )
   const next =
-    'Run this again with the old identity of one of those services. If it is lost, import the secrets again, or use `countersign propose --seal PATH --for SERVICE`.'
+    'Run this again with the identity for which they were sealed, of any one of those services. If it is lost, import the secrets again, or use `countersign propose --seal PATH`.'
   return new CountersignError(
     'CANNOT_OPEN',
     ['No identity in the file opens these secrets, so they were not sealed again:', ...lines].join(

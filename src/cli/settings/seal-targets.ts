@@ -5,21 +5,17 @@ import { withAdvice } from '../../base/failures.js'
 import { readByMajority, verifiedDiff } from '../../client/changes/index.js'
 import type { ImportRequest } from '../../client/import/index.js'
 import { verifiedDocuments } from '../../client/in-browser.js'
-import type { CountersignClient, SealTarget } from '../../client/index.js'
-import { findSealTargets } from '../sealing/read-service.js'
+import type { CountersignClient } from '../../client/index.js'
+import { readRecipients, type Recipients } from '../sealing/recipients.js'
 import type { Session } from '../session.js'
 
 export function sealTargetsOf(
   session: Session,
   below: string,
-  named: readonly string[] = [],
+  named?: readonly string[],
 ): Pick<ImportRequest, 'sealFor' | 'sealedFor'> {
-  const found = new Map<string, Promise<readonly SealTarget[]>>()
-  function findOnce(names: readonly string[]): Promise<readonly SealTarget[]> {
-    const targets = found.get(names.join()) ?? findSealTargets(session, below, names)
-    found.set(names.join(), targets)
-    return targets
-  }
+  let read: Promise<Recipients> | undefined
+  const readOnce = (): Promise<Recipients> => (read ??= readRecipients(session))
   const get: CountersignClient['get'] = async (path) => {
     const { entries } = await readByMajority(session, async (node, how) => [
       (await node.get(path, { ...how, reader: 'tree' })).value,
@@ -30,12 +26,19 @@ export function sealTargetsOf(
   }
   const verified = verifiedDocuments({ get }, (claimed) => verifiedDiff(session, claimed))
   return {
-    sealFor: () => findOnce(named),
+    async sealFor(path = below) {
+      const recipients = await readOnce()
+      if (named !== undefined) return recipients.named(named)
+      // The prefix decides whether an import seals at all. A path beneath it may have more readers.
+      return (await recipients.at(below)).length === 0 ? [] : recipients.at(path)
+    },
     async sealedFor(path) {
       try {
         const { content } = (await verified.get(path)).value
         const services = content.kind === 'sealed' ? readSealedFor(content.keyReference) : null
-        return services === null ? [] : await findOnce(services.map(({ service }) => service))
+        if (services === null) return []
+        const had = services.map(({ service }) => service)
+        return await (await readOnce()).at(path, { had, only: named })
       } catch (thrown) {
         const next = `To name the services yourself, add --secret ${path} --seal-secrets SERVICE.`
         throw withAdvice(CountersignError.from(thrown), next)

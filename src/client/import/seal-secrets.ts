@@ -17,8 +17,8 @@ export interface Sealing {
   readonly copy: WorkingCopy
   readonly isOfPullRequest?: true
   /** Finds the services to seal new secrets for. If there are none, secrets stay in plain text. */
-  readonly sealFor: () => Promise<readonly SealTarget[]>
-  /** Finds the services that the active value at a path is sealed for. */
+  readonly sealFor: (path?: string) => Promise<readonly SealTarget[]>
+  /** Finds the services that get the successor of the sealed value at a path. */
   readonly sealedFor: (path: string) => Promise<readonly SealTarget[]>
   /** Leaves an unchanged value as it was approved, unless `secret` names it. False if the author names the services. */
   readonly keepsApproved?: boolean
@@ -81,7 +81,7 @@ export async function sealSecrets(
         ? path
         : (sealedIn.get(fieldPathOf(path)) ?? sealedIn.get(listOfPart(path) ?? path))
     const current = model !== undefined && !isChosen ? await sealing.sealedFor(model) : []
-    const targets = current.length > 0 ? current : await sealing.sealFor()
+    const targets = current.length > 0 ? current : await sealing.sealFor(path)
     // The same ciphertext shows that an open change still matches the files, so that it keeps its approvals.
     const earlier = await waiting.find(path, after.value)
     if (earlier && (keepsApproved || earlier.keyReference === writeSealedFor(targets)))

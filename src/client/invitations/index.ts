@@ -26,6 +26,7 @@ export {
   serviceOps,
   servicePath,
   trialKeyOps,
+  withDefaultPrefixes,
   withRecipient,
 } from './proposal.js'
 export { isWithdrawnBy, openRecord, signWithdrawal, type InvitationRecord } from './record.js'

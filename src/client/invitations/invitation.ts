@@ -59,7 +59,7 @@ export interface Terms {
   readonly replaces?: string
 }
 
-/** A pipeline, an AI agent or a service, with the fields of `person add`. */
+/** A pipeline, an AI agent or a service, with the fields of `person add`. The scope of a new service has its own prefix first. */
 export interface Program extends Pick<Person, 'sponsor' | 'scope' | 'quota'> {
   readonly kind: 'agent' | 'service'
   readonly uses: readonly KeyUse[]

@@ -30,6 +30,8 @@ export function programIn(json: unknown, id: string): Program {
   }
   if (isScoped && uses.length > 1)
     throw invalid(`A key of ${id} is for report or for check, not both.`)
+  if (isScoped && !(Array.isArray(scope) && scope.every((glob) => typeof glob === 'string')))
+    throw invalid('The scope must be a list of globs.')
   const program = { kind, ...definedFields({ sponsor, scope, quota }), uses } as Program
   const value = invitedPerson({ id, program }) as unknown as Json
   const op = { action: 'put', path: `/sys/people/${id}`, value } as const
@@ -64,7 +66,7 @@ export function invitedPerson({ id, program }: Pick<Terms, 'id' | 'program'>): P
     kind,
     displayName: id,
     status: 'active',
-    ...definedFields({ sponsor, scope, quota }),
+    ...definedFields({ sponsor, scope: kind === 'service' ? scope?.toSorted() : scope, quota }),
   }
 }
 

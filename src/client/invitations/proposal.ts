@@ -1,5 +1,11 @@
 /** The change that adds the person, the key or the recipient of a request, as the page proposes it. */
-import type { Group } from '../../approval/index.js'
+import {
+  readsOfDefaultPrefixes,
+  serviceScopeOf,
+  type Group,
+  type Person,
+  type Service,
+} from '../../approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { copyKeyDescription, type Json, type KeyDescription } from '../../signing/index.js'
 import type { ProposedOp } from '../messages.js'
@@ -14,14 +20,33 @@ export function withRecipient(name: string, before: unknown, recipient: string):
   return { name, reads: [], calls: [], ...membersOf(before), recipient }
 }
 
-/** Returns the write of the service's document that goes with its first key, if the request has a recipient. */
+/** The globs in `reads` stay, because the nodes count their removal as a weakening. */
+export function withDefaultPrefixes(
+  name: string,
+  before: Service | undefined,
+  prefixes: readonly string[],
+): Service {
+  const globs = before?.reads.filter((read) => read.includes('*')) ?? []
+  return { name, calls: [], ...before, reads: [...readsOfDefaultPrefixes(prefixes), ...globs] }
+}
+
+/**
+ * Returns the write of the service's document that goes with its first key, if the request has a recipient. The prefixes
+ * of the invitation become its defaults, unless the proposer has given `person` a scope that lacks one.
+ */
 export function serviceOps(
-  { terms: { id }, recipient }: OpenedRequest,
+  { terms: { id, program }, recipient }: OpenedRequest,
+  person: Person,
   before: unknown,
 ): readonly ProposedOp[] {
   if (recipient === undefined) return []
-  const value = withRecipient(id, before, recipient)
-  return [{ action: 'put', path: servicePath(id), value }]
+  const prefixes = serviceScopeOf(program) ?? []
+  const shares =
+    prefixes.length > 1 && prefixes.every((one) => serviceScopeOf(person)?.includes(one))
+  const document = shares
+    ? withDefaultPrefixes(id, before as Service | undefined, prefixes)
+    : before
+  return [{ action: 'put', path: servicePath(id), value: withRecipient(id, document, recipient) }]
 }
 
 export function trialKeyOps({ terms, trialKey }: OpenedRequest): readonly ProposedOp[] {
@@ -48,7 +73,7 @@ export function proposalOfRequest(
     ops: [
       put(`people/${id}`, listOf(accounts).length === 0 ? person : { ...person, accounts }),
       ...keyOps,
-      ...(addsScopedService(terms) ? serviceOps(request, documentAt(servicePath(id))) : []),
+      ...(addsScopedService(terms) ? serviceOps(request, person, documentAt(servicePath(id))) : []),
       ...groups.map((name) => {
         const group = documentAt(`/sys/groups/${name}`) as Group
         const members = [...new Set([...group.members, id])].sort()

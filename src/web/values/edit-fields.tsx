@@ -114,11 +114,13 @@ function Secret({ edit, change }: EditProps) {
           onInput={({ currentTarget }) => change({ ...edit, secret: currentTarget.value })}
         />
       </Field>
-      <Field label="Services that can open it" hint="Their names, separated by commas.">
+      <Field
+        label="Services that can open it"
+        hint="Their names, separated by commas. Leave it empty for all services that read the path."
+      >
         <input
           class="code"
           value={edit.services}
-          required
           pattern="[\s,]*[a-z0-9][a-z0-9\-,\s]*"
           spellcheck={false}
           autocapitalize="off"

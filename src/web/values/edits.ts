@@ -1,8 +1,15 @@
 import { isPath, readSealedFor } from '../../approval/index.js'
-import { recipientsOf, sealValue, type ProposedOp } from '../../client/in-browser.js'
+import { badInput } from '../../base/failures.js'
+import {
+  recipientsOf,
+  sealValue,
+  verifyRecipients,
+  type ProposedOp,
+} from '../../client/in-browser.js'
 import { escapeLine } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
+import { readChoice } from './recipients.js'
 import { readTypedJson } from './typed-json.js'
 
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
@@ -18,7 +25,7 @@ export interface Edit {
   readonly text: string
   /** Kept apart from `text`, so that no click can turn a secret into a plain value. */
   readonly secret: string
-  /** The services that can open the secret, separated by commas. */
+  /** The services that can open the secret, separated by commas. Empty for all that read the path. */
   readonly services: string
   readonly sealed?: Extract<ProposedOp, { sealed: object }>['sealed']
   readonly isDetached: boolean
@@ -79,6 +86,12 @@ const servicesOf = ({ services }: Edit): readonly string[] => [
   ...new Set(services.match(/[^\s,]+/g)),
 ]
 
+/** Readers may have come and gone since the secret that this edit replaces was sealed. */
+export async function withPresentReaders(edit: Edit): Promise<Edit> {
+  const { kept, added } = await readChoice(edit.path, servicesOf(edit))
+  return { ...edit, services: [...kept, ...added].join(', ') }
+}
+
 export interface Problems {
   readonly path?: string
   readonly value?: string
@@ -108,7 +121,16 @@ export async function opOf(
   if (form === 'delete') return { action: 'delete', path }
   if (form === 'kept' && sealed !== undefined) return { action: 'put', path, sealed }
   if (form === 'secret') {
-    const services = await recipientsOf(documents, servicesOf(edit))
+    const named = servicesOf(edit)
+    const services =
+      named.length > 0
+        ? await recipientsOf(documents, named)
+        : await verifyRecipients(documents, await readChoice(path))
+    if (services.length === 0)
+      throw badInput(
+        `No service was invited to read ${path}.`,
+        'Name the services that can open it.',
+      )
     return { action: 'put', path, sealed: await sealValue(path, secret, services) }
   }
   const value = form === 'text' ? text : (JSON.parse(text) as Json)

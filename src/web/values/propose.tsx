@@ -17,7 +17,7 @@ import { PageHeader } from '../parts/layout.js'
 import { TitleLink } from '../parts/user-text.js'
 import type { Query } from '../routes.js'
 import { useLive } from '../store.js'
-import { editOf, newEdit, putOf, type Edit } from './edits.js'
+import { editOf, newEdit, putOf, withPresentReaders, type Edit } from './edits.js'
 import { firstEntries, nodeValues, useSettled, valueIn } from './node-values.js'
 import { PathTrail } from './path-trail.js'
 import { ProposalForm } from './proposal-form.js'
@@ -132,10 +132,8 @@ async function editAt(path: string, { from, delete: isDeletion }: Query): Promis
   if (from !== undefined) return seen
   // Drop the old ciphertext, since writing it again would change nothing.
   const { sealed, ...rest } = seen
-  return {
-    ...rest,
-    form: isDeletion !== undefined ? 'delete' : sealed === undefined ? rest.form : 'secret',
-  }
+  if (isDeletion !== undefined) return { ...rest, form: 'delete' }
+  return sealed === undefined ? rest : withPresentReaders({ ...rest, form: 'secret' })
 }
 
 async function contentAt(path: string, revision: number) {

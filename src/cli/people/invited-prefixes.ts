@@ -1,0 +1,113 @@
+/** Checks that one service can read the prefixes of `invite --reads` together. */
+import { isFolderGlob, isWithin, limits } from '../../approval/index.js'
+import { badInput, usage } from '../../base/failures.js'
+import { firstFew } from '../../base/wording.js'
+import { fitsOneSecret } from '../../client/in-browser.js'
+import { clashText, findClashes } from '../../formats/settings/several-prefixes.js'
+import type { EntryView } from '../../queries/index.js'
+import {
+  closedSecretsText,
+  findClosedSecrets,
+  type ClosedSecret,
+  type Reader,
+} from '../sealing/closed-secrets.js'
+import { readServiceRecords } from '../sealing/read-service.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { warnOfUnreadable } from '../values/unreadable.js'
+
+/** Returns each once, in the given order, with a slash at its end. */
+export function parsePrefixes(id: string, reads: readonly string[]): readonly string[] {
+  const prefixes = reads.map((given) => {
+    const prefix = given.replace(/(\/|\/\*\*)?$/, '/')
+    if (isFolderGlob(`${prefix}**`)) return prefix
+    throw usage(`"${given}" is not a prefix of settings.`, `Write it like --reads /prod/${id}/.`)
+  })
+  return [...new Set(prefixes)]
+}
+
+interface Checked {
+  readonly sealAgain: readonly ClosedSecret[]
+  readonly warnings: readonly string[]
+}
+
+export async function checkPrefixes(session: Session, reader: Reader): Promise<Checked> {
+  const { name, prefixes } = reader
+  refuseBadList(prefixes)
+  const client = await session.client()
+  const lists = await Promise.all(prefixes.map((one) => client.list(one, { reader: 'tree' })))
+  const entries = lists.flatMap(({ value }) => value)
+  const sealAgain = findClosedSecrets(reader, entries)
+  const warnings = checkClashes(reader, entries)
+  if (prefixes.length > 1) {
+    for (const prefix of prefixes) await warnOfUnreadable(session, prefix)
+    await refuseFullSecrets(session, name, sealAgain)
+  }
+  if (sealAgain.length > 0)
+    warnings.push(closedSecretsText(name, sealAgain, 'Once the change is active'))
+  return { sealAgain, warnings }
+}
+
+function refuseBadList(prefixes: readonly string[]): void {
+  if (prefixes.length > limits.reportReadsMax) {
+    throw badInput(
+      `A service reads at most ${limits.reportReadsMax} prefixes, and these are ${prefixes.length}.`,
+      'Put the shared values under fewer prefixes.',
+    )
+  }
+  for (const outer of prefixes) {
+    const inner = prefixes.find((one) => one !== outer && one.startsWith(outer))
+    if (inner === undefined) continue
+    throw badInput(
+      `${outer} and ${inner} overlap, so the service would get some values under two names.`,
+      'Choose prefixes of which none is inside another.',
+    )
+  }
+}
+
+/** It stands for every secret, because two ciphertexts of one secret differ. */
+const anySecret = '\0sealed'
+const clashesNamedMax = 20
+
+/** Throws if a unit would refuse the values. Returns a warning for each pair that only a unit can compare. */
+function checkClashes({ name, prefixes }: Reader, entries: readonly EntryView[]): string[] {
+  const values = new Map(
+    entries.map(({ path, content }) => [
+      path,
+      content.kind === 'sealed' ? anySecret : content.value,
+    ]),
+  )
+  const found = [...findClashes(prefixes, values)]
+  const clashes = found.filter(({ isCopy }) => !isCopy)
+  if (clashes[0] !== undefined) {
+    const others = firstFew(clashes.slice(1), clashesNamedMax, ({ paths }) => paths.join(' and '))
+    throw badInput(
+      clashText(clashes[0]) + (others === '' ? '' : ` So do ${others}.`),
+      'Rename or delete one of each pair, or give both the same name and value. Then run this again.',
+    )
+  }
+  const secrets = entries.filter(({ content }) => content.kind === 'sealed')
+  return found
+    .filter(({ paths: [one] }) => secrets.some(({ path }) => isWithin([`${one}/`], path)))
+    .map(({ paths }) =>
+      escapeLine(
+        `${paths.join(' and ')} are sealed, so they cannot be compared here. They must be equal, or ${name} refuses them.`,
+      ),
+    )
+}
+
+async function refuseFullSecrets(
+  session: Session,
+  name: string,
+  secrets: readonly ClosedSecret[],
+): Promise<void> {
+  const records = await readServiceRecords(await session.client())
+  const stays = (id: string): boolean =>
+    id !== name && records.some((one) => one.name === id && one.status !== 'removed')
+  const full = secrets.find(({ services }) => !fitsOneSecret([...services.filter(stays), name]))
+  if (full === undefined) return
+  throw badInput(
+    `${full.path} is sealed for ${full.services.length} services, and has no room for ${name}.`,
+    `Let ${name} read another prefix, with a secret of its own.`,
+  )
+}

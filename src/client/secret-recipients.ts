@@ -1,0 +1,68 @@
+/** Chooses the services that get a secret, in the same way for commands and the page. */
+import {
+  isWithin,
+  ownsPlace,
+  serviceRecordOf,
+  serviceRecordsOf,
+  type Id,
+  type Person,
+  type Service,
+  type ServiceRecord,
+} from '../approval/index.js'
+import type { EntryView } from '../queries/index.js'
+import { valueOf } from './raw.js'
+import { recipientsOf, type SealTarget } from './sealing.js'
+import type { CountersignClient } from './types.js'
+
+/** Takes the entries under /sys/people/ and /sys/services/. */
+export function recordsAmong(entries: readonly EntryView[]): readonly ServiceRecord[] {
+  const documentsIn = (folder: string): readonly unknown[] =>
+    entries.filter(({ path }) => path.startsWith(folder)).map(({ content }) => valueOf(content))
+  return serviceRecordsOf(
+    documentsIn('/sys/people/') as readonly Person[],
+    documentsIn('/sys/services/') as readonly Service[],
+  )
+}
+
+export interface RecipientChoice {
+  readonly place: string
+  /** Services that had the secret which this one replaces. */
+  readonly kept: readonly Id[]
+  /** Services that get it only because they read the place. */
+  readonly added: readonly Id[]
+  /** Services that would get it, but are suspended or have no key for sealed values. */
+  readonly leftOut: readonly ServiceRecord[]
+}
+
+/** A new secret goes to all that read its place, and to those that `had` the one before it. */
+export function chooseRecipients(
+  records: readonly ServiceRecord[],
+  place: string,
+  had: readonly Id[] = [],
+): RecipientChoice {
+  const concerned = records.filter(
+    ({ name, prefixes }) => had.includes(name) || isWithin(prefixes, place),
+  )
+  const removed = concerned.filter(({ status }) => status === 'removed')
+  const present = concerned.filter(({ status }) => status !== 'removed')
+  // A suspended service may have lost its keys to a thief. Neither it nor one without a key holds up the others.
+  const unfit = present.filter((one) => one.status === 'suspended' || one.recipient === undefined)
+  const leftOut = unfit.length < present.length ? unfit : []
+  const gets = (id: Id): boolean => ![...removed, ...leftOut].some(({ name }) => name === id)
+  const readers = present.filter((one) => ownsPlace(one, place)).map(({ name }) => name)
+  const added = readers.filter((name) => gets(name) && !had.includes(name))
+  return { place, kept: had.filter(gets), added, leftOut }
+}
+
+/** `documents` must verify its reads, because a node that could invent a reader would get the secret. */
+export async function verifyRecipients(
+  documents: Pick<CountersignClient, 'get'>,
+  { place, kept, added }: Omit<RecipientChoice, 'leftOut'>,
+): Promise<readonly SealTarget[]> {
+  const names = [...kept]
+  for (const id of added) {
+    const { content } = (await documents.get(`/sys/people/${id}`)).value
+    if (ownsPlace(serviceRecordOf(valueOf(content) as unknown as Person), place)) names.push(id)
+  }
+  return recipientsOf(documents, names)
+}
