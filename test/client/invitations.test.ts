@@ -118,6 +118,29 @@ await t.test('the request of a service has only a recipient that its key has sig
   t.throws(() => openRequest(swapped), { message: /its key has not signed/ })
 })
 
+await t.test('the prefixes of a service keep their order, also with a later key', async (t) => {
+  const scope = ['/prod/shop/**', '/prod/shared/**']
+  const service = { kind: 'service', scope, uses: ['report'] } as const
+  const terms = { ...member.terms, id: 'shop', groups: [] }
+  const invitation = { ...member, terms: { ...terms, program: service } }
+  t.same(decodeInvitation(encodeInvitation(invitation)), invitation)
+  const signer = generateSigner()
+  const holder = { clusterId: digest('a'), person: 'shop', nowMs: 1.7e12 }
+  const key = await makeKeyRequest(holder, signer, ['report'])
+  const request = signRequest(invitation, { key, ...(await signRecipient(replaces, signer)) })
+  const reads = ['/prod/shop', '/prod/shared']
+  t.has(proposalOfRequest(openRequest(request), () => undefined).ops, [
+    { value: { scope: scope.toSorted() } },
+    {},
+    { value: { reads } },
+  ])
+  const later = signRequest(
+    { ...member, terms: { ...terms, adds: 'recipient' } },
+    { recipient: replaces },
+  )
+  t.has(proposalOfRequest(openRequest(later), () => ({ reads })).ops, [{ value: { reads } }])
+})
+
 await t.test('a request brings only a trial key that its key has signed', async (t) => {
   const service = { kind: 'service', scope: ['/prod/shop/**'], uses: ['report'] } as const
   const terms = { ...member.terms, id: 'shop', groups: [], program: service }

@@ -6,7 +6,12 @@ import { generateIdentity, openSealed } from '../../src/client/index.js'
 import { encodeDetached, shortCode, type Json } from '../../src/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
-import { json, minute, StateMachineHarness } from '../support/state-machine/harness.js'
+import {
+  json,
+  minute,
+  person as personOf,
+  StateMachineHarness,
+} from '../support/state-machine/harness.js'
 import { approved, stages, withRollouts } from '../support/state-machine/required-rollouts.js'
 import { joiningShop } from '../support/state-machine/scoped-services.js'
 import { looksRight } from './lists.js'
@@ -296,6 +301,35 @@ await t.test('a secret is sealed in the browser, and never sent or shown', async
   await page.getByLabel('Text', { exact: true }).check()
   await page.getByText('This value will not be sealed.').waitFor()
   t.equal(await page.getByLabel('New value').inputValue(), '', 'no click makes a secret plain')
+})
+
+await t.test('a secret is sealed for all that read its path, also for later ones', async (t) => {
+  const harness = new AuditHarness({ genesis: { featureLevel: featureLevelMax } }, 8)
+  harness.tick(minute)
+  async function addReader(name: string): Promise<void> {
+    const { recipient } = await generateIdentity()
+    const set = {
+      [`/sys/people/${name}`]: json(
+        personOf(name, { kind: 'service', scope: ['/prod/shared/**'] }),
+      ),
+      [`/sys/services/${name}`]: { name, reads: [], calls: [], recipient },
+    }
+    harness.carry({ by: 'alice', set, kind: 'identity' }, ['bob', 'carol'])
+  }
+  for (const name of ['cart', 'shop']) await addReader(name)
+  const { page, node } = await signedIn(t, harness, '/propose?path=/prod/shared/token')
+  await page.getByLabel('Secret', { exact: true }).check()
+  await page.getByLabel('New secret').fill('hunter2')
+  await page.getByLabel('Title').fill('A shared token')
+  await preview(page)
+  const { changeId } = await propose(page, harness)
+  for (const person of ['alice', 'bob']) node.applied(harness.approve(person, changeId).events)
+  t.match(harness.machine.reads.get('/prod/shared/token')?.content, {
+    keyReference: /^age:cart\/\w+,shop\/\w+$/,
+  })
+  await addReader('till')
+  await go(page, '/propose?path=/prod/shared/token')
+  t.equal(await page.getByLabel('Services that can open it').inputValue(), 'cart, shop, till')
 })
 
 await t.test(

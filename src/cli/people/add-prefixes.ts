@@ -9,7 +9,7 @@ import {
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { CountersignClient, ProposedOp } from '../../client/index.js'
+import { openRevision, type ProposedOp } from '../../client/index.js'
 import { servicePath, withDefaultPrefixes } from '../../client/invitations/index.js'
 import { canonicalText } from '../../signing/index.js'
 import { putDocument } from '../governed-documents.js'
@@ -43,7 +43,7 @@ export async function addPrefixes(
   const { sealAgain, warnings } = await checkPrefixes(session, { ...record, prefixes })
   for (const warning of warnings) output.warn(warning)
   const json = { id, prefixes, sealAgain }
-  const open = ops.length === 0 ? undefined : await findProposed(client, id, ops)
+  const open = ops.length === 0 ? undefined : await findProposed(session, id, ops)
   if (ops.length === 0 || open !== undefined) {
     output.result({ ...json, state: 'ACTIVE', ...open, unchanged: true }, () => [
       open === undefined
@@ -123,22 +123,15 @@ function isNamedAfter(prefix: string, id: string, own: string): boolean {
 }
 
 async function findProposed(
-  client: CountersignClient,
+  session: Session,
   id: string,
   ops: readonly ProposedOp[],
 ): Promise<{ readonly changeId: string; readonly state: string } | undefined> {
+  const [client, { clusterId }] = await Promise.all([session.client(), session.cluster()])
   const { value: open } = await client.listChanges({ states: openStates })
   for (const { changeId, state } of open.filter(({ paths }) => paths.includes(servicePath(id)))) {
-    const { diff } = (await client.getChange(changeId)).value
-    const isWritten = (op: ProposedOp): boolean => {
-      const after = diff.find(({ path }) => path === op.path)?.after
-      return (
-        'value' in op &&
-        after?.kind === 'value' &&
-        canonicalText(after.value) === canonicalText(op.value)
-      )
-    }
-    if (diff.length === ops.length && ops.every(isWritten)) return { changeId, state }
+    const { body } = openRevision((await client.getChange(changeId)).value, { clusterId })
+    if (canonicalText(body.ops) === canonicalText(ops)) return { changeId, state }
   }
   return undefined
 }

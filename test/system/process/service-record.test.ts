@@ -77,6 +77,28 @@ await t.test('join takes what was approved, and says how that differs', async (t
   )
 })
 
+await t.test(
+  'a service that shares a prefix is told what to seal again, and then starts',
+  async (t) => {
+    writeFileSync(at('team', 'secret'), 'Zp7c-shared')
+    await run('team', 'sealed key first --out first.identity')
+    await carry('propose --set-file /sys/services/first=first.service.json --title Key')
+    await carry(
+      'propose --set /prod/till/FROM=till --seal /prod/all/PW=secret --for first --title S',
+    )
+    const invite = start('team', 'invite till --reads /prod/till/ --reads /prod/all/ --as alice')
+    const join = start('till', `join ${await invite.says(/join (cs1\S+)\s/)}`)
+    const invited = (await invite.ended).text
+    t.match(invited, '+ service till: reads /prod/till/**, /prod/all/**')
+    for (const who of ['bob', 'carol']) await run('team', `approve ${idIn(invited)} --as ${who}`)
+    const joined = (await join.ended).text
+    for (const text of [invited, joined]) t.match(text, /all\/PW .*sealed reseal --for till/)
+    t.notMatch(joined, /PREFIX|the invitation was for/)
+    await carry('sealed reseal --for till --identity first.identity')
+    t.match(await exec('till', '/prod/all/'), 'PW=Zp7c-shared')
+  },
+)
+
 await t.test('a start corrects the copy that 0.3 wrote, and a damaged one', async (t) => {
   const text = await exec(replica('old', '{"prefix":"/prod/a/"}'))
   t.match(text, 'FROM=b')
