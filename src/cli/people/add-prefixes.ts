@@ -11,7 +11,7 @@ import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision, type ProposedOp } from '../../client/index.js'
 import { servicePath, withDefaultPrefixes } from '../../client/invitations/index.js'
-import { canonicalText } from '../../signing/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
 import { putDocument } from '../governed-documents.js'
 import { readService } from '../sealing/read-service.js'
 import { mayAsk, type Session } from '../session.js'
@@ -131,7 +131,7 @@ async function findProposed(
   const { value: open } = await client.listChanges({ states: openStates })
   for (const { changeId, state } of open.filter(({ paths }) => paths.includes(servicePath(id)))) {
     const { body } = openRevision((await client.getChange(changeId)).value, { clusterId })
-    if (canonicalText(body.ops) === canonicalText(ops)) return { changeId, state }
+    if (canonicalText(body.ops) === canonicalText(ops as Json)) return { changeId, state }
   }
   return undefined
 }
