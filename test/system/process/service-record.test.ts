@@ -95,7 +95,8 @@ await t.test(
     for (const text of [invited, joined]) t.match(text, /all\/PW .*sealed reseal --for till/)
     t.notMatch(joined, /PREFIX|the invitation was for/)
     await carry('sealed reseal --for till --identity first.identity')
-    t.match(await exec('till', '/prod/all/'), 'PW=Zp7c-shared')
+    const variables = await exec('till')
+    for (const line of ['FROM=till', 'PW=Zp7c-shared']) t.match(variables, line)
   },
 )
 
