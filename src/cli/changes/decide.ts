@@ -286,11 +286,18 @@ async function changesNamed(
 
 async function reportOne(
   { session, client, word, author }: Decider,
-  { opened, change }: OpenChange,
+  { opened, change, leftOut }: OpenChange,
   result: SubmitResult,
 ): Promise<void> {
   const { output } = session
-  const after = await reportSubmitted(session, client, result, opened.contentDigest)
+  const after = await reportSubmitted(
+    session,
+    client,
+    result,
+    opened.contentDigest,
+    {},
+    { leftOut },
+  )
   if (word === 'withdraw' && after?.end?.state === 'running') {
     output.note('Recorded. It ends early once as many people have asked as a rollback needs.')
   }

@@ -34,6 +34,7 @@ import { trialLines, trialsJson } from '../present/trials.js'
 
 interface ReportOptions {
   readonly isProposal?: boolean
+  readonly leftOut?: OpenChange['leftOut']
   /** Returns advice on how to undo the change without a rollback, if that is possible. */
   readonly switchBack?: () => Promise<string | undefined>
 }
@@ -45,7 +46,7 @@ export async function reportSubmitted(
   result: SubmitResult,
   contentDigest: string,
   json: object = {},
-  { isProposal = false, switchBack }: ReportOptions = {},
+  { isProposal = false, leftOut, switchBack }: ReportOptions = {},
 ): Promise<ChangeView | undefined> {
   const { output, environment } = session
   let change = await changeAfter(client, result)
@@ -62,7 +63,9 @@ export async function reportSubmitted(
     })
     change = tried[0]
   }
-  const warnings = definedFields({ warnings: change?.warnings })
+  const warnings = definedFields({
+    warnings: leftOut?.concat(change?.warnings ?? []) ?? change?.warnings,
+  })
   if (output.json) {
     output.result(
       { ...submittedJson(result, contentDigest), ...warnings, ...trialsJson(change), ...json },
@@ -222,7 +225,10 @@ function nameOf({ change }: OpenChange): string {
 function outcomeJson({ found, result }: Outcome): object {
   return result instanceof CountersignError
     ? { changeId: found.change.changeId, error: failureJson(result) }
-    : submittedJson(result, found.opened.contentDigest)
+    : {
+        ...submittedJson(result, found.opened.contentDigest),
+        ...definedFields({ warnings: found.leftOut }),
+      }
 }
 
 /** Errors that mean that the change no longer matches what was signed. */

@@ -47,6 +47,8 @@ export interface OpenChange {
   readonly previous?: readonly PreviousVersion[]
   /** What the units say now of the changes whose values it promotes. */
   readonly sourceUnits?: readonly Adoption[]
+  /** The warnings about what a promotion leaves out. The nodes do not give these, so a later read lacks them. */
+  readonly leftOut?: readonly string[]
   readonly revision: number
   /** Set only when the rollback is about to be signed. */
   readonly rollbackWrites?: RollbackWrites
@@ -106,7 +108,7 @@ export async function readChange(
   // Today's layouts say nothing about what a closed change did.
   const isDelivered = isCurrent && options.showsDiff !== false
   // A source that cannot be read must not keep anybody from rejecting the change.
-  const leftOut = isDelivered
+  const leftOut = isCurrent
     ? ((await warnOfLeftOut(client, change, opened.rationale, read).catch(ignoreFailure)) ?? [
         'What this promotion leaves out could not be read.',
       ])
@@ -116,6 +118,7 @@ export async function readChange(
       leftOut.length === 0
         ? change
         : { ...change, warnings: [...leftOut, ...(change.warnings ?? [])] },
+    ...(leftOut.length > 0 && { leftOut }),
     opened,
     revision,
     reviewed: isDelivered ? await deliveredSheet(access, reviewed, read) : reviewed,

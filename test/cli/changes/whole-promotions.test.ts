@@ -47,6 +47,19 @@ await t.test('the rename of a secret', async (t) => {
   t.notMatch(await reviewOf(`${line} ${seal(`${to}a/WORD`)}`), 'leaves out')
 })
 
+await t.test('approve --json has the warning, for one change and for several', async (t) => {
+  const ids: string[] = []
+  for (const name of ['i', 'j']) {
+    const id = await shop.change(`--set ${from}${name}/USER=new ${seal(`${from}${name}/PASS`)}`)
+    ids.push(idOf(await propose(`--promote ${id} --leave-out ${to}${name}/PASS`)))
+  }
+  const warned = (name: string): object => ({ warnings: [`secrets (${to}${name}/PASS)`] })
+  const both = await shop.cli(`approve ${ids.join(' ')} --as bob --yes --json`)
+  t.match(both.json.result, { changes: [warned('i'), warned('j')] })
+  const one = await shop.cli(`approve ${ids[0] ?? ''} --as carol --yes --json`)
+  t.match(one.json.result, warned('i'))
+})
+
 await t.test('a secret that was replaced, by change and by prefix', async (t) => {
   await shop.change(`--set ${from}b/POOL=1`)
   t.equal((await propose(`--promote ${from}b/`)).exit, 0, 'an unchanged secret asks nothing')
