@@ -12,17 +12,17 @@ import {
   holds,
   planImport,
   type EarlierChange,
+  type ImportPlan,
   type PipelineOrigin,
   type PullRequestOrigin,
 } from '../../client/import/index.js'
 import { waitsFor } from '../../client/review/index.js'
-import type { ChangeView, DiffView } from '../../queries/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { Progress } from '../deployments/progress.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { retryingConflicts } from './import-conflicts.js'
 import { readTask, type ImportOptions } from './import-task.js'
-import { leftOutText } from './placing-options.js'
 import type { PullRequestStatus } from './pull-request-status.js'
 import {
   accountOfAuthor,
@@ -71,14 +71,9 @@ export async function pushed(job: Job): Promise<Outcome> {
   return { change }
 }
 
-export async function readDifferences({
-  session,
-  place,
-  options,
-}: Pipeline): Promise<readonly DiffView[]> {
+export async function readPlan({ session, place, options }: Pipeline): Promise<ImportPlan> {
   const { request } = await readTask(session, place, options)
-  return (await planImport(await session.client(), { ...request, isOfPullRequest: true }))
-    .differences
+  return planImport(await session.client(), { ...request, isOfPullRequest: true })
 }
 
 /** The queue's files hold other pull requests too, and may never be merged. So this job signs nothing. */
@@ -87,7 +82,9 @@ export async function queued(job: Job): Promise<Outcome> {
   const client = await session.client()
   const { latest } = await changeOfPullRequest(client, origin)
   const open = await earlierChanges(client, origin)
-  const differences = await readDifferences(job)
+  const plan = await readPlan(job)
+  const { differences } = plan
+  status.notePassedOver(plan)
   if (
     latest !== undefined &&
     standsFor({ latest, pull }, ownDifferences({ latest, pull }, differences, open))
@@ -105,7 +102,7 @@ export async function queued(job: Job): Promise<Outcome> {
     throw failure('NOT_APPROVED', message, next)
   }
   await status.unchanged()
-  return { text: 'nothing to approve: the pull request changes no value' }
+  return { text: 'nothing to approve: the pull request proposes no value' }
 }
 
 /** The files must include the merge, because they are proposed if the change has other content. */
@@ -171,20 +168,15 @@ async function follow(
     options.title,
   )
   status.noteSettings(task.request.settings)
-  const note = (text: string): void => {
-    status.note(text)
-  }
   const found = await retryingConflicts(
     session,
-    () => followFiles(session, { task, origin, pull, isMerged, alsoMerged, isLate, note }),
+    () => followFiles(session, { task, origin, pull, isMerged, alsoMerged, isLate, status }),
     task.asked,
   )
   if (found === 'late') return late
-  if (found !== 'nothing') return { change: await status.showTried(found.changeId) }
+  if ('changeId' in found) return { change: await status.showTried(found.changeId) }
   await status.unchanged()
-  return {
-    text: `nothing to propose: the files match the active values${leftOutText(task.request.leftOut)}`,
-  }
+  return { text: `nothing to propose: ${found.whyNone}` }
 }
 
 const pauseMs = { first: 50, most: 2000 }

@@ -12,7 +12,7 @@ import {
 } from '../../client/import/index.js'
 import type { DiffView } from '../../queries/index.js'
 import { explain } from '../failure-text.js'
-import { readDifferences, type Pipeline } from './pull-request-job.js'
+import { readPlan, type Pipeline } from './pull-request-job.js'
 import { isMadeFrom, ownDifferences, standsFor, type PullWithChange } from './pull-request-steps.js'
 
 export interface Merge extends PullWithChange {
@@ -43,7 +43,7 @@ export class Merges {
     const client = await session.client()
     let reading: Promise<readonly DiffView[]> | undefined
     const differences = (): Promise<readonly DiffView[]> =>
-      (reading ??= readDifferences(this.#pipeline))
+      (reading ??= readPlan(this.#pipeline).then((plan) => plan.differences))
     const open = await earlierChanges(client, origin)
     const found: PullWithChange[] = []
     for (const latest of [...open, ...(await lostChanges(client, origin, differences))]) {

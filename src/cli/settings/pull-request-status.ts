@@ -1,6 +1,7 @@
 /** Keeps the status and the comment of a pull request. They only inform, so a forge that fails stops nothing. */
 import { CountersignError } from '../../base/errors.js'
 import { readChange, awaitTrials } from '../../client/changes/index.js'
+import { passedOverLines, type ImportPlan } from '../../client/import/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { explain } from '../failure-text.js'
 import type { Forge, PullRequest, Report } from '../../client/forge/index.js'
@@ -10,6 +11,7 @@ import { escapeLine } from '../terminal-text.js'
 import { changeReport, plainReport } from './pull-request-report.js'
 import { shownTrials, trialGist } from '../../client/review/index.js'
 import { shortId } from '../../base/short-id.js'
+import { counted } from '../../base/wording.js'
 
 export class PullRequestStatus {
   readonly #session: Session
@@ -21,6 +23,7 @@ export class PullRequestStatus {
   readonly #said = new Set<string>()
   readonly #notes = new Set<string>()
   #inFiles: ReadonlySet<string> = new Set()
+  #notCompared = 0
   #published = ''
   #shownError: CountersignError | undefined
 
@@ -36,6 +39,12 @@ export class PullRequestStatus {
   note(text: string): void {
     this.#notes.add(text)
     this.#say(text)
+  }
+
+  /** Names the secrets that the job could not compare, and says what to do about them. */
+  notePassedOver(plan: ImportPlan): void {
+    this.#notCompared = plan.passedOver.length
+    for (const line of passedOverLines(plan)) this.note(line)
   }
 
   /** Lets the comment show these settings as unchanged lines. */
@@ -89,9 +98,11 @@ export class PullRequestStatus {
   }
 
   async unchanged(): Promise<void> {
-    await this.#publish(
-      plainReport('success', 'This pull request changes no active value.', [...this.#notes]),
-    )
+    const summary =
+      this.#notCompared === 0
+        ? 'This pull request changes no active value.'
+        : `Nothing is proposed, but ${counted(this.#notCompared, 'secret')} could not be compared.`
+    await this.#publish(plainReport('success', summary, [...this.#notes]))
   }
 
   /** Marks an error that the status explains already. Its report stays, with the difference and the approvers. */

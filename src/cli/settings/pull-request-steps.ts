@@ -7,7 +7,6 @@ import {
   changeOfPullRequest,
   earlierChanges,
   holds,
-  passedOverLines,
   planImport,
   withoutOthers,
   writesExactly,
@@ -30,9 +29,10 @@ import { namesOf } from '../present/diff.js'
 import { proposalQuestion, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { planLines, reportOf } from './import-report.js'
+import { idleText, planLines, reportOf } from './import-report.js'
 import type { ImportTask } from './import-task.js'
 import { prepareImport } from './prepare-import.js'
+import type { PullRequestStatus } from './pull-request-status.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'
 
 /** The author's account is in the same system as that of the person who started the job. */
@@ -90,15 +90,15 @@ interface Following {
   /** The changes of other merged pull requests that are not active. */
   readonly alsoMerged: readonly EarlierChange[]
   readonly isLate: () => Promise<boolean>
-  readonly note: (text: string) => void
+  readonly status: Pick<PullRequestStatus, 'note' | 'notePassedOver'>
 }
 
 /** Returns the change that holds the files' differences, after proposing or revising it if necessary. */
 export async function followFiles(
   session: Session,
   following: Following,
-): Promise<{ readonly changeId: string } | 'late' | 'nothing'> {
-  const { task, origin, pull, isMerged, alsoMerged, isLate, note } = following
+): Promise<{ readonly changeId: string } | { readonly whyNone: string } | 'late'> {
+  const { task, origin, pull, isMerged, alsoMerged, isLate, status } = following
   const client = await session.client()
   const { latest, unusedId } = await changeOfPullRequest(client, origin)
   const isFixed = isMerged || (latest !== undefined && isMadeFrom(latest, pull))
@@ -106,7 +106,7 @@ export async function followFiles(
   const others = isFixed ? await earlierChanges(client, origin) : []
   const plan = await planImport(client, task.request)
   session.output.note(planLines(plan, session.output.detail))
-  for (const line of passedOverLines(plan)) note(line)
+  status.notePassedOver(plan)
   await warnOfStoredSecrets(session, plan.entries, task.request)
   if (latest !== undefined) {
     // Only a new push can have changed the files on purpose.
@@ -117,7 +117,7 @@ export async function followFiles(
       const owned = new Set(own)
       const left = plan.differences.filter((item) => !owned.has(item)).map(({ path }) => path)
       if (left.length > 0) {
-        note(
+        status.note(
           `Left as they are, because other changes write them: ${namesOf(left)}. \`countersign drift\` compares all values.`,
         )
       }
@@ -132,8 +132,13 @@ export async function followFiles(
   ) {
     if (await isLate()) return 'late'
     if (open !== undefined)
-      await signAction(session, 'withdraw', open, 'The files match the active values.')
-    return 'nothing'
+      await signAction(session, 'withdraw', open, 'The files leave nothing to propose.')
+    const isOfOthers = plan.differences.length > 0
+    return {
+      whyNone: isOfOthers
+        ? 'other merged changes have the differences'
+        : idleText(plan, task.request),
+    }
   }
 
   const { genesis, name } = await session.cluster()
@@ -163,7 +168,7 @@ export async function followFiles(
   }
   await client.propose(await signAsync(message, (await session.signer()).signer))
   if (isMerged) {
-    note(
+    status.note(
       `No open change had what pull request ${pull.number} merged, on the values that are active now. The merged files are proposed instead, and need new approvals.`,
     )
   }

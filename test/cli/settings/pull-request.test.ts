@@ -54,8 +54,9 @@ t.teardown(() => {
   server.close().closeAllConnections()
 })
 
-const cli = (line: string, environment = {}) =>
-  run([...line.split(' '), '--dir', 'c', '--json'], { workingDirectory, client, environment })
+const cliInWords = (line: string, environment = {}) =>
+  run([...line.split(' '), '--dir', 'c'], { workingDirectory, client, environment })
+const cli = (line: string, environment = {}) => cliInWords(`${line} --json`, environment)
 const changeOf = async (id: string) => (await client.getChange(id)).value
 const active = async (prefix: string) =>
   Object.fromEntries(
@@ -103,7 +104,7 @@ async function runJob(prefix: string, files: string, event: object, variables: o
   const repository = { default_branch: 'main' }
   writeFileSync(at('event.json'), JSON.stringify({ ...event, repository }))
   writeFileSync(at('shop.env'), files)
-  const ran = await cli(
+  const call = [
     `import shop.env --below /prod/${prefix} --as agent --yes --pull-request${more}`,
     {
       GITHUB_ACTIONS: 'true',
@@ -117,11 +118,13 @@ async function runJob(prefix: string, files: string, event: object, variables: o
       GITHUB_EVENT_PATH: at('event.json'),
       ...variables,
     },
-  )
+  ] as const
+  const ran = await cli(...call)
   const [change] = ran.exit === 0 ? (ran.json.result['changes'] as { changeId: string }[]) : []
   const id = ran.exit === 0 ? (change?.changeId ?? '') : String(ran.json.error.details['changeId'])
   return {
     ran,
+    repeatInWords: () => cliInWords(...call),
     id,
     change,
     code: ran.exit === 0 ? 'ok' : ran.json.error.code,
@@ -307,8 +310,15 @@ await t.test('the comment names a secret that the job leaves out', async (t) => 
     'propose --seal /prod/by-hand/PASSWORD=secret.txt --for shop --title s --as alice --yes',
   )
   await approve(String(sealed.json.result['changeId']))
-  await job(901, 'by-hand', 'PASSWORD=green-tea-2\n', { more: ' --seal-secrets shop' })
+  const { repeatInWords } = await job(901, 'by-hand', 'PASSWORD=green-tea-2\n', {
+    more: ' --seal-secrets shop',
+  })
   t.match(comments.get(901), /leaves out .*PASSWORD/)
+  t.match(comments.get(901), '1 secret could not be compared')
+  const { stdout, stderr } = await repeatInWords()
+  t.match(stdout, '1 secret could not be compared')
+  t.match(stderr, /leaves out .*PASSWORD.*--use-file/)
+  t.notMatch(stdout + stderr, 'match')
 })
 
 await t.test('pull knows which file a pull request has changed', async (t) => {
@@ -325,12 +335,11 @@ await t.test('pull knows which file a pull request has changed', async (t) => {
   t.same((await cli('pull shop.env --below /prod/two-files/')).json.result['pulled'], [
     '/prod/two-files/B',
   ])
+  // An agent may have only ten open changes.
+  for (const { changeId } of (await client.listChanges({ states: ['OPEN'] })).value) {
+    await cli(`withdraw ${changeId} --as agent --yes`)
+  }
 })
-
-// An agent may have only ten open changes.
-for (const { changeId } of (await client.listChanges({ states: ['OPEN'] })).value) {
-  await cli(`withdraw ${changeId} --as agent --yes`)
-}
 
 /** A job on main that no merge has started. */
 const onMain = (prefix: string, files: string, commit = newest) =>
