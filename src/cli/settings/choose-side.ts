@@ -10,6 +10,7 @@ import {
   type Conflict,
   type Doubt,
   type Side,
+  type SpellingDoubt,
   type Traced,
 } from '../../client/import/index.js'
 import { writerName } from '../../client/review/index.js'
@@ -114,23 +115,53 @@ const doubtTexts: Readonly<Record<Doubt, string>> = {
   'kept out': 'The file has no secrets so far.',
 }
 
+const spellingTexts: Readonly<Record<SpellingDoubt, string>> = {
+  reference:
+    "may be a plain text, or something for a shell to expand. If you choose the cluster's value, its new part is written as plain text. To have it expanded, write the line yourself.",
+  unquoted:
+    "may need quotes, and the file does not show whether its program removes them. If you choose the cluster's value, it gets none, as Python needs it. For PHP, write the line yourself, in quotes.",
+  quoted:
+    'gets quotes if you choose it, because it cannot be read back without them. Python would take them for a part of the value.',
+}
+
 function questionTexts(
   conflicts: readonly Conflict[],
   secrets: ReadonlySet<string>,
 ): readonly string[] {
-  return [...groupedBy(conflicts, questionOf).values()].flatMap((alike) => {
-    const one = alike.flat().find(({ doubt }) => doubt !== undefined)
-    if (one?.doubt === undefined) return alike.map(conflictText)
-    const isGone = one.item.before === undefined
-    const paths = alike.flat().flatMap(({ item }) => (!item.before === isGone ? item.path : []))
-    const what = isGone ? `has ${namesOf(paths)}, deleted` : `lacks ${namesOf(paths)}, set`
-    const loss =
-      isGone && paths.some((path) => secrets.has(path))
-        ? ' The file may have the only copy of a secret that you can read.'
-        : ''
-    return `The file ${what} in the cluster by ${lastWriterOf(one)}. ${doubtTexts[one.doubt]}${loss}`
-  })
+  return [...groupedBy(conflicts, questionOf).values()].flatMap((alike) => [
+    ...sideTexts(alike, secrets),
+    ...alike
+      .flat()
+      .flatMap((one) =>
+        one.spellingDoubt === undefined
+          ? []
+          : `The value at ${one.item.path}, from ${lastWriterOf(one)}, ${spellingTexts[one.spellingDoubt]}`,
+      ),
+  ])
 }
+
+function sideTexts(alike: readonly Conflict[], secrets: ReadonlySet<string>): readonly string[] {
+  const one = alike.flat().find(({ doubt }) => doubt !== undefined)
+  if (one?.doubt === undefined)
+    return alike.filter((each) => !isOfSpellingAlone(each)).map(conflictText)
+  const isGone = one.item.before === undefined
+  const paths = alike.flat().flatMap(({ item }) => (!item.before === isGone ? item.path : []))
+  const what = isGone ? `has ${namesOf(paths)}, deleted` : `lacks ${namesOf(paths)}, set`
+  const loss =
+    isGone && paths.some((path) => secrets.has(path))
+      ? ' The file may have the only copy of a secret that you can read.'
+      : ''
+  return [
+    `The file ${what} in the cluster by ${lastWriterOf(one)}. ${doubtTexts[one.doubt]}${loss}`,
+  ]
+}
+
+const isOfSpellingAlone = (conflict: Conflict): boolean =>
+  conflict.some(({ spellingDoubt }) => spellingDoubt !== undefined) &&
+  conflict.every(
+    ({ item, verdict, isEarlier }) =>
+      verdict === 'cluster' || (verdict === 'unknown' && (isEarlier || item.after === undefined)),
+  )
 
 function conflictText(conflict: Conflict): string {
   const { path } = conflict[0].item

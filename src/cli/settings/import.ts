@@ -83,6 +83,6 @@ Only your edits are proposed: what others have changed in the cluster stays. Whe
 pipeline, the lines that undo another change are marked.
 Values that already wait for approval are skipped, so you can run an interrupted import again.
 If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
---prune deletes no sealed setting. With --yes and no edit to propose, it proposes to undo what others have changed.
+--prune deletes no sealed setting. With --yes and no new edit, it proposes to undo what others have changed, or fails.
 With --pull-request, the default ticket is the pull request, and --wait waits for the approvals:
 see docs/pull-requests.md.`

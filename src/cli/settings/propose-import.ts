@@ -5,6 +5,7 @@ import { failure, ignoring, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import {
+  findLeftDrift,
   isUntouched,
   planImport,
   saveImport,
@@ -55,7 +56,7 @@ export async function proposeImport(
   const hasWork = prepared.length + overtaken.length > 0
   if (options.dryRun === true || !hasWork) {
     if (options.dryRun !== true) await saveImport(request.copy, plan, [])
-    refuseLeftDrift(task, plan, done)
+    refuseLeftDrift(session, task, plan, done)
     output.result(result(), () => [
       ...(prepared.length > 0 ? sheet(output.style) : done.changes.length > 0 ? [] : [nothing]),
       ...doneLines(done),
@@ -92,7 +93,7 @@ export async function proposeImport(
     output.note(doneLines(done))
     throw quotaUsedUp(quota, needed)
   }
-  refuseLeftDrift(task, plan, done)
+  refuseLeftDrift(session, task, plan, done)
   const trials = await addTrials(output, client, prepared, done.changes)
   output.result(result(), () => [done.changes.length === 0 && nothing, doneLines(done)])
   output.note(trials, approvalLines(done))
@@ -101,22 +102,33 @@ export async function proposeImport(
 
 /** Nobody reads the log of a job that succeeds, so one that prunes fails on drift that it cannot propose. */
 function refuseLeftDrift(
-  { request: { prune, isUnattended, choosing }, options }: ImportTask,
-  { drift, comparison, kept }: ImportPlan,
+  { output }: Session,
+  { request, options }: ImportTask,
+  plan: ImportPlan,
   done: ImportProgress,
 ): void {
-  if (!prune || isUnattended !== true || options.dryRun === true) return
-  if (drift === undefined || done.changes.length > 0) return
-  const sideOf = choosing.sidesAmong(comparison)
-  const paths = drift.values
-    .map(({ path }) => path)
-    .filter((path) => sideOf(path) !== 'cluster' && !kept.includes(path))
+  if (!request.prune || request.isUnattended !== true || options.dryRun === true) return
+  const { values, layouts } = findLeftDrift(request, plan)
+  const paths = [...values, ...layouts]
   if (paths.length === 0) return
+  const kept = new Set(plan.kept)
+  const next = [
+    values.some((path) => kept.has(path)) &&
+      'A file that was left out may have these settings: import it on its own, or take it out of the folder.',
+    values.some((path) => !kept.has(path)) &&
+      "Update the files, or add --use-file NAME to propose the file's value.",
+    values.length > 0 && 'To accept a difference, add --use-cluster NAME.',
+    layouts.length > 0 &&
+      'Add the layout to the paths of the rules for its values, or add --no-keep-order to accept the order and spelling of the cluster.',
+  ]
+  const { changes } = done
+  const rest = changes.length + plan.waiting > 0 ? ' Its other differences are proposed.' : ''
+  output.note(doneLines(done), approvalLines(done))
   throw failure(
     'DRIFTED',
-    `Nothing was proposed, and the cluster still differs from the files at ${namesOf(paths)}.`,
-    "Update the files. Or add --use-file NAME to propose the file's value, or --use-cluster NAME to accept the difference.",
-    { paths },
+    `The cluster still differs from the files at ${namesOf(paths)}, which this import cannot propose.${rest}`,
+    next.filter(Boolean).join(' '),
+    { paths, changes },
   )
 }
 

@@ -42,7 +42,8 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 Comments and your own edits stay. If a setting was changed on both sides, you are asked.
-You are also asked before a setting is added or removed, unless it is known that a colleague did so to this file.
+You are also asked before a setting is added or removed, unless it is known that a colleague did so to this file,
+and before a value is written that the file's program may read in two ways.
 Secrets are written into the files only with --identity. To see the differences first, run drift.`
 
 async function pull(session: Session, place: string, options: Options): Promise<void> {
@@ -63,20 +64,15 @@ async function pull(session: Session, place: string, options: Options): Promise<
   await warnOfStoredSecrets(session, comparison.entries, { copy })
   const { settings, entries, base } = comparison
   const choosing = choosingOf(session, below, options)
+  const order = await orderOf(session, options)
   const plan = await planPull(
     client,
-    { copy, choosing, leftOut, placing, resolved, source: sourceOf(place, resolved) },
+    { copy, choosing, leftOut, order, placing, resolved, source: sourceOf(place, resolved) },
     comparison,
   )
   const sideOfAll = choosing.sidesAmong({ settings, entries })(below)
   if (sideOfAll === 'cluster') base.settleForm(settings)
-  const trees = await layOutPull(
-    client,
-    below,
-    comparison,
-    plan.pulled,
-    await orderOf(session, options),
-  )
+  const trees = await layOutPull(client, below, comparison, plan.pulled, order)
   const written = await writeFiles(files, settings, trees)
   await saveComparison(copy, comparison)
 
@@ -170,6 +166,7 @@ function resultLines(
 ): readonly string[] {
   const secrets = pulled.flatMap(({ item }) => (item.before?.kind === 'sealed' ? item.path : []))
   const removed = pulled.flatMap(({ item, value }) => (value === undefined ? item.path : []))
+  const doubted = pulled.flatMap(({ item, spellingDoubt }) => (spellingDoubt ? item.path : []))
   return flatLines([
     written.length + closed.length === 0 && 'nothing to pull',
     written.flatMap((name) => {
@@ -181,6 +178,8 @@ function resultLines(
     }),
     removed.length > 0 && `removed, because the cluster no longer has them: ${namesOf(removed)}`,
     secrets.length > 0 && `written in plain text, so do not commit them: ${namesOf(secrets)}`,
+    doubted.length > 0 &&
+      `check that these have the quotes that your program needs: ${namesOf(doubted)}`,
     edited.length > 0 && `your edits stay, and are not active: ${namesOf(edited)}`,
     unplaced.length > 0 &&
       `in the cluster, and part of none of these files: ${namesOf(unplaced)}. \`countersign get --format\` prints a new file.`,

@@ -6,12 +6,12 @@ import type { DiffView } from '../../queries/index.js'
 import { readLevel, type CountersignClient } from '../index.js'
 import { readPolicies } from '../proposals/policies.js'
 import { readReadership } from '../restrictions.js'
+import { iniSigns } from './choose-spelling.js'
 import type { FileComparison } from './compare-files.js'
 import { readInheritedLayout } from './inherited-layout.js'
 import { planLayouts, type Comparing, type OrderChoice } from './plan-layouts.js'
 import type { Setting } from './read-settings.js'
 import { asSealed, maskSealed } from './secrets.js'
-import { iniSigns } from './spell-pulled.js'
 import { isDrift } from './verdicts.js'
 
 type LayoutRules = Required<

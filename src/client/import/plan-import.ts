@@ -1,9 +1,11 @@
 /** Works out what an import proposes and withdraws. */
 import { hasFeature, isLayoutPath, type Readership } from '../../approval/index.js'
+import { ignoring } from '../../base/failures.js'
 import { hasPlaceholder } from '../../formats/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import type { Author } from '../changes/index.js'
 import type { CountersignClient } from '../index.js'
+import { exactlyWrittenBy } from './change-ids.js'
 import {
   compareFiles,
   saveComparison,
@@ -34,6 +36,10 @@ export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
   readonly comparison: FileComparison
   /** What `drift` finds. Set if the import has nothing to propose, and nothing of it waits. */
   readonly drift?: Drift
+  /** Active layouts that differ from the files, and that the import may not write. */
+  readonly blocked: readonly DiffView[]
+  /** True if it also proposes to undo what only the cluster has changed. */
+  readonly restores: boolean
   readonly entries: readonly EntryView[]
   readonly readership: Readership
   readonly same: number
@@ -47,20 +53,29 @@ export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
   readonly stringRemarks: readonly string[]
 }
 
-/** A job that prunes is there to make the cluster like the files. With no edit to propose, it proposes the drift. */
+/** A job that prunes is there to make the cluster like the files. With no new edit to propose, it proposes the drift. */
 export async function planImport(
   client: CountersignClient,
   request: ImportRequest,
 ): Promise<ImportPlan> {
   const { prune, isUnattended = false, choosing, origin } = request
   const plan = await planEdits(client, request)
-  const { values = [], layouts = [] } = plan.drift ?? {}
-  const restores =
-    prune &&
-    isUnattended &&
-    values.length + layouts.length > 0 &&
-    choosing.sidesAmong(plan.comparison)(origin.below) !== 'cluster'
-  return restores ? planEdits(client, { ...request, restores }) : plan
+  if (!prune || !isUnattended || choosing.sidesAmong(plan.comparison)(origin.below) === 'cluster')
+    return plan
+  const { differences, drift, staying } = plan
+  if (drift?.values.length === 0 && drift.layouts.length === 0) return plan
+  const restore = (): Promise<ImportPlan> => planEdits(client, { ...request, restores: true })
+  if (differences.length === 0) return restore()
+  // Beside the edits alone, a waiting change that also undoes drift looks outdated. That part must stay proposed.
+  const outdated = [...plan.overtaken, ...plan.rivals].filter(({ isOwn }) => isOwn)
+  if (outdated.length === 0) return plan
+  const undoesDrift = staying.some(({ item }) =>
+    outdated.some(({ written }) => written.get(item.path) === exactlyWrittenBy(item)),
+  )
+  if (undoesDrift) return restore()
+  // The drift may also be in a layout alone.
+  const whole = await restore().catch(ignoring('EDIT_CONFLICT'))
+  return whole?.differences.length === 0 ? whole : plan
 }
 
 async function planEdits(client: CountersignClient, request: ImportRequest): Promise<ImportPlan> {
@@ -122,7 +137,11 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
     comparison,
     entries,
     readership: rules.readership,
-    ...(wanted.length === 0 && { drift: findDrift(comparison, rules) }),
+    ...(wanted.length === 0 && {
+      drift: findDrift(comparison, { ...rules, order: { ...order, suitsOlderReaders: false } }),
+    }),
+    blocked: layouts.blocked,
+    restores: request.restores === true,
     same: comparison.same - sealing.again - comparison.agreeingForNow.length,
     open: new Set(open.map(({ change }) => change.changeId)),
     sealed: unchanged.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),

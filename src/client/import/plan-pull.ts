@@ -5,8 +5,10 @@ import type { Json } from '../../signing/index.js'
 import type { CountersignClient } from '../index.js'
 import { isSameWritten } from '../review/index.js'
 import { chooseSides, type Choosing, type Side } from './choose-sides.js'
+import { spellerOf } from './choose-spelling.js'
 import type { FileComparison, WorkingCopy } from './compare-files.js'
 import { foldersOver, withDoubts } from './find-doubts.js'
+import { writesLayouts, type OrderChoice } from './plan-layouts.js'
 import { mayHold, type LeftOut } from './read-folder.js'
 import type { Setting } from './read-settings.js'
 import { traceWrites, type Traced } from './trace-writes.js'
@@ -21,6 +23,7 @@ import {
 export interface Pulling extends Source {
   readonly choosing: Choosing
   readonly leftOut: readonly LeftOut[]
+  readonly order: OrderChoice
 }
 
 export interface Pulled extends Traced {
@@ -74,7 +77,7 @@ export async function planPull(
   const closed: Traced[] = []
   for (const choice of choices.filter(({ side }) => side === 'cluster')) {
     const { path, before } = choice.item
-    const value = before?.kind === 'sealed' ? await copy.secrets.open(path, before) : before?.value
+    const value = await openValue(choice, copy)
     if (before !== undefined && value === undefined) closed.push(choice)
     else pulled.push({ ...choice, value, file: fileOf(path) ?? '', setBy: setBy.get(path) })
   }
@@ -88,6 +91,14 @@ export async function planPull(
   }
 }
 
+async function openValue(
+  { item }: Divergence,
+  { secrets }: WorkingCopy,
+): Promise<Json | undefined> {
+  const { path, before } = item
+  return before?.kind === 'sealed' ? secrets.open(path, before) : before?.value
+}
+
 interface Placed {
   readonly byFile: ReadonlyMap<string | undefined, readonly Traced[]>
   readonly elsewhere: ReadonlySet<string>
@@ -96,7 +107,7 @@ interface Placed {
 /** Reads where the cluster's side of each difference came from, and notes the doubts that remain. */
 async function examine(
   client: CountersignClient,
-  source: Source,
+  pulling: Pulling,
   { settings, entries, divergences, base }: FileComparison,
   { byFile, elsewhere }: Placed,
 ): Promise<{
@@ -107,12 +118,13 @@ async function examine(
   const agreeing = new Set(active.keys())
   for (const { item } of divergences) agreeing.delete(item.path)
   const based = new Set(base.shapes.map(({ path }) => path))
-  const examined: (readonly Traced[])[] = []
+  const keepsQuotes = writesLayouts(pulling.order, entries)
+  const examined: Traced[] = []
   const setBy = new Map<string, WriteOrigin>()
   for (const [file, own] of groupedBy(settings, (setting) => setting.file)) {
     const traced = byFile.get(file)
     if (traced === undefined || own[0] === undefined) continue
-    const originOf = originReader(client, source, own[0])
+    const originOf = originReader(client, pulling, own[0])
     const origins = new Map<string, WriteOrigin['from']>()
     for (const {
       item: { path, before, after },
@@ -130,9 +142,15 @@ async function examine(
         if (origins.get(path) !== 'no file') break
       }
     }
-    examined.push(withDoubts({ own, traced, origins, active, agreeing, based, elsewhere }))
+    const speller = spellerOf(own, keepsQuotes)
+    for (const one of withDoubts({ own, traced, origins, active, agreeing, based, elsewhere })) {
+      const { path } = one.item
+      const value = listOfPart(path) === undefined ? await openValue(one, pulling.copy) : undefined
+      const { doubt } = typeof value === 'string' ? speller(path, value, setBy.get(path)) : {}
+      examined.push({ ...one, spellingDoubt: doubt })
+    }
   }
-  return { examined: examined.flat(), setBy }
+  return { examined, setBy }
 }
 
 /** Without a base, a value is replaced unasked only if the history still has it. */
@@ -143,9 +161,10 @@ function usualSide({
   isEarlier,
   writes,
   doubt,
+  spellingDoubt,
 }: Traced): Side | undefined {
   if (verdict === 'file' || writes.length === 0) return 'file'
-  if (verdict === 'both' || doubt !== undefined) return undefined
+  if (verdict === 'both' || doubt !== undefined || spellingDoubt !== undefined) return undefined
   const isSafe = verdict === 'cluster' || item.after === undefined || isEarlier || isUncertain
   return isSafe ? 'cluster' : undefined
 }

@@ -2,17 +2,15 @@
 import { nameOfSegment } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import {
-  expansionsIn,
   flatVariableName,
   isRawMap,
-  Plain,
   setMember,
   spellingOf,
   type RawMap,
   type RawValue,
   type Spelling,
 } from '../../formats/index.js'
-import { notedExpansions } from './expansion-notes.js'
+import { spellerOf } from './choose-spelling.js'
 import type { Pulled } from './plan-pull.js'
 import type { Setting } from './read-settings.js'
 
@@ -26,28 +24,16 @@ export function spellPulled(
   const { format = 'env', prefix = '/' } = own[0] ?? {}
   if (!isRawMap(tree) || (format !== 'env' && format !== 'ini')) return tree
   const before = new Map(own.map((setting) => [setting.path, setting]))
-  const signs = signsToQuote(own)
+  const speller = spellerOf(own, keepsQuotes)
   const spellings = new Map<string, Spelling>()
-  for (const one of pulled) {
-    const {
-      item: { path },
-      value,
-      setBy,
-    } = one
-    if (typeof value !== 'string') continue
-    const key = flatVariableName(path.slice(prefix.length).split('/').map(nameOfSegment))
-    const old = before.get(path)
-    const isSpelled =
-      (keepsQuotes && setBy?.from === 'this file') || old?.spellings.at(-1)?.quote !== undefined
-    if (format === 'env') {
-      const expands = expansionsFor(one, value, old)
-      const added = expands.filter(
-        (each) => old?.spellings.at(-1)?.expands?.includes(each) !== true,
-      )
-      if (setBy?.from !== 'this file') refuseEarlyReferences(tree, key, added)
-      spellings.set(key, { expands })
-    } else if (!isSpelled && signs?.test(value) === true && !constantsOfPhp.test(value))
-      spellings.set(key, { quote: /["\\]/.test(value) ? "'" : '"' })
+  for (const { item, value, setBy } of pulled) {
+    const { spelling } = typeof value === 'string' ? speller(item.path, value, setBy) : {}
+    if (spelling === undefined) continue
+    const key = flatVariableName(item.path.slice(prefix.length).split('/').map(nameOfSegment))
+    const had = before.get(item.path)?.spellings.at(-1)?.expands ?? []
+    const added = spelling.expands?.filter((one) => !had.includes(one)) ?? []
+    if (setBy?.from !== 'this file') refuseEarlyReferences(tree, key, added)
+    spellings.set(key, spelling)
   }
   const spell = (mapping: RawMap, above: readonly string[]): RawMap => {
     const result = new Map<string, RawValue>()
@@ -72,45 +58,4 @@ function refuseEarlyReferences(tree: RawMap, key: string, references: readonly s
     `The new value of ${key} refers to ${later}, which the file would set only after it.`,
     `Read it with \`countersign drift\`, and make this change by hand, with ${later} above ${key}.`,
   )
-}
-
-/** Without a note, the line stays of its kind. Only braces make a new reference, because `pa$word` is none. */
-function expansionsFor(
-  { item, setBy }: Pulled,
-  text: string,
-  old: Setting | undefined,
-): readonly string[] {
-  const noted = notedExpansions(setBy?.reason ?? '', item.path)
-  if (noted !== undefined) return noted
-  const expanded = old?.spellings.at(-1)?.expands
-  if (expanded?.length === 0) return []
-  const seen = expansionsIn(typeof old?.value === 'string' ? old.value : '')
-  const isReference = (one: string): boolean =>
-    item.before?.kind === 'sealed'
-      ? /^\$\{[A-Z][A-Z\d_]{2,}\}$/.test(one)
-      : one.startsWith('${') || (expanded !== undefined && /^\$[A-Z_]/.test(one))
-  return [
-    ...(expanded ?? []),
-    ...expansionsIn(text).filter((one) => isReference(one) && !seen.includes(one)),
-  ]
-}
-
-/** Outside quotes, PHP or MySQL stops at these signs, or computes with them. */
-export const iniSigns = /[=;#&|^~!()'"]/
-
-/** In quotes, `E_ALL & ~E_NOTICE` would no longer be computed. */
-const constantsOfPhp = /^(?=.*[A-Z]_[A-Z])[A-Z\d_ &|^~!()]+$/
-
-/** Python's configparser takes quotes for a part of the value, so a file in its dialect gets none. */
-function signsToQuote(own: readonly Setting[]): RegExp | undefined {
-  const isOfPython = own.some(
-    ({ written, names, file }) =>
-      file.endsWith('.cfg') ||
-      names[0] === 'DEFAULT' ||
-      (written instanceof Plain
-        ? /=|%\(\w+\)s/.test(written.text)
-        : typeof written === 'string' && written.includes('\n')),
-  )
-  if (isOfPython) return undefined
-  return own.some(({ spellings }) => spellings.at(-1)?.quote) ? iniSigns : /[=;]/
 }

@@ -8,6 +8,9 @@ import type { Divergence } from './verdicts.js'
 export type Doubt =
   'rollback' | 'emptied' | 'other file' | 'shared' | 'unrelated' | 'maybe edited' | 'kept out'
 
+/** A value may hold a reference, or would be written into INI with or without quotes that its program may need. */
+export type SpellingDoubt = 'reference' | 'unquoted' | 'quoted'
+
 export interface Traced extends Divergence {
   /** The latest writes of the path, newest first. */
   readonly writes: readonly HistoryView[]
@@ -17,6 +20,8 @@ export interface Traced extends Divergence {
   readonly unlike: readonly HistoryView[]
   /** Why `pull` does not know that the setting is to be added to the file, or removed from it. */
   readonly doubt?: Doubt | undefined
+  /** Why `pull` does not know how to write the cluster's value. */
+  readonly spellingDoubt?: SpellingDoubt | undefined
 }
 
 /** An older value than these is not recognised, so its line counts as a new value. */

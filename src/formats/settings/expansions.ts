@@ -9,13 +9,19 @@ export const expansion = new RegExp(
   'g',
 )
 
+/** Stands for all that a shell computes and that is no {@link expansion}, such as `$((A + 1))`. */
+export const otherShellCode = '$(...)'
+
 /** Returns what would be expanded if nothing in the text were quoted. */
-export const expansionsIn = (text: string): readonly string[] => [...new Set(text.match(expansion))]
+export function expansionsIn(text: string): readonly string[] {
+  const found = new Set(text.match(expansion))
+  const rest = text.replace(expansion, ' ')
+  const encloses = (open: string, close: string): boolean =>
+    rest.includes(open) && rest.lastIndexOf(close) > rest.indexOf(open)
+  if (encloses('$(', ')') || encloses('${', '}') || encloses('`', '`')) found.add(otherShellCode)
+  return [...found]
+}
 
 /** `source` is a value as it stands in its line, with its quotes. */
 export const expandedIn = (source: string): readonly string[] =>
-  source.startsWith("'") ? [] : expansionsIn(source.replace(/\\[^]/g, '\\'))
-
-/** Says whether a shell would also compute something that is no {@link expansion}, such as `$((A + 1))`. */
-export const hasOtherShellCode = (text: string): boolean =>
-  /\$[({]|`/.test(text.replace(/\\[^]/g, ' ').replace(expansion, ' '))
+  source.startsWith("'") ? [] : expansionsIn(source.replace(/^`/, '').replace(/\\[^]/g, '\\'))

@@ -123,7 +123,10 @@ await t.test("a shell reads a pulled file as it reads the colleague's", async (t
   await shop.change(
     '--set /prod/h/B=${HOST}:2 --set /prod/h/I=${HOST}:3 --set /prod/h/J=pa$word$(id)',
   )
-  succeeded(await alice.run('pull'))
+  t.same((await alice.run('pull --json')).json.error.details['paths'], ['/prod/h/I', '/prod/h/J'])
+  await refuses(t, alice, 'for a shell to expand')
+  await alice.write(`${await alice.read()}I=\${HOST}:3\n`)
+  succeeded(await alice.run('pull', { answers: ['cluster'] }))
   t.same(inShell(await alice.read()).match(/^[BIJ]=.*/gm), [
     'B=${HOST}:2',
     'I=db:3',
@@ -193,15 +196,16 @@ await t.test('a line keeps its meaning for a shell or for Python, or pull stops'
   await shop.change('--set /prod/m/B=${A%/}/b')
   succeeded(await alice.run('pull'))
   await shop.change('--set /prod/m/C=$((A+2))')
-  t.match((await alice.run('pull')).stderr, 'A shell computes the value of C')
+  t.match((await alice.run('pull')).stderr, 'C runs a command or a calculation')
   await shop.change('--set /prod/m/C=${HOST}/c --set /prod/m/HOST=db')
-  t.match((await alice.run('pull')).stderr, 'HOST above C')
+  await refuses(t, alice, 'write the line yourself')
   t.equal(await alice.read(), 'A=1\nB=${A%/}/b\nC=$((A+1))\n')
   await alice.write('A=1\nB=${A%/}/b\nHOST=db\nC=${HOST}/c\n')
   t.match((await alice.run('pull')).stdout, 'nothing to pull')
   const python = await imported('alice', '/prod/n/', '[db]\nurl: x\n', 'app.cfg')
   await shop.change('--set /prod/n/db/url=x?a=b')
-  succeeded(await python.run('pull'))
+  await refuses(t, python, 'may need quotes')
+  succeeded(await python.run('pull --use-cluster db.url'))
   t.equal(await python.read(), '[db]\nurl: x?a=b\n')
 })
 
@@ -222,4 +226,65 @@ await t.test('an empty mapping is filled, read and emptied again', async (t) => 
     succeeded(await shop.cli(`${line} --yes --delete /prod/o/labels`)).stderr,
     'empty mapping',
   )
+})
+
+await t.test("a colleague's calculation never becomes a text, and a text stays one", async (t) => {
+  const alice = await imported('alice', '/prod/p/', 'A=1\nB=2\n', '.env')
+  for (const code of ['$((A+1))', '"$A-$((A*2))"', 'x`id`', '${A/1/2}']) {
+    await imported('bob', '/prod/p/', `A=1\nB=${code}\n`, '.env')
+    t.match((await alice.run('pull')).stderr, /B runs a command[^]*--use-file B/, code)
+    t.equal(await alice.read(), 'A=1\nB=2\n')
+  }
+  await imported('bob', '/prod/p/', "A=1\nB='$((A+3))'\n", '.env')
+  await shop.change('--set /prod/p/C=$5-or-5$')
+  succeeded(await alice.run('pull'))
+  t.equal(await alice.read(), "A=1\nB='$((A+3))'\nC='$5-or-5$'\n")
+})
+
+await t.test('a question about the $ in a secret does not show it', async (t) => {
+  const alice = await imported('alice', '/prod/q/', 'PASSWORD=green-tea-1\n', '.env')
+  await shop.seal('/prod/q/PASSWORD', 'green$oolong')
+  const line = `pull --identity ${shop.identityFile}`
+  await refuses(t, alice, 'for a shell to expand', line)
+  const { stdout, stderr } = succeeded(await alice.run(line, { answers: ['cluster'] }))
+  t.notMatch(stdout + stderr, /green|oolong/)
+  t.equal(await alice.read(), "PASSWORD='green$oolong'\n")
+})
+
+await t.test('pull asks about quotes until the file shows its dialect', async (t) => {
+  const php = await imported('alice', '/prod/r/', '[db]\na = x\nb = x\n', 'app.ini')
+  await shop.change('--set /prod/r/db/a=db.example:5432/shop')
+  succeeded(await php.run('pull'))
+  await shop.change('--set /prod/r/db/a=host=b --set /prod/r/db/b=Go!')
+  await refuses(t, php, 'may need quotes')
+  await php.write('[db]\na = "host=b"\nb = x\n')
+  for (const command of ['pull', 'drift']) succeeded(await php.run(command))
+  t.equal(await php.read(), '[db]\na = "host=b"\nb = "Go!"\n')
+  const python = await imported('alice', '/prod/s/', '[db]\na = x\nb = %(a)s\n', 'app.ini')
+  await shop.change('--set /prod/s/db/a=x=1;y')
+  succeeded(await python.run('pull'))
+  t.equal(await python.read(), '[db]\na = x=1;y\nb = %(a)s\n')
+  await shop.change('--set /prod/s/db/a="room\\u0020#1"')
+  await refuses(t, python, 'gets quotes')
+})
+
+await t.test('a value that moves to a shared prefix leaves the file', async (t) => {
+  const before = 'MAIL_HOST=mail\nPORT=1\n'
+  const alice = await imported('alice', '/prod/t/', before, 'shop.env')
+  const bob = await copyOf('bob', '/prod/t/', before, 'shop.env')
+  await shop.change('--delete /prod/t/MAIL_HOST --set /prod/shared/MAIL_HOST=mail')
+  t.equal(await alice.propose(), '')
+  t.match(await alice.run('drift'), { exit: 1, stderr: 'in the cluster: /prod/t/MAIL_HOST' })
+  for (const id of [await bob.propose(), await alice.propose('--prune')])
+    t.match((await shop.cli(`show ${id}`)).stdout, /Undoes change .*: \/prod\/t\/MAIL_HOST/)
+  for (const copy of [alice, bob]) {
+    for (const command of ['pull', 'drift']) succeeded(await copy.run(command))
+    t.equal(await copy.read(), 'PORT=1\n')
+  }
+})
+
+await t.test('a reference from another file does not come before its line', async (t) => {
+  const alice = await imported('alice', '/prod/u/', 'A=1\nHOST=db\n', '.env')
+  await imported('bob', '/prod/u/', 'A=${HOST}\n', 'other.env')
+  t.match((await alice.run('pull')).stderr, 'HOST above A')
 })

@@ -140,15 +140,19 @@ class History {
       this.#open.set(changeId, { by: person, writes })
       seen.add(staying.length > 0 ? 'an import beside a later change' : 'an import')
     }
-    const waiting: Values[] = []
+    const waiting = await this.#waitingOf(person)
+    for (const name of edits) assert(waiting.includes(name), `${name} waits`)
+  }
+
+  /** Returns the names at which an open change of this person has what the file has. */
+  async #waitingOf(person: Person): Promise<readonly string[]> {
+    const open: Values[] = []
     for (const [id, { by, writes }] of this.#open) {
-      if (by === person && (await this.#shop.stateOf(id)) === 'OPEN') waiting.push(writes)
+      if (by === person && (await this.#shop.stateOf(id)) === 'OPEN') open.push(writes)
     }
-    for (const name of edits)
-      assert(
-        waiting.some((one) => name in one && one[name] === person.file[name]),
-        `${name} waits`,
-      )
+    return names.filter((name) =>
+      open.some((one) => name in one && one[name] === person.file[name]),
+    )
   }
 
   async #pull(person: Person): Promise<void> {
@@ -191,15 +195,18 @@ class History {
       (name) => `--use-${yielded.includes(name) ? 'cluster' : 'file'} ${name}`,
     )
     this.log.push(...choices)
-    // A job that prunes and has no edit would propose the drift.
-    const isIdle = command !== 'pull' && edited.every((name) => yielded.includes(name))
-    if (isIdle) choices.push(`--use-cluster ${below}`)
+    // A job that prunes and has no new edit would propose the drift.
+    const own = edited.filter((name) => !yielded.includes(name))
+    const waiting = await this.#waitingOf(person)
+    const isIdle = command !== 'pull' && own.every((name) => waiting.includes(name))
+    if (isIdle) choices.push(`--use-cluster ${below}`, ...own.map((name) => `--use-file ${name}`))
     const ran = await copy.run(`${line} ${choices.join(' ')}`)
     assert.doesNotMatch(ran.stdout + ran.stderr, /hunter/)
     if (ran.exit === 0) {
       this.#noteAgreement(person)
       for (const name of isIdle ? this.#differing(person) : conflicts) {
-        base.file[name] = isIdle || yielded.includes(name) ? file[name] : 'overruled'
+        const yields = isIdle ? !own.includes(name) : yielded.includes(name)
+        base.file[name] = yields ? file[name] : 'overruled'
         base.cluster[name] = this.#cluster[name]
       }
     }

@@ -1,5 +1,6 @@
 // @integration
 /** Imports that nobody watches: beside drift, and beside secrets that they cannot compare. */
+import { mkdir, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { changeOf, Shop, succeeded } from './two-copies.js'
@@ -95,3 +96,74 @@ await t.test(
     t.equal((await moved.run('import --yes', inPipeline)).exit, 4)
   },
 )
+
+await t.test('an edit that waits hides no drift, and a later edit drops none', async (t) => {
+  const job = await shop.copy('alice', '/prod/g/', 'shop.yaml')
+  await job.write('a: 1\nb: 1\nc: 1\n')
+  await shop.approve(await job.propose())
+  await job.write('a: 2\nb: 1\nc: 1\n')
+  const edit = await job.propose('--prune')
+  await shop.change('--set /prod/g/b=9')
+  const undo = await job.propose('--prune')
+  t.not(undo, '')
+  t.equal(await job.propose('--prune'), '')
+  await job.write('a: 2\nb: 1\nc: 2\n')
+  const later = await job.propose('--prune')
+  t.equal(await job.propose('--prune'), '')
+  for (const id of [edit, undo, later]) await shop.approve(id)
+  succeeded(await job.run('drift'))
+})
+
+await t.test('a job that prunes comes to rest when edit and drift share a layout', async (t) => {
+  const old = await Shop.open(path.join(folder, 'whole-layouts'), ['--feature-level', '15'])
+  const job = await old.copy('alice', '/prod/h/', 'shop.yaml')
+  const bob = await old.copy('bob', '/prod/h/', 'shop.yaml')
+  await job.write('z: 1\nb: 1\na: 1\n')
+  await old.approve(await job.propose())
+  await bob.write('z: 1\na: 1\nb: 1\n')
+  await old.approve(await bob.propose())
+  await job.write('new: 1\nz: 1\nb: 1\na: 1\n')
+  await job.propose('--prune')
+  const whole = await job.propose('--prune')
+  t.equal(await job.propose('--prune'), '')
+  await old.approve(whole)
+  succeeded(await job.run('drift'))
+})
+
+await t.test('a job that prunes fails if a skipped file keeps values alive', async (t) => {
+  const at = (name: string): string => path.join(shop.folder, 'config', name)
+  const run = (line: string) => shop.cli(`import ${line} --below /prod/i/ --as alice --yes --json`)
+  await mkdir(at(''))
+  for (const name of ['a.env', 'b.env', '.env.live', 'README.md', 'a.sh', 'nginx.conf'])
+    await writeFile(at(name), 'X=1\n')
+  for (const place of ['config', 'config/.env.live --format env'])
+    await shop.approve(changeOf(await run(place)))
+  await shop.change('--set /prod/i/nginx.conf=text')
+  t.equal((await run('config --prune')).exit, 0, 'other files, and those imported on their own')
+  await rename(at('b.env'), at('b.env.gpg'))
+  const left = { code: 'DRIFTED', details: { paths: ['/prod/i/b/X'] } }
+  t.match((await run('config --prune')).json.error, left)
+  await writeFile(at('a.env'), 'X=2\n')
+  const { error } = (await run('config --prune')).json
+  t.match(error, left)
+  t.match(error.details['changes'], [{ state: 'OPEN' }], 'the edit is proposed all the same')
+  t.match((await run('config --prune')).json.error, left)
+  succeeded(await run('config --prune --use-cluster b'))
+})
+
+await t.test('a job that prunes fails on a layout that it may not write', async (t) => {
+  const old = await Shop.open(path.join(folder, 'ruled'), ['--feature-level', '13'])
+  const job = await old.copy('alice', '/prod/j/', 'shop.yaml')
+  await job.write('c: 1\nb: 1\na: 1\n')
+  await old.approve(await job.propose())
+  const rules = [{ id: 'a', paths: ['/prod/j/a'], need: [{ count: 2, group: 'operators' }] }]
+  await old.change(`--set /sys/policies/narrow=${JSON.stringify({ format: 1, rules })}`)
+  await job.write('b: 1\nc: 1\na: 1\n')
+  for (const where of [{}, {}, inPipeline]) {
+    t.match(await job.run('import --yes --prune', where), {
+      exit: 1,
+      stderr: /DRIFTED.*~layout[^]*--no-keep-order/,
+    })
+  }
+  succeeded(await job.run('import --yes --prune --no-keep-order'))
+})

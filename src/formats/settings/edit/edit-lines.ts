@@ -1,6 +1,6 @@
 /** Edits `.env`, `.properties` and INI. */
 import { badInput } from '../../../base/failures.js'
-import { hasOtherShellCode } from '../expansions.js'
+import { otherShellCode } from '../expansions.js'
 import type { LineSetting } from '../line-setting.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 import { lineReaders } from '../read-lines.js'
@@ -143,23 +143,15 @@ class LineEditor {
       throw refuse('the name of a variable has only letters, digits and _ . -')
     }
     const expands = format === 'env' ? spellingOf(wanted, name)?.expands : undefined
-    if (
-      expands?.some((one) => one.startsWith('$(') && old?.expands?.includes(one) !== true) === true
-    ) {
+    const isNewCode = (one: string): boolean =>
+      one === otherShellCode || (one.startsWith('$(') && old?.expands?.includes(one) !== true)
+    if (isString && expands?.some(isNewCode) === true) {
       throw badInput(
-        `The new value of ${name} runs a command when a shell reads the file.`,
-        'Read it with `countersign drift`, and make this change in the file by hand.',
+        `The new value of ${name} runs a command or a calculation when a shell reads the file.`,
+        `Read it with \`countersign drift\`, and make this change in the file by hand. To go without it, add --use-file ${name}.`,
       )
     }
     const written = old && this.#source.slice(old.span)
-    const wasCode =
-      format === 'env' && !/^['`]/.test(written ?? '') && hasOtherShellCode(written ?? '')
-    if (wasCode && hasOtherShellCode(text ?? '')) {
-      throw badInput(
-        `A shell computes the value of ${name}, and the new one would become plain text.`,
-        'Read it with `countersign drift`, and make this change in the file by hand.',
-      )
-    }
     const offers =
       text === null
         ? [frame.lead + frame.key + frame.tail]
