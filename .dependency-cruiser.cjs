@@ -104,6 +104,7 @@ const coreAndViews = '^src/(signing|approval|audit|state-machine|describe|querie
 const clientTools = [
   'client/audit-log',
   'client/changes',
+  'client/exposure',
   'client/federation',
   'client/forge',
   'client/gate',

@@ -14,6 +14,8 @@ import {
 } from './propose-identity.js'
 import { activeKeysOf, readerListsOf, findPerson, findSponsor, nameOf } from './find-person.js'
 import { agentsOf, handOver } from './hand-over.js'
+import { findLeaverSecrets } from './leaver-secrets.js'
+import { escapeLine } from '../terminal-text.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -31,8 +33,15 @@ export function define(command: Command, open: OpenSession): void {
         const readers = await readerListsOf(client, person.id)
         const author = (await session.signer()).person
         const to = chooseSponsor(found, person, author, options.sponsor)
-        const plan = planOf(found, genesis, person, readers, to)
-        if (to === undefined || agentsOf(found, person.id).length === 0) return plan
+        const agents = agentsOf(found, person.id).map(({ id }) => id)
+        const report = async (): Promise<object> => {
+          const leaver = { name: person.id, ids: [person.id], agents }
+          const { lines, json } = await findLeaverSecrets(session, leaver)
+          session.output.note('', lines.map(escapeLine))
+          return json
+        }
+        const plan = { ...planOf(found, genesis, person, readers, to), report }
+        if (to === undefined || agents.length === 0) return plan
         return { ...plan, followUp: (id: string) => handOver(session, { from: person.id, to }, id) }
       })
     })
@@ -42,7 +51,8 @@ const remarks = `
 Removes the person, revokes their keys and takes them out of their groups, in
 one change. The id cannot be used again. For a temporary absence use
 \`countersign person suspend\`. If they sponsor pipelines or AI agents, a second
-change gives those a new sponsor. One command approves both.`
+change gives those a new sponsor. One command approves both. It then names the
+secrets that they have seen, which you should rotate.`
 
 function chooseSponsor(
   found: Governance,

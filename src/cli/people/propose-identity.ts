@@ -58,6 +58,8 @@ export interface IdentityPlan {
   readonly otherwise?: string
   /** Proposes further changes that are approved together with this one. */
   readonly followUp?: (changeId: string) => Promise<FollowUp>
+  /** Shows what need not hold up the proposals, and returns its part of the JSON. */
+  readonly report?: () => Promise<object>
 }
 
 export interface FollowUp {
@@ -147,8 +149,12 @@ export async function proposeIdentity(
     ...(further?.changeIds ?? []),
   ]
   if (ids.length > 1) output.note(approveAllLine(session, ids))
+  const reported = await first.report?.()
   if (output.json)
-    output.result({ ...json, ...further?.json, renewals: renewalsJson(renewals) }, () => [])
+    output.result(
+      { ...json, ...further?.json, ...reported, renewals: renewalsJson(renewals) },
+      () => [],
+    )
   return changeId
 }
 

@@ -1,4 +1,6 @@
 import type { Command } from 'commander'
+import { timeText } from '../../base/time-text.js'
+import { whoHasSeen, type Exposure } from '../../client/exposure/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
@@ -8,6 +10,9 @@ import { readSealedValues, type SealStatus } from './seal-status.js'
 interface Options {
   readonly for?: string
 }
+
+/** After this time, the list says that the history is incomplete. */
+const historyMs = 60_000
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -21,20 +26,29 @@ export function define(command: Command, open: OpenSession): void {
         revision,
         unreadable,
       } = await readSealedValues(session, prefix, { service: wanted })
-      const values = found.map(({ entry: { path, modRevision, content }, ...status }) => ({
+      const exposures = await whoHasSeen(
+        await session.client(),
+        found.map(({ entry }) => entry),
+        { clusterId: (await session.cluster()).clusterId, signal: AbortSignal.timeout(historyMs) },
+      )
+      const values = found.map(({ entry: { path, modRevision, content }, ...status }, at) => ({
         path,
         modRevision,
         keyReference: content.keyReference,
         ...status,
+        ...exposures[at],
       }))
       output.result({ prefix, values, revision, unreadable }, () =>
         table(
-          ['PATH', 'INDEX', 'SEALED FOR', 'STATE'],
+          ['PATH', 'INDEX', 'SEALED FOR', 'STATE', 'SEALED BY', 'WHEN', 'MAY ALSO KNOW IT'],
           values.map((value) => [
             escapeLine(value.path),
             String(value.modRevision),
             escapeLine(value.services.join(', ') || value.keyReference),
             stateText(value),
+            escapeLine(value.sealedBy ?? 'unknown'),
+            typeof value.sealedAt === 'number' ? timeText(value.sealedAt) : '-',
+            escapeLine(othersText(value)),
           ]),
         ),
       )
@@ -50,6 +64,17 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
     })
+}
+
+function othersText(seen: Partial<Exposure> & SealStatus): string {
+  const { knownTo = [], maybeKnownTo = [], sealedBy, services } = seen
+  const others = [
+    ...knownTo.filter((id) => id !== sealedBy && !services.includes(id)),
+    ...maybeKnownTo,
+    ...(seen.wasPlain === true ? ['readers of its plain history'] : []),
+    ...(seen.isHistoryComplete === true ? [] : ['unknown (history incomplete)']),
+  ]
+  return others.join(', ') || '-'
 }
 
 function stateText({ state, changed }: SealStatus): string {

@@ -1,0 +1,2 @@
+/** Tells from the history who has seen a secret. */
+export { whoHasSeen, type Exposure } from './who-has-seen.js'
