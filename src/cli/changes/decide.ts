@@ -3,7 +3,7 @@
  * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
-import { isOfDrill, isOpen } from '../../approval/index.js'
+import { isOfDrill, isOpen, partOf } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
@@ -185,6 +185,7 @@ export async function decide(
   if (isDrill) for (const { opened } of read) refuseProductionChange(opened.body)
   for (const { opened } of read) refuseUnread(word, opened)
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)
+  await checkParts(decider, read)
   // Check first, so that the user does not review a change in vain or sign only part of a batch.
   if (asks || read.length > 1) await checkAll(decider, read, selection.isGathered)
   const signatory = { ...author, notAfter: await client.notAfter() }
@@ -198,6 +199,7 @@ export async function decide(
   const agreed = asks ? await confirmUnchanged(decider, selection, signatory) : read
   // A revision that arrived while the user was reading may be a production change.
   if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
+  if (asks) await checkParts(decider, agreed)
 
   const outcomes: Outcome[] = []
   const active: OpenChange[] = []
@@ -232,6 +234,17 @@ export async function decide(
     changeId,
     of: word === 'rollback' ? 'rollback' : 'change',
   }))
+}
+
+async function checkParts(
+  { session, word }: Decider,
+  changes: readonly OpenChange[],
+): Promise<void> {
+  if (word !== 'approve' && word !== 'activate') return
+  if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
+  // Imported lazily, because few decisions are about a retirement or a rename.
+  const { refuseOutdatedParts } = await import('../services/lifecycle/outdated-parts.js')
+  await refuseOutdatedParts(session, word, changes)
 }
 
 /** An active emergency is not skipped, because it may still need this person's ratification. */

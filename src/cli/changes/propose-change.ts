@@ -52,6 +52,7 @@ import { emptyMappingLines } from './empty-mapping-hint.js'
 import { withLastsAdvice } from './lasts-option.js'
 import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-hint.js'
+import { warnOfOtherName } from '../services/lifecycle/other-name.js'
 import { switchBackLine } from './switch-back.js'
 import type { Awaited } from './wait.js'
 import { adoptionLine } from '../present/adoption.js'
@@ -81,6 +82,7 @@ export async function proposeChange(
     switchBack: () => switchBackLine(session, agreed),
   })
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
+  if (agreed.use) await warnOfOtherName(session, message.body, agreed.use.document)
   if (isChoice(agreed.use)) await reportProgress(session, client, message.body.changeId)
   return [{ changeId: message.body.changeId, of: 'change' }]
 }

@@ -6,24 +6,32 @@ import t, { type Test } from 'tap'
 import { featureLevelMax, kindOfPath } from '../../../src/approval/index.js'
 import type { ServiceDetail } from '../../../src/queries/index.js'
 import type { Json } from '../../../src/signing/index.js'
+import { writeKeyFile } from '../../../src/signing/key-file.js'
 import { approvalOf, listed } from '../../support/choices.js'
 import {
   day,
   group,
   json,
+  keyOf,
   outcome,
+  person,
   policy,
   rule,
+  signerOf,
   StateMachineHarness,
 } from '../../support/state-machine/harness.js'
+import { check } from '../../support/state-machine/checks.js'
 import { joiningShop } from '../../support/state-machine/scoped-services.js'
 import { harnessTerminal } from '../harness-terminal.js'
 import type { Ran } from '../terminal.js'
 
 // The commands go by the wall clock.
 const today = Date.now()
+const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 const options = {
-  humans: ['alice', 'bob', 'carol', 'dave', 'erin'],
+  humans,
+  people: [...humans.map((id) => person(id)), person('runner', { kind: 'service' })],
+  keys: [...humans.map((id) => keyOf(id)), keyOf('runner', { uses: ['check'] })],
   groups: [group('security', ['dave', 'erin'])],
   genesis: { featureLevel: featureLevelMax },
 }
@@ -73,12 +81,18 @@ function copyOf({ log, now }: StateMachineHarness): StateMachineHarness {
 }
 
 /** Runs a command as carol, and applies what it has sent. */
-async function run(harness: StateMachineHarness, folder: string, line: string): Promise<Ran> {
+async function run(
+  harness: StateMachineHarness,
+  folder: string,
+  line: string,
+  units = 0,
+): Promise<Ran> {
   rmSync(path.join(folder, '.countersign'), { recursive: true, force: true })
   const { cs, client, sent } = await harnessTerminal(harness, folder)
+  await writeKeyFile(path.join(folder, '.countersign/people/bob.key.pem'), signerOf('bob'))
   const value = {
     name: 'shop',
-    cells: [{ record: 'shop', states: {} }],
+    cells: [{ record: 'shop', states: { applied: units } }],
   } as unknown as ServiceDetail
   const ran = await cs([...line.split(' '), '--yes', '--json'], {
     client: { ...client, getService: () => Promise.resolve({ value, revision: 0 }) },
@@ -185,4 +199,113 @@ await t.test('no rule is extended over the settings of others', async (t) => {
   const harness = guardedShop({ '/sys/policies/own': json(policy(rule('own', ['/prod/shop/**']))) })
   write(harness, { '/prod/store/URL': 'x' })
   t.match((await run(harness, t.testdir({}), rename)).json.error.message, 'has settings already')
+})
+
+const retire = 'services retire shop'
+const approving = (ids: readonly string[]): string => `approve ${ids.join(' ')} --as bob`
+const refusalOf = ({ json: { ok, error } }: Ran): string => (ok ? '' : error.message)
+const only = (at: string): Record<string, Json> => ({ [at]: guards[at] ?? null })
+const switchOff = (name: string): string => `propose --set /prod/${name}/CHECKOUT=false`
+
+await t.test('a kill switch that is used after any part of a rename is not lost', async (t) => {
+  const [start, folder] = [guardedShop(only('/sys/standing/off')), t.testdir({})]
+  const parts = partsOf(await run(start, folder, rename, 1))
+  const copy = parts.findIndex((id) => start.change(id).kind === 'config')
+  for (let done = 0; done <= copy; done += 1) {
+    const harness = copyOf(start)
+    approve(harness, ...parts.slice(0, done))
+    await run(harness, folder, switchOff('shop'))
+    const ran = await run(harness, folder, approving(parts.slice(copy, copy + 1)), 1)
+    t.match(refusalOf(ran), '/prod/shop/CHECKOUT has changed since its copy')
+    approve(harness, ...partsOf(await run(harness, folder, rename, 1)))
+    t.equal(harness.value('/prod/store/CHECKOUT'), false, 'the next run copies it')
+  }
+  t.equal(refusalOf(await run(copyOf(start), folder, approving(parts), 1)), '')
+  approve(start, ...parts)
+  t.match((await run(start, folder, switchOff('shop'))).stderr, 'also set /prod/store/CHECKOUT')
+  for (const line of [retire, `activate ${parts[copy + 1] ?? ''}`])
+    t.match(refusalOf(await run(start, folder, line)), '/prod/shop/CHECKOUT', line)
+  await run(start, folder, switchOff('store'))
+  approve(start, ...partsOf(await run(start, folder, retire)))
+  t.equal(start.value('/prod/shop/POOL'), undefined)
+})
+
+await t.test('a later guard stops the copy, or else the retirement of the old name', async (t) => {
+  const folder = t.testdir({})
+  for (const at of Object.keys(guards).filter((one) => !one.includes('standing'))) {
+    const harness = guardedShop({})
+    const parts = partsOf(await run(harness, folder, rename, 1))
+    write(harness, only(at))
+    const why = `${at} guards /prod/shop/, but not /prod/store/.`
+    t.match(refusalOf(await run(harness, folder, approving(parts), 1)), why)
+    approve(harness, ...parts)
+    t.match(refusalOf(await run(harness, folder, retire)), why)
+    approve(harness, ...partsOf(await run(harness, folder, rename, 1)))
+    t.match(JSON.stringify(harness.value(at)), '/prod/store', 'the next run extends it')
+  }
+})
+
+await t.test(
+  'a copy is not approved while a required check reads only the old folder',
+  async (t) => {
+    const lint = { id: 'lint', paths: ['/prod/**'], checks: [{ name: 'nginx', by: ['runner'] }] }
+    const [harness, folder] = [
+      guardedShop({ '/sys/policies/lint': json(policy(lint)) }),
+      t.testdir({}),
+    ]
+    const proposed = await run(harness, folder, rename)
+    t.match(proposed.stdout, 'let it read /prod/store/ too')
+    const parts = partsOf(proposed)
+    check(harness, parts[1] ?? '', 'pass', { reads: ['/prod/shop/POOL'] })
+    t.match(refusalOf(await run(harness, folder, approving(parts))), 'would pass any value')
+    check(harness, parts[1] ?? '', 'pass', { reads: ['/prod/shop/POOL', '/prod/store/POOL'] })
+    t.equal(refusalOf(await run(harness, folder, approving(parts))), '')
+  },
+)
+
+await t.test('a value that is added after any part of a retirement keeps its guards', async (t) => {
+  const folder = t.testdir({})
+  for (const done of [0, 1, 2]) {
+    const harness = guardedShop(only('/sys/policies/cards'))
+    const parts = partsOf(await run(harness, folder, retire))
+    approve(harness, ...parts.slice(0, done))
+    write(harness, { '/prod/shop/LATE': 1 })
+    t.match(refusalOf(await run(harness, folder, approving(parts.slice(done)))), 'LATE was written')
+    await run(harness, folder, `withdraw ${parts[done] ?? ''}`)
+    approve(harness, ...partsOf(await run(harness, folder, retire)))
+    for (const at of ['/prod/shop/LATE', '/sys/policies/cards'])
+      t.equal(harness.value(at), undefined)
+  }
+})
+
+await t.test('a retirement is not approved once a unit runs again', async (t) => {
+  const [harness, folder] = [guardedShop({}), t.testdir({})]
+  const line = approving(partsOf(await run(harness, folder, retire)))
+  t.match(refusalOf(await run(harness, folder, line, 1)), '1 unit of shop still runs')
+})
+
+await t.test('a rename in the order of release 0.4 is finished with its guards', async (t) => {
+  const [at, folder] = ['/sys/policies/cards', t.testdir({})]
+  // That release began with the same two parts as an unguarded rename, and copied the rules afterwards.
+  const plain = guardedShop({})
+  const ids = partsOf(await run(plain, folder, rename, 1))
+  for (const done of [1, 2, 3]) {
+    const harness = guardedShop({})
+    write(harness, only(at))
+    for (const id of ids)
+      for (const { envelope, detached } of plain.change(id).revisions)
+        harness.submit(envelope, detached)
+    approve(harness, ...ids.slice(0, Math.min(done, 2)))
+    if (done === 3) {
+      const copied = policy({ id: 'cards', paths: ['/prod/store/**'], need })
+      write(harness, { [`${at}-store`]: json(copied) })
+    }
+    const why = refusalOf(await run(harness, folder, approving(ids.slice(Math.min(done, 2))), 1))
+    t.match(why, done === 3 ? /^$/ : `${at} guards /prod/shop/, but not`)
+    if (done === 3) continue
+    for (const _ of ['guards', 'settings'])
+      approve(harness, ...partsOf(await run(harness, folder, rename)))
+    t.same([harness.value('/prod/shop/POOL'), harness.value('/prod/store/POOL')], [undefined, 10])
+    t.match(JSON.stringify(harness.value(at)), '/prod/store/')
+  }
 })

@@ -55,6 +55,17 @@ export async function readMoved(
   throw badInput(`${taken} has settings already.`, 'Choose another name.')
 }
 
+/** Reports whether an earlier run has sealed the secret for the new name. */
+export function isSealedAgain(
+  { entry, services }: Secret,
+  names: NewNames,
+  moved: readonly EntryView[],
+): boolean {
+  const to = names.inGlob(entry.path)
+  if (to !== entry.path) return moved.some(({ path }) => path === to)
+  return services.every((id) => services.includes(names.ids.get(id) ?? id))
+}
+
 /** A copy would give all units for good what only some have, or what is about to end. */
 export async function refuseUnsettled(
   session: Session,
@@ -94,6 +105,8 @@ interface Sealing {
   readonly identities: string
   /** By the new ids. */
   readonly keys: ReadonlyMap<Id, { readonly recipient: string }>
+  /** True while units run under the old name. The file agent opens only a secret that names its service. */
+  readonly keepsOldName: boolean
 }
 
 /** `sealed` and `notSecret` are by the old paths. */
@@ -149,7 +162,7 @@ function withoutCopied(
 export async function sealForNewNames(
   session: Session,
   names: NewNames,
-  { secrets, given, identities, keys }: Sealing,
+  { secrets, given, identities, keys, keepsOldName }: Sealing,
 ): Promise<ReadonlyMap<string, EntryView['content']>> {
   const sealed = new Map<string, EntryView['content']>()
   if (secrets.length === 0) return sealed
@@ -159,13 +172,14 @@ export async function sealForNewNames(
     entry: { path, content },
     services,
   } of secrets) {
-    const targets = known
-      .filter(({ name }) => services.includes(name))
-      .map((target) => {
-        const name = names.ids.get(target.name) ?? target.name
-        return { name, recipient: (keys.get(name) ?? target).recipient }
-      })
     const [secret, to] = [given.get(path), names.inGlob(path)]
+    const before = known.filter(({ name }) => services.includes(name))
+    const renamed = before.map((target) => {
+      const name = names.ids.get(target.name) ?? target.name
+      return { name, recipient: (keys.get(name) ?? target).recipient }
+    })
+    const all = keepsOldName && to === path ? [...before, ...renamed] : renamed
+    const targets = [...new Map(all.map((one) => [one.name, one])).values()]
     const sealing =
       secret === undefined
         ? resealValue(path, content, identities, targets, to)

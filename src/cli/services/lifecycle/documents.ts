@@ -135,7 +135,8 @@ export function inService(
   }
   return {
     ...inAmounts(service),
-    reads: inList(reads, by.glob),
+    // These keep their order, because the first of the default prefixes is the service's own.
+    reads: inList(reads, by.glob) === reads ? reads : [...new Set(reads.flatMap(by.glob))],
     calls: calls.flatMap((call) =>
       by
         .id(call.service)

@@ -13,7 +13,7 @@ import type { ChangeSummary } from '../../../queries/index.js'
 import { decide } from '../../changes/decide.js'
 import { namesOf } from '../../present/diff.js'
 import type { Session } from '../../session.js'
-import { readHoldingsOf, type Holdings } from './holdings.js'
+import { readHoldingsOf, refuseRunning, type Holdings } from './holdings.js'
 import { withdrawParts } from './propose-parts.js'
 import { planRetirement } from './retirement.js'
 
@@ -22,14 +22,15 @@ export async function findOpenRun(
   session: Session,
   { records, folders, entries }: Holdings,
   extensions: readonly { readonly path: string }[] = [],
+  lacksGuards = false,
 ): Promise<ChangeSummary | undefined> {
   const client = await session.client()
   const { person } = await session.author()
   const { value: open } = await client.listChanges({ states: openStates })
-  const isOwn = (path: string): boolean =>
-    extensions.some((op) => op.path === path) ||
-    isWithin(folders, path) ||
+  const isOwnRecord = (path: string): boolean =>
     records.some(({ name }) => path === `/sys/people/${name}`)
+  const isOwn = (path: string): boolean =>
+    extensions.some((op) => op.path === path) || isWithin(folders, path) || isOwnRecord(path)
   const seen = new Set<Hex16 | undefined>([undefined])
   for (const { changeId, author, openedIndex } of open.filter(({ paths }) => paths.some(isOwn))) {
     const ids = partOf(changeId)?.all ?? []
@@ -53,7 +54,10 @@ export async function findOpenRun(
         `${namesOf(late.map(({ path }) => path))} ${late.length === 1 ? 'was' : 'were'} written after change ${shortId(changeId)} was proposed, so that change is out of date.`,
       )
     }
-    if (parts.length < ids.length || late.length > 0) {
+    // Only the last run of a rename removes the old name, and all guards must be extended before it.
+    const isPremature =
+      lacksGuards && author === person && all.some(({ paths }) => paths.some(isOwnRecord))
+    if (parts.length < ids.length || late.length > 0 || isPremature) {
       await withdrawParts(
         session,
         parts.flatMap((one) => (isOpen(one) ? one.changeId : [])),
@@ -64,14 +68,6 @@ export async function findOpenRun(
     }
   }
   return undefined
-}
-
-export function refuseRunning({ name, runningUnits: count }: Holdings): void {
-  if (count === 0) return
-  throw badInput(
-    `${count === 1 ? '1 unit' : `${count} units`} of ${name} still ${count === 1 ? 'runs' : 'run'}.`,
-    `Stop ${count === 1 ? 'it' : 'them'} first. A job counts for a minute after its last read. To see where: countersign services ${name}`,
-  )
 }
 
 /** The end of a rename is approved already, and waits only for the old units to stop. */

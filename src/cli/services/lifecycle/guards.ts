@@ -13,10 +13,11 @@ import {
 import { badInput } from '../../../base/failures.js'
 import { valuesOf } from './documents.js'
 import { overlapsFolder, type Holdings } from './holdings.js'
+import type { Move } from './moves.js'
 import type { NewNames } from './new-names.js'
 
 /** Returns each list of paths that the document guards. */
-export function guardedBy({ kind, value }: GovernedDocument): readonly (readonly Glob[])[] {
+function guardedBy({ kind, value }: GovernedDocument): readonly (readonly Glob[])[] {
   if (value === 'deleted') return []
   if (kind === 'policy') return value.rules.map(({ paths }) => paths)
   if (kind === 'service') return [value.oneWay ?? []]
@@ -25,6 +26,65 @@ export function guardedBy({ kind, value }: GovernedDocument): readonly (readonly
 
 const covers = (globs: readonly Glob[], path: Path): boolean =>
   parsedGlobs(globs).some((glob) => globMatches(glob, path))
+
+/** Paths that are made up from the globs stand for the settings that come later. */
+function samplesIn(folder: string, globs: readonly Glob[]): readonly Path[] {
+  const head = folder.split('/').slice(0, -1)
+  return globs.map((glob) =>
+    [...head, ...glob.split('/').slice(head.length)].join('/').replace(/\*+/g, 'SETTING'),
+  )
+}
+
+/** Returns the paths that people can set at once, by a standing approval. */
+export function switchesIn(documents: readonly GovernedDocument[]): readonly Path[] {
+  return valuesOf(documents, 'standing').flatMap(({ choices = [] }) =>
+    choices.flat().map(({ path }) => path),
+  )
+}
+
+/** Returns a sentence for each document that guards something in the old folder, and not in the new one. */
+export function findUnextended(
+  { documents, sources, entries }: Holdings,
+  { from, to, since }: Pick<Move, 'from' | 'to' | 'since'>,
+): readonly string[] {
+  const settings = entries.flatMap(({ path }) => (path.startsWith(from) ? path : []))
+  const moved = (path: Path): Path => to.slice(0, -1) + path.slice(from.length - 1)
+  const lacksNewName = (document: GovernedDocument): boolean => {
+    const isOlder = sources.some(
+      ({ path, modRevision }) => path === pathOf(document) && modRevision < since,
+    )
+    // The new name gets a copy of the description when it is added.
+    if (document.kind === 'service' && isOlder) return false
+    // Release 0.4 gave the new name copies of the rules, in a policy of their own.
+    const mayBeCopied = document.kind === 'service' || (document.kind === 'policy' && isOlder)
+    const copies = documents
+      .filter(({ kind }) => mayBeCopied && kind === document.kind)
+      .flatMap(guardedBy)
+    return guardedBy(document).some((globs) =>
+      [...samplesIn(from, globs), ...settings]
+        .filter((path) => covers(globs, path) && !covers(globs, moved(path)))
+        .some((path) => !copies.some((copy) => covers(copy, moved(path)) && !covers(copy, path))),
+    )
+  }
+  return documents
+    .filter(lacksNewName)
+    .map((one) => `${pathOf(one)} guards ${from}, but not ${to}.`)
+}
+
+/** Returns a sentence for each required check other than a trial. Its plan is a file that no rename can extend. */
+export function checksToExtend({ documents }: Holdings, names: NewNames): readonly string[] {
+  const rules = valuesOf(documents, 'policy').flatMap((policy) => policy.rules)
+  const texts = [...names.folders].flatMap(([from, to]) =>
+    rules
+      .filter(({ paths }) => paths.some((glob) => overlapsFolder(glob, from)))
+      .flatMap(({ checks = [] }) => checks.filter(({ name }) => name !== trialName))
+      .map(
+        ({ name }) =>
+          `If the check ${name} reads ${from}, let it read ${to} too before the copy is approved.`,
+      ),
+  )
+  return [...new Set(texts)]
+}
 
 function refuse(why: string, byHand: string): never {
   throw badInput(why, `${byHand}, and then run this again.`)
@@ -40,12 +100,10 @@ export function refuseLostProtection(
     .flatMap((id) => [`/sys/people/${id}`, `/sys/services/${id}`])
     .concat(entries.map(({ path }) => path))
     .map(moveOf)
-  // Paths that are made up from the globs stand for the settings that come later.
   const movesUnder = (globs: readonly Glob[]): typeof known =>
     [...names.folders.keys()]
-      .map((folder) => folder.split('/').slice(0, -1))
-      .flatMap((head) => globs.map((glob) => [...head, ...glob.split('/').slice(head.length)]))
-      .map((segments) => moveOf(segments.join('/').replace(/\*+/g, 'SETTING')))
+      .flatMap((folder) => samplesIn(folder, globs))
+      .map(moveOf)
       .concat(known)
   for (const document of documents) {
     for (const before of guardedBy(document)) {
@@ -118,9 +176,9 @@ function refuseLostSwitch(
     .filter((person) => names.ids.has(person.id) && trying.includes(person.id))
     .flatMap(({ scope = [] }) => scope.map((glob) => glob.slice(0, -2)))
   for (const document of documents) {
-    const chosen = valuesOf([document], 'standing').flatMap(({ choices = [] }) => choices.flat())
-    if (!chosen.some(({ path }) => isWithin(prefixes, path))) continue
-    if (!chosen.some(({ path }) => covers(paths, path))) continue
+    const chosen = switchesIn([document])
+    if (!chosen.some((path) => isWithin(prefixes, path))) continue
+    if (!chosen.some((path) => covers(paths, path))) continue
     refuse(
       `The rule ${id} requires a trial of the standing approval ${document.name}, which the new name cannot run before it has values.`,
       `If the service can do without it until you allow it for the new name, delete ${pathOf(document)}`,

@@ -1,5 +1,6 @@
 /** Reads all that the cluster holds for a service, in each of its environments. */
 import {
+  defaultPrefixesIn,
   deploymentsPrefix,
   features,
   globsOverlap,
@@ -14,10 +15,11 @@ import {
   type Governed,
   type Glob,
   type Id,
+  type Service,
   type ServiceRecord,
 } from '../../../approval/index.js'
 import { badInput, failure, ignoring } from '../../../base/failures.js'
-import { readLevel, type CountersignClient } from '../../../client/index.js'
+import { readLevel, valueOf, type CountersignClient } from '../../../client/index.js'
 import type { EntryView, ServiceCell } from '../../../queries/index.js'
 import { documentsIn, governedAfter } from '../../governed-documents.js'
 import type { Session } from '../../session.js'
@@ -67,7 +69,7 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
       '`countersign services` lists them.',
     )
   }
-  const places = placesOf(records, all)
+  const places = await readPlaces(client, records, all)
   refuseUnreadable({ ...system, ...places }, person)
   return {
     ...system,
@@ -82,7 +84,8 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
 /** Reads the holdings of exactly these services, as if no unit ran. It needs no key. */
 export async function readHoldingsOf(session: Session, ids: readonly Id[]): Promise<Holdings> {
   const system = await readSystem(session)
-  const places = placesOf(
+  const places = await readPlaces(
+    await session.client(),
     system.all.filter(({ name }) => ids.includes(name)),
     system.all,
   )
@@ -98,6 +101,14 @@ export async function countRunningUnits(
     (await readCells(client, name, [])).filter(({ record }) => record === name),
   )
   return countRunning((await Promise.all(cells)).flat())
+}
+
+export function refuseRunning({ name, runningUnits: count }: Holdings): void {
+  if (count === 0) return
+  throw badInput(
+    `${count === 1 ? '1 unit' : `${count} units`} of ${name} still ${count === 1 ? 'runs' : 'run'}.`,
+    `Stop ${count === 1 ? 'it' : 'them'} first. A job counts for a minute after its last read. To see where: countersign services ${name}`,
+  )
 }
 
 interface System extends Pick<
@@ -123,15 +134,30 @@ async function readSystem(session: Session): Promise<System> {
   return { sources, documents, governed, all, dormant, lowRisk: genesis.floor.lowRisk }
 }
 
-function placesOf(
+/** Reads them from the history, because a retirement deletes the description in its first part. */
+async function readDefaultPrefixes(
+  client: CountersignClient,
+  name: Id,
+): Promise<readonly string[]> {
+  const { value: writes } = await client.history(pathOf({ kind: 'service', name }), { limit: 2 })
+  const [last] = writes.flatMap(({ content }) => (content.kind === 'deleted' ? [] : content))
+  return defaultPrefixesIn(last && (valueOf(last) as unknown as Service))
+}
+
+async function readPlaces(
+  client: CountersignClient,
   records: readonly ServiceRecord[],
   all: readonly ServiceRecord[],
-): Pick<Holdings, 'records' | 'folders' | 'shared'> {
+): Promise<Pick<Holdings, 'records' | 'folders' | 'shared'>> {
   const others = all.filter((one) => !records.includes(one) && one.status !== 'removed')
   const prefixes = [...new Set(records.flatMap((one) => one.prefixes))]
+  const defaults = new Map<Id, readonly string[]>()
+  for (const one of all)
+    if (!others.includes(one) && one.prefixes.some((prefix) => prefixes.includes(prefix)))
+      defaults.set(one.name, await readDefaultPrefixes(client, one.name))
   const shared = new Map<string, string>()
   for (const prefix of prefixes) {
-    const why = whyShared(prefix, records, others)
+    const why = whyShared(prefix, records, others, defaults)
     if (why !== undefined) shared.set(prefix, why)
   }
   const own = prefixes.filter((prefix) => !shared.has(prefix))
@@ -187,20 +213,28 @@ function whyShared(
   prefix: string,
   records: readonly ServiceRecord[],
   others: readonly ServiceRecord[],
+  defaults: ReadonlyMap<Id, readonly string[]>,
 ): string | undefined {
   if (prefix.startsWith(deploymentsPrefix))
     return 'its pods may still need those approvals. See `countersign deployments revoke`'
   const reader = others.find(({ reads }) => reads.some((glob) => overlapsFolder(glob, prefix)))
   if (reader !== undefined) return `${reader.name} reads it too`
-  const segments = prefix.split('/').slice(1, -1)
+  const sharers = [...defaults].flatMap(([id, list]) => (list.indexOf(prefix) > 0 ? id : []))
+  const readers = records.filter(({ prefixes }) => prefixes.includes(prefix))
+  if (readers.some(({ name }) => !sharers.includes(name) && isNamedAfter(prefix, name)))
+    return undefined
+  if (sharers.length > 0) return 'it holds shared values'
+  // An invitation may have named the shared prefix first by mistake.
   const isOwn = ({ name, prefixes }: ServiceRecord): boolean =>
-    segments.length === 1
-      ? segments[0] === name
-      : prefixes.length === 1 ||
-        segments.slice(1).some((segment) => `-${name}-`.includes(`-${segment}-`))
-  return records.some((one) => one.prefixes.includes(prefix) && isOwn(one))
-    ? undefined
-    : 'it is not named after the service'
+    prefixes.length === 1 ||
+    (defaults.get(name)?.[0] === prefix && !prefixes.some((one) => one.endsWith(`/${name}/`)))
+  const isTopFolder = prefix.split('/').length === 3
+  return !isTopFolder && readers.some(isOwn) ? undefined : 'it is not named after the service'
+}
+
+function isNamedAfter(prefix: string, name: Id): boolean {
+  const [top, ...below] = prefix.split('/').slice(1, -1)
+  return below.length === 0 ? top === name : below.some((one) => `-${name}-`.includes(`-${one}-`))
 }
 
 function refuseUnreadable(

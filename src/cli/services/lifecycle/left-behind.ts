@@ -1,69 +1,45 @@
 /** Finds the edits under a service's old name that its new name has not got. A rename copies only what it saw. */
-import {
-  differInOneName,
-  isLayoutPath,
-  partOf,
-  pathOf,
-  serviceScopeOf,
-} from '../../../approval/index.js'
-import { ignoring } from '../../../base/failures.js'
+import { isLayoutPath, partOf } from '../../../approval/index.js'
+import { badInput, ignoring } from '../../../base/failures.js'
 import type { CountersignClient } from '../../../client/index.js'
 import { isSameWritten } from '../../../client/review/index.js'
-import type { ChangeSummary, EntryView } from '../../../queries/index.js'
-import { guardedBy } from './guards.js'
-import { overlapsFolder, type Holdings } from './holdings.js'
+import type { EntryView } from '../../../queries/index.js'
+import type { Session } from '../../session.js'
+import { findUnextended, switchesIn } from './guards.js'
+import type { Holdings } from './holdings.js'
+import { findMoves, type Move } from './moves.js'
 
-interface Move {
-  readonly from: string
-  readonly to: string
-  /** The log index at which the rename was proposed. */
-  readonly since: number
-  /** False once the old folder may have been cleared. */
-  readonly isOldActive: boolean
+interface Remark {
+  readonly text: string
+  /** True if retiring the old name would lose a guard, the position of a switch or the newer of two values. */
+  readonly isLoss: boolean
 }
 
-/** Returns a sentence for each such setting, and then the advice. Returns nothing for a service that was not renamed. */
-export async function findLeftBehind(
-  client: CountersignClient,
-  holdings: Holdings,
-): Promise<readonly string[]> {
-  const moves = await findMoves(client, holdings)
+export interface LeftBehind {
+  /** A sentence for each difference, and advice. */
+  readonly remarks: readonly string[]
+  readonly losses: readonly string[]
+}
+
+export async function findLeftBehind(session: Session, holdings: Holdings): Promise<LeftBehind> {
+  const client = await session.client()
+  const moves = (await findMoves(session)).filter(
+    ({ id, from }) =>
+      holdings.folders.includes(from) && holdings.records.some(({ name }) => name === id),
+  )
   const found = (await Promise.all(moves.map((move) => compare(client, holdings, move)))).flat()
-  const advice = 'If the new name needs these edits, make them there with `countersign propose`.'
-  return found.length === 0 ? [] : [...found, advice]
-}
-
-async function findChange(
-  client: CountersignClient,
-  idPrefix: string | undefined,
-): Promise<ChangeSummary | undefined> {
-  return idPrefix ? (await client.listChanges({ idPrefix, limit: 1 })).value[0] : undefined
-}
-
-const people = '/sys/people/'
-
-/** A part that removes the old name, even a withdrawn one, leads to the first part, which has added the new name. */
-async function findMoves(
-  client: CountersignClient,
-  { records, folders, governed }: Holdings,
-): Promise<readonly Move[]> {
-  const moves: Move[] = []
-  for (const { name, prefixes, status } of records) {
-    for (const { changeId } of (await client.listChanges({ prefix: people + name })).value) {
-      const first = await findChange(client, partOf(changeId)?.all[0])
-      if (first?.state !== 'ACTIVE' || first.paths.includes(people + name)) continue
-      const added = first.paths
-        .filter((path) => path.startsWith(people))
-        .flatMap((path) => serviceScopeOf(governed.person(path.slice(people.length))) ?? [])
-        .filter((prefix) => records.every((one) => !one.prefixes.includes(prefix)))
-      for (const from of folders.filter((folder) => prefixes.includes(folder))) {
-        const to = added.find((prefix) => differInOneName(from, prefix))
-        if (to !== undefined)
-          moves.push({ from, to, since: first.openedIndex, isOldActive: status === 'active' })
-      }
-    }
+  return {
+    remarks: found.map(({ text }) => text),
+    losses: found.flatMap(({ text, isLoss }) => (isLoss ? text : [])),
   }
-  return moves
+}
+
+export function refuseLeftBehind({ losses }: LeftBehind): void {
+  if (losses.length === 0) return
+  throw badInput(
+    `The old name cannot be retired yet. ${losses.join(' ')}`,
+    'Give the new name the same with `countersign propose`, or undo it under the old name. To extend a guard, you can also run the rename again.',
+  )
 }
 
 function settingsIn(folder: string, entries: readonly EntryView[]): ReadonlyMap<string, EntryView> {
@@ -73,40 +49,54 @@ function settingsIn(folder: string, entries: readonly EntryView[]): ReadonlyMap<
 
 async function compare(
   client: CountersignClient,
-  { entries, documents, sources }: Holdings,
-  { from, to, since, isOldActive }: Move,
-): Promise<readonly string[]> {
+  holdings: Holdings,
+  move: Move,
+): Promise<readonly Remark[]> {
+  const { from, to, since, isOldActive } = move
   const listed = await client.list(to, { reader: 'tree' }).catch(ignoring('NOT_A_READER'))
-  if (!listed) return [`You may not read ${to}, which may lack later edits of ${from}.`]
-  const [originals, copies] = [settingsIn(from, entries), settingsIn(to, listed.value)]
-  const reaches = (globs: readonly string[], folder: string): boolean =>
-    globs.some((glob) => overlapsFolder(glob, folder))
-  const found = documents
-    .filter((one) => guardedBy(one).some((globs) => reaches(globs, from) && !reaches(globs, to)))
-    .map(pathOf)
-    .filter((at) => sources.some(({ path, modRevision }) => path === at && modRevision > since))
-    .map((at) => `${at} guards ${from}, but not ${to}.`)
+  if (!listed)
+    return [
+      { text: `You may not read ${to}, which may lack later edits of ${from}.`, isLoss: false },
+    ]
+  const [originals, copies] = [settingsIn(from, holdings.entries), settingsIn(to, listed.value)]
+  if (copies.size === 0)
+    return originals.size === 0
+      ? []
+      : [{ text: `${from} is not copied to ${to} yet.`, isLoss: false }]
+  const switches = switchesIn(holdings.documents)
+  const found = findUnextended(holdings, move).map((text) => ({ text, isLoss: true }))
   for (const [name, original] of originals) {
+    const { path, modRevision } = original
     const copy = copies.get(name)
-    if (copy === undefined) found.push(`${original.path} is missing in ${to}.`)
-    else if (original.modRevision > since && (await isOutdated(client, copy, original)))
-      found.push(
-        `${original.path} has changed since the rename, and ${copy.path} has not followed.`,
-      )
+    if (copy === undefined)
+      found.push({
+        text: `${path} is missing in ${to}.`,
+        isLoss: modRevision > since && switches.includes(path),
+      })
+    else if (modRevision > since && (await isOutdated(client, copy, original)))
+      found.push({
+        text: `${path} has changed since the rename, and ${copy.path} has not followed.`,
+        isLoss: true,
+      })
   }
   for (const [name, { path, changeId }] of copies) {
     if (isOldActive && !originals.has(name) && partOf(changeId) !== undefined)
-      found.push(`${from}${name} was deleted since the rename, but ${path} is still set.`)
+      found.push({
+        text: `${from}${name} was deleted since the rename, but ${path} is still set.`,
+        isLoss: false,
+      })
   }
-  return found
+  const advice = 'If the new name needs these edits, make them there with `countersign propose`.'
+  return found.length === 0 ? [] : [...found, { text: advice, isLoss: false }]
 }
 
-/** Secrets cannot be compared, so a sealed copy counts if it was proposed after its original was written. */
+/** A value that was proposed after its original was written is the newer one. That also serves for secrets, which cannot be compared. */
 async function isOutdated(
   client: CountersignClient,
   copy: EntryView,
   original: EntryView,
 ): Promise<boolean> {
-  if (copy.content.kind !== 'sealed') return !isSameWritten(copy.content, original.content)
-  return ((await findChange(client, copy.changeId))?.openedIndex ?? 0) < original.modRevision
+  if (isSameWritten(copy.content, original.content)) return false
+  const [change] = (await client.listChanges({ idPrefix: copy.changeId, limit: 1 })).value
+  return (change?.openedIndex ?? 0) < original.modRevision
 }

@@ -21,6 +21,7 @@ import { planCopies, readMoved } from './copy-settings.js'
 import { inList, valuesOf } from './documents.js'
 import { refuseLostProtection } from './guards.js'
 import { countRunningUnits, readHoldingsOf, type Holdings } from './holdings.js'
+import { asserted } from './moves.js'
 import { NewNames } from './new-names.js'
 import type { Part } from './parts.js'
 import { planPreparation, planRenaming, type NewKeys } from './renaming.js'
@@ -105,10 +106,6 @@ async function planAgain(
   )
   if (removed.length === 0) return []
   return planRetirement(await holdingsOf(removed))
-}
-
-function asserted({ asserts = [] }: ProposeBody, folder = '/sys/people/'): readonly Id[] {
-  return asserts.flatMap(({ path }) => (path.startsWith(folder) ? path.slice(folder.length) : []))
 }
 
 function documentsOf({ kind, ops }: ProposeBody): readonly GovernedDocument[] {

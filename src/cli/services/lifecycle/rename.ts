@@ -12,6 +12,7 @@ import type { Session } from '../../session.js'
 import { addTextOptions, gather, type TextOptions } from '../../shared-options.js'
 import { escapeLine, shortPath } from '../../terminal-text.js'
 import {
+  isSealedAgain,
   planCopies,
   readMoved,
   readSecrets,
@@ -21,10 +22,11 @@ import {
 import { valuesOf } from './documents.js'
 import { continueRun, findOpenRun, writersOf } from './earlier-runs.js'
 import { readGivenSecrets, refuseUnopened } from './given-secrets.js'
-import { refuseLostProtection } from './guards.js'
+import { checksToExtend, findUnextended, refuseLostProtection } from './guards.js'
 import { readHoldings, type Holdings } from './holdings.js'
 import { findOrMakeKeyFolder, keyFolderOf } from './key-folder.js'
 import { findLeftBehind } from './left-behind.js'
+import { findMoves } from './moves.js'
 import { NewNames } from './new-names.js'
 import { proposeParts } from './propose-parts.js'
 import { awaitsChecks, planPreparation, planRenaming, type NewKeys } from './renaming.js'
@@ -65,12 +67,15 @@ async function rename(
   options: RenameOptions,
 ): Promise<void> {
   const holdings = await readHoldings(session, name)
-  for (const text of await findLeftBehind(await session.client(), holdings))
+  for (const text of (await findLeftBehind(session, holdings)).remarks)
     session.output.warn(escapeLine(text))
   const records = holdings.records.filter(({ status }) => status === 'active')
   const active = { ...holdings, records }
   const names = new NewNames(active, to)
-  const earlier = await findOpenRun(session, holdings, editOthers(active, names.both))
+  const lacksGuards = (await findMoves(session)).some(
+    (move) => names.folders.get(move.from) === move.to && findUnextended(holdings, move).length > 0,
+  )
+  const earlier = await findOpenRun(session, holdings, editOthers(active, names.both), lacksGuards)
   if (earlier !== undefined) return continueRun(session, holdings, earlier)
   if (records.length === 0 || holdings.records.some(({ status }) => status === 'suspended')) {
     throw badInput(
@@ -102,9 +107,11 @@ async function proposeRename(
   const all = await readSecrets(session, holdings)
   const given = await readGivenSecrets(session, all, options.seal ?? [])
   const moved = await readMoved(session, holdings, names)
-  const secrets = all.filter(({ entry }) =>
-    moved.every(({ path }) => path !== names.inGlob(entry.path)),
+  const secrets = all.filter((secret) => !isSealedAgain(secret, names, moved))
+  const inPlace = secrets.flatMap(({ entry }) =>
+    names.inGlob(entry.path) === entry.path ? entry : [],
   )
+  await refuseUnsettled(session, inPlace, (path) => inPlace.some((one) => one.path === path))
   refuseUnopened(
     secrets.filter(({ entry }) => !given.has(entry.path)),
     records.flatMap((one) => (identities.has(one.name) ? [] : one.name)),
@@ -120,14 +127,20 @@ async function proposeRename(
     await proposeParts(session, holdings, {
       ...whole,
       parts: preparation,
-      remarks: [onlyGuards],
+      remarks: [...checksToExtend(holdings, names), onlyGuards],
       json,
     })
     output.note('Then run this command again.')
     return
   }
   const keys = await makeKeys(session, holdings, names, identities)
-  const sealing = { secrets, given, identities: texts.join('\n'), keys }
+  const sealing = {
+    secrets,
+    given,
+    identities: texts.join('\n'),
+    keys,
+    keepsOldName: runningUnits > 0,
+  }
   const sealed = await sealForNewNames(session, names, sealing)
   const { clusterId } = await session.cluster()
   const notSecret = await readFalseAlarms(await session.client(), clusterId, holdings.entries)
@@ -138,7 +151,9 @@ async function proposeRename(
     one.recipient === undefined || identities.has(one.name) ? [] : one.name,
   )
   const keyFolders = ids.map((id) => keyFolderOf(session, id))
-  await proposeParts(session, holdings, {
+  // A shared secret that is rotated meanwhile must make its part stale too.
+  const base = { ...holdings, entries: [...holdings.entries, ...inPlace] }
+  await proposeParts(session, base, {
     ...whole,
     parts,
     remarks: [
@@ -150,6 +165,10 @@ async function proposeRename(
       ...elsewhere.map(
         (id) => `The new name keeps the identity of ${id}, which is not in the new key folder.`,
       ),
+      ...inPlace
+        .filter(({ path }) => given.has(path))
+        .map(({ path }) => `All services that share ${path} get the secret that you have given.`),
+      ...checksToExtend(holdings, names),
       ...(isPreparation ? [onlyGuards] : whatStays(holdings, parts)),
     ],
     json: { keyFolders, ...(isPreparation && { isPreparation }) },
@@ -223,12 +242,12 @@ async function makeKeys(
   const made = new Map<Id, NewKeys>()
   // A node that could make up a recipient would get the secrets.
   const targets = await readTargets(session, [{ services: [...names.ids.keys()] }])
-  for (const { name, prefixes: before } of holdings.records) {
+  for (const { name, prefixes: before, defaultPrefixes } of holdings.records) {
     const id = names.ids.get(name) ?? name
     const prefixes = before.map((prefix) => names.inGlob(prefix)).sort()
-    const own = before
-      .filter((prefix) => holdings.folders.includes(prefix))
-      .map((prefix) => names.inGlob(prefix))
+    const own = (
+      defaultPrefixes?.slice(0, 1) ?? before.filter((prefix) => holdings.folders.includes(prefix))
+    ).map((prefix) => names.inGlob(prefix))
     const prefix = own.length === 1 ? own[0] : undefined
     const keys = await findOrMakeKeyFolder(session, {
       id,

@@ -1,16 +1,16 @@
 /** `countersign services retire` (docs/service-lifecycle.md). */
 import type { Command } from 'commander'
-import { isWithin } from '../../../approval/index.js'
 import type { OpenSession } from '../../command-module.js'
+import { findLeaverSecrets, type LeaverSecrets } from '../../people/leaver-secrets.js'
 import type { Session } from '../../session.js'
 import { addTextOptions, type TextOptions } from '../../shared-options.js'
 import { escapeLine } from '../../terminal-text.js'
-import { readSecrets } from './copy-settings.js'
-import { continueRun, findOpenRun, refuseRunning, writersOf } from './earlier-runs.js'
-import { readHoldings } from './holdings.js'
-import { findLeftBehind } from './left-behind.js'
+import { continueRun, findOpenRun, writersOf } from './earlier-runs.js'
+import { readHoldings, refuseRunning, type Holdings } from './holdings.js'
+import { findLeftBehind, refuseLeftBehind } from './left-behind.js'
+import { findMoves } from './moves.js'
 import { proposeParts } from './propose-parts.js'
-import { planRetirement, whatStays } from './retirement.js'
+import { lostOneWays, planRetirement, whatStays } from './retirement.js'
 
 export function define(command: Command, open: OpenSession): void {
   addTextOptions(command.argument('<service>', 'its name, or its prefix for one environment'))
@@ -23,6 +23,21 @@ Stop its units first. This removes the service, revokes its keys, deletes its
 settings, and takes it out of rules, schemas and standing approvals. Its history
 stays, and its name cannot be used again.`
 
+async function findSecrets(
+  session: Session,
+  { name, records, folders }: Holdings,
+): Promise<LeaverSecrets> {
+  const moves = await findMoves(session)
+  const ids = records.flatMap((one) => (moves.some(({ id }) => id === one.name) ? [] : one.name))
+  if (ids.length > 0) return findLeaverSecrets(session, { name, ids, folders })
+  return {
+    json: { secrets: [], areSecretsComplete: true },
+    lines: [
+      `The identity of ${name} also opens the secrets of its new name. Destroy the old key folders.`,
+    ],
+  }
+}
+
 async function retire(
   session: Session,
   name: string,
@@ -30,25 +45,18 @@ async function retire(
 ): Promise<void> {
   const holdings = await readHoldings(session, name)
   refuseRunning(holdings)
+  const leftBehind = await findLeftBehind(session, holdings)
+  refuseLeftBehind(leftBehind)
   const earlier = await findOpenRun(session, holdings)
-  const leftBehind = await findLeftBehind(await session.client(), holdings)
   if (earlier !== undefined) {
-    for (const text of leftBehind) session.output.warn(escapeLine(text))
+    for (const text of leftBehind.remarks) session.output.warn(escapeLine(text))
     return continueRun(session, holdings, earlier)
   }
   const parts = planRetirement(holdings)
-  const secrets = (await readSecrets(session, holdings)).filter(
-    ({ entry }) => !isWithin(holdings.folders, entry.path),
-  )
-  const stays = [
-    ...whatStays(holdings, parts),
-    ...secrets.map(
-      ({ entry }) =>
-        `Its identity still opens ${entry.path}. Destroy its key folders, or replace that secret.`,
-    ),
-  ]
+  const { lines, json } = await findSecrets(session, holdings)
+  const stays = [...whatStays(holdings, parts), ...lostOneWays(holdings), ...lines]
   if (parts.length === 0) {
-    session.output.result({ changes: [], remarks: stays }, () =>
+    session.output.result({ changes: [], remarks: stays, ...json }, () =>
       [`${name} is retired already.`, ...stays].map(escapeLine),
     )
     return
@@ -58,7 +66,8 @@ async function retire(
     title: title ?? `Retire ${name}`,
     reason,
     parts,
-    remarks: [...stays, ...leftBehind],
+    remarks: [...stays, ...leftBehind.remarks],
+    json,
     dependsOn: writersOf(holdings, removed),
   })
 }

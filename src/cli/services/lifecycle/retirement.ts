@@ -10,7 +10,7 @@ import type { ProposedOp } from '../../../client/index.js'
 import { servicePath } from '../../../client/invitations/index.js'
 import { putPerson, revokeKey } from '../../people/propose-identity.js'
 import { substituteAll, valuesOf, type Substitution } from './documents.js'
-import type { Holdings } from './holdings.js'
+import { overlapsFolder, type Holdings } from './holdings.js'
 import { documentParts, inSettingBatches, partOfOps, type Part } from './parts.js'
 
 const deletion = (path: Path): ProposedOp => ({ action: 'delete', path })
@@ -116,6 +116,21 @@ function unusedSignals(
     )
     .filter(({ name }) => !texts.some((text) => text.includes(`"${name}"`)))
     .map((signal) => deletion(pathOf(signal)))
+}
+
+/** Returns a sentence for each one-way path in a shared prefix that only the description of this service declares. */
+export function lostOneWays({ documents, records, shared }: Holdings): readonly string[] {
+  const declared = (isOwn: boolean): readonly string[] =>
+    valuesOf(documents, 'service')
+      .filter(({ name }) => records.some((one) => one.name === name) === isOwn)
+      .flatMap(({ oneWay = [] }) => oneWay)
+  return declared(true)
+    .filter((glob) => !declared(false).includes(glob))
+    .filter((glob) => [...shared.keys()].some((prefix) => overlapsFolder(glob, prefix)))
+    .map(
+      (glob) =>
+        `${glob} will no longer be one-way. To keep that, first add it to the description of another service.`,
+    )
 }
 
 /** Returns a sentence for everything of the service that these parts do not take away. */
