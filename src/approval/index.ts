@@ -235,6 +235,7 @@ export {
   defaultPrefixesIn,
   ownsPlace,
   readsOfDefaultPrefixes,
+  sharesPlace,
   serviceRecordOf,
   serviceRecordsOf,
   type ServiceRecord,

@@ -66,3 +66,8 @@ export function serviceRecordsOf(
 export function ownsPlace(record: ServiceRecord | undefined, place: string): boolean {
   return record?.status === 'active' && isWithin(record.prefixes, place)
 }
+
+/** Only then is it added to a secret unasked. A service that merely has the scope may have been left out on purpose. */
+export function sharesPlace(record: ServiceRecord, place: string): boolean {
+  return ownsPlace(record, place) && isWithin(record.defaultPrefixes, place)
+}

@@ -4,6 +4,7 @@ import {
   ownsPlace,
   serviceRecordOf,
   serviceRecordsOf,
+  sharesPlace,
   type Id,
   type Person,
   type Service,
@@ -34,14 +35,16 @@ export interface RecipientChoice {
   readonly leftOut: readonly ServiceRecord[]
 }
 
-/** A new secret goes to all that read its place, and to those that `had` the one before it. */
+/** A first secret goes to all that read its place. Its successor goes to those that `had` it, and to those that share the place. */
 export function chooseRecipients(
   records: readonly ServiceRecord[],
   place: string,
   had: readonly Id[] = [],
 ): RecipientChoice {
-  const concerned = records.filter(
-    ({ name, prefixes }) => had.includes(name) || isWithin(prefixes, place),
+  const concerned = records.filter((one) =>
+    had.length === 0
+      ? isWithin(one.prefixes, place)
+      : had.includes(one.name) || sharesPlace(one, place),
   )
   const removed = concerned.filter(({ status }) => status === 'removed')
   const present = concerned.filter(({ status }) => status !== 'removed')

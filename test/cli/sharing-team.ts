@@ -1,6 +1,6 @@
 /** The example team, with services that have a scope and an identity. */
 import type { Test } from 'tap'
-import { readSealedFor } from '../../src/approval/index.js'
+import { readSealedFor, readsOfDefaultPrefixes } from '../../src/approval/index.js'
 import { generateIdentity, valueOf } from '../../src/client/index.js'
 import { exampleTeam } from './example-team.js'
 
@@ -14,7 +14,7 @@ export async function sharingTeam(t: Test) {
     await carry('propose --file change.json --title Set')
   }
 
-  /** Each service may read /prod/NAME/ and the shared prefixes. Its identity is in NAME.identity. */
+  /** Each service reads /prod/NAME/ and the shared prefixes. Its identity is in NAME.identity. */
   async function addServices(names: readonly string[], ...shared: string[]): Promise<void> {
     const documents: Record<string, unknown> = {}
     for (const id of names) {
@@ -28,7 +28,8 @@ export async function sharingTeam(t: Test) {
         status: 'active',
         scope,
       }
-      documents[`/sys/services/${id}`] = { name: id, reads: [], calls: [], recipient }
+      const reads = readsOfDefaultPrefixes(shared.length === 0 ? [] : [`/prod/${id}/`, ...shared])
+      documents[`/sys/services/${id}`] = { name: id, reads, calls: [], recipient }
     }
     await set(documents)
   }

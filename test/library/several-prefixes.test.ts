@@ -113,7 +113,7 @@ await t.test(
 
 await t.test('prefixes that overlap are refused', async (t) => {
   const cluster = await open(t, 'an older node')
-  await t.rejects(cluster.start({ prefix: ['/prod/shop/', '/prod/'] }), /already has the values/)
+  await t.rejects(cluster.start({ prefix: ['/prod/shop/', '/prod/'] }), /overlap/)
   await t.rejects(cluster.start({ prefix: [] }), { code: 'INPUT_INVALID' })
 })
 

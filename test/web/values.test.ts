@@ -312,7 +312,7 @@ await t.test('a secret is sealed for all that read its path, also for later ones
       [`/sys/people/${name}`]: json(
         personOf(name, { kind: 'service', scope: ['/prod/shared/**'] }),
       ),
-      [`/sys/services/${name}`]: { name, reads: [], calls: [], recipient },
+      [`/sys/services/${name}`]: { name, reads: ['/prod/shared'], calls: [], recipient },
     }
     harness.carry({ by: 'alice', set, kind: 'identity' }, ['bob', 'carol'])
   }

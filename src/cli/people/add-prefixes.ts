@@ -17,7 +17,7 @@ import { readService } from '../sealing/read-service.js'
 import { mayAsk, type Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { idTaken } from './invitation-subject.js'
-import { checkPrefixes } from './invited-prefixes.js'
+import { checkInvitedPrefixes } from './invited-prefixes.js'
 import { proposeIdentity, putPerson } from './propose-identity.js'
 
 interface Plan {
@@ -40,7 +40,7 @@ export async function addPrefixes(
   const { record, prefixes, ops } = planOf(person, await readService(client, id), given)
   if (session.options.yes !== true && !mayAsk(session))
     throw idTaken(id, `To let it read ${prefixes.join(' and ')}, add --yes.`)
-  const { sealAgain, warnings } = await checkPrefixes(session, { ...record, prefixes })
+  const { sealAgain, warnings } = await checkInvitedPrefixes(session, { ...record, prefixes })
   for (const warning of warnings) output.warn(warning)
   const json = { id, prefixes, sealAgain }
   const open = ops.length === 0 ? undefined : await findProposed(session, id, ops)

@@ -122,7 +122,7 @@ invitation can use it.
 For a service that exists, --reads invites nobody. It proposes that the service
 reads those prefixes too.`
 
-const onlyForInvitations = ['--group', '--sealed', '--for', '--page', '--no-wait']
+const onlyForInvitations = ['--group', '--sealed', '--for', '--page']
 
 /** Returns false unless `--reads` is given for a service that exists. */
 async function addsToService(

@@ -1,9 +1,9 @@
 /** Checks that one service can read the prefixes of `invite --reads` together. */
-import { isFolderGlob, isWithin, limits } from '../../approval/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { isFolderGlob, isWithin } from '../../approval/index.js'
+import { badInput, ignoring, usage } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
 import { fitsOneSecret } from '../../client/in-browser.js'
-import { clashText, findClashes } from '../../formats/settings/several-prefixes.js'
+import { checkPrefixes, clashText, findClashes } from '../../formats/settings/several-prefixes.js'
 import type { EntryView } from '../../queries/index.js'
 import {
   closedSecretsText,
@@ -31,12 +31,15 @@ interface Checked {
   readonly warnings: readonly string[]
 }
 
-export async function checkPrefixes(session: Session, reader: Reader): Promise<Checked> {
+export async function checkInvitedPrefixes(session: Session, reader: Reader): Promise<Checked> {
   const { name, prefixes } = reader
-  refuseBadList(prefixes)
+  checkPrefixes(prefixes)
   const client = await session.client()
-  const lists = await Promise.all(prefixes.map((one) => client.list(one, { reader: 'tree' })))
-  const entries = lists.flatMap(({ value }) => value)
+  // People may invite a service whose values they may not read.
+  const lists = await Promise.all(
+    prefixes.map((one) => client.list(one, { reader: 'tree' }).catch(ignoring('NOT_A_READER'))),
+  )
+  const entries = lists.flatMap((list) => list?.value ?? [])
   const sealAgain = findClosedSecrets(reader, entries)
   const warnings = checkClashes(reader, entries)
   if (prefixes.length > 1) {
@@ -46,23 +49,6 @@ export async function checkPrefixes(session: Session, reader: Reader): Promise<C
   if (sealAgain.length > 0)
     warnings.push(closedSecretsText(name, sealAgain, 'Once the change is active'))
   return { sealAgain, warnings }
-}
-
-function refuseBadList(prefixes: readonly string[]): void {
-  if (prefixes.length > limits.reportReadsMax) {
-    throw badInput(
-      `A service reads at most ${limits.reportReadsMax} prefixes, and these are ${prefixes.length}.`,
-      'Put the shared values under fewer prefixes.',
-    )
-  }
-  for (const outer of prefixes) {
-    const inner = prefixes.find((one) => one !== outer && one.startsWith(outer))
-    if (inner === undefined) continue
-    throw badInput(
-      `${outer} and ${inner} overlap, so the service would get some values under two names.`,
-      'Choose prefixes of which none is inside another.',
-    )
-  }
 }
 
 /** It stands for every secret, because two ciphertexts of one secret differ. */

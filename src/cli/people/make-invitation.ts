@@ -28,7 +28,7 @@ import type { Session } from '../session.js'
 import { escapeLine, plainStyle, shellWord } from '../terminal-text.js'
 import { sendRecord } from './invitation-records.js'
 import { invitedId, subjectOf, subjectText, type InvitationOptions } from './invitation-subject.js'
-import { checkPrefixes } from './invited-prefixes.js'
+import { checkInvitedPrefixes } from './invited-prefixes.js'
 import { qrLines } from './qr-lines.js'
 import { idleAgentWarning } from './rights.js'
 
@@ -61,7 +61,10 @@ export async function makeInvitation(
   }
   refuseInviter(found, inviter, { ...offer, keyId: signer.keyId })
   const checked = addsScopedService(subject)
-    ? await checkPrefixes(session, { name: id, prefixes: serviceScopeOf(subject.program) ?? [] })
+    ? await checkInvitedPrefixes(session, {
+        name: id,
+        prefixes: serviceScopeOf(subject.program) ?? [],
+      })
     : undefined
   const listed = nodes.filter((node) => node.joined !== true || members.includes(node.id))
   const invitation = await signInvitation(pinsOf(cluster, listed), offer, signer)

@@ -3,6 +3,7 @@ import {
   ownsPlace,
   recipientMark,
   readSealedFor,
+  sharesPlace,
   type ServiceRecord,
 } from '../../approval/index.js'
 import type { SealedContent } from '../../client/index.js'
@@ -44,7 +45,7 @@ export async function readSealedValues(
   ])
   const values = entries.flatMap(({ content, ...entry }) => {
     if (content.kind !== 'sealed') return []
-    const status = sealStatusOf(entry.path, content.keyReference, records)
+    const status = sealStatusOf(entry.path, content.keyReference, records, service)
     const isWanted =
       service === undefined || [...status.services, ...status.missing].includes(service)
     return isWanted ? [{ entry: { ...entry, content }, ...status }] : []
@@ -56,6 +57,7 @@ function sealStatusOf(
   path: string,
   keyReference: string,
   records: readonly ServiceRecord[],
+  asked: string | undefined,
 ): SealStatus {
   const sealedFor = readSealedFor(keyReference)
   if (sealedFor === null) return { state: 'unknown', services: [], changed: [], missing: [] }
@@ -65,7 +67,10 @@ function sealStatusOf(
     return recipient === undefined || recipientMark(recipient) !== mark
   })
   const missing = records.filter(
-    (one) => ownsPlace(one, path) && one.recipient !== undefined && !services.includes(one.name),
+    (one) =>
+      (one.name === asked ? ownsPlace(one, path) : sharesPlace(one, path)) &&
+      one.recipient !== undefined &&
+      !services.includes(one.name),
   )
   return {
     state: changed.length + missing.length === 0 ? 'current' : 'seal-again',

@@ -5,7 +5,7 @@ import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { identityOption } from './identities.js'
-import { readSealedValues, type SealStatus } from './seal-status.js'
+import { readSealedValues, sealStateText, type SealStatus } from './seal-status.js'
 
 interface Options {
   readonly for?: string
@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
             escapeLine(value.path),
             String(value.modRevision),
             escapeLine(value.services.join(', ') || value.keyReference),
-            stateText(value),
+            sealStateText(value),
             escapeLine(value.sealedBy ?? 'unknown'),
             typeof value.sealedAt === 'number' ? timeText(value.sealedAt) : '-',
             escapeLine(othersText(value)),
@@ -57,7 +57,7 @@ export function define(command: Command, open: OpenSession): void {
       if (values.some(({ state }) => state === 'seal-again')) {
         const words = [prefix, ...(wanted === undefined ? [] : ['--for', wanted])].map(shellWord)
         output.note(
-          'Seal these values again, with the file that has the old identity:',
+          'Seal these values again, with an identity file that opens them now:',
           escapeLine(
             `  countersign sealed reseal ${words.join(' ')} ${identityOption(session)} --as <person>`,
           ),
@@ -75,9 +75,4 @@ function othersText(seen: Partial<Exposure> & SealStatus): string {
     ...(seen.isHistoryComplete === true ? [] : ['unknown (history incomplete)']),
   ]
   return others.join(', ') || '-'
-}
-
-function stateText({ state, changed }: SealStatus): string {
-  if (state === 'seal-again') return `seal again: ${changed.join(', ')} changed`
-  return state === 'current' ? state : 'external key'
 }

@@ -32,14 +32,14 @@ interface Setting {
 /** Throws INPUT_INVALID unless a unit can read these prefixes together. */
 export function checkPrefixes(prefixes: readonly string[]): void {
   if (prefixes.length === 0 || prefixes.length > limits.reportReadsMax)
-    throw badInput(`Name 1 to ${limits.reportReadsMax} prefixes.`)
+    throw badInput(`Name at least one prefix, and at most ${limits.reportReadsMax}.`)
   for (const [at, prefix] of prefixes.entries()) {
     if (!prefix.startsWith('/') || !prefix.endsWith('/'))
       throw badInput(`The prefix "${prefix}" must begin and end with "/".`)
     const inner = prefixes.find((other, its) => its !== at && other.startsWith(prefix))
     if (inner !== undefined)
       throw badInput(
-        `The prefix ${prefix} already has the values of ${inner}.`,
+        `${prefix} and ${inner} overlap, so some values would be read twice.`,
         'Leave one of them out.',
       )
   }

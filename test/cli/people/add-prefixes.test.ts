@@ -1,6 +1,7 @@
 // @integration
 import t from 'tap'
 import { limits } from '../../../src/approval/index.js'
+import { CountersignError } from '../../../src/base/errors.js'
 import { sharingTeam } from '../sharing-team.js'
 import { run } from '../terminal.js'
 
@@ -8,6 +9,7 @@ const { cs, carry, client, set, addServices, documentAt, approveAll } = await sh
 const workingDirectory = t.testdirName
 await addServices(['shop', 'till'])
 await addServices(['wide'], '/prod/shared/')
+await set({ '/sys/services/wide': { ...(await documentAt('/sys/services/wide')), reads: [] } })
 await set({ '/prod/shop/HOST': 'a', '/prod/shared/HOST': 'a', '/prod/other/host': 'b' })
 const many = (count: number): string =>
   Array.from({ length: count }, (_, at) => `--reads /prod/p${at}/`).join(' ')
@@ -17,7 +19,7 @@ await t.test('what is unclear or cannot work is refused, and nothing is proposed
     ['shop --reads /staging/shop/', 'such as shop-staging'],
     ['shop --reads /prod/shop/', 'is taken'],
     ['bob --reads /prod/shared/', 'is taken'],
-    ['shop --reads /prod/shared/ --no-wait', 'leave out --no-wait'],
+    ['shop --reads /prod/shared/ --for 1h', 'leave out --for'],
     ['shop --reads /prod/', 'overlap'],
     ['new --reads /prod/new/ --reads /prod/new/db', 'overlap'],
     ['shop --reads /prod/other/', '/prod/shop/HOST and /prod/other/host clash'],
@@ -63,4 +65,14 @@ await t.test('a folder of the same name is added beside its own, up to the limit
     `invite till --reads /prod/till/ --reads /all/till/ ${many(limits.reportReadsMax - 2)}`,
   )
   t.match((await documentAt('/sys/services/till'))['reads'], { length: limits.reportReadsMax })
+})
+
+await t.test('a person who may not read a prefix can still propose it', async (t) => {
+  const list = client.list.bind(client)
+  client.list = (prefix, how) =>
+    prefix === '/prod/vault/'
+      ? Promise.reject(new CountersignError('NOT_A_READER', 'Restricted.'))
+      : list(prefix, how)
+  await cs('invite shop --reads /prod/vault/ --no-wait')
+  t.equal(await approveAll(), 1)
 })

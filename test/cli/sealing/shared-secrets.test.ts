@@ -56,6 +56,25 @@ await t.test('a new secret goes to the present readers, also from a file', async
   t.match((await cs('sealed list --json')).json.result, { values: [{ missing: ['mail'] }] })
 })
 
+await t.test('a service that only has the scope is added to no secret unasked', async (t) => {
+  await addServices(['bank'])
+  write('bank.env', 'API_TOKEN=Zp7c-one-81kd\n')
+  await cs('import bank.env --below /prod/bank/')
+  await approveAll()
+  await addServices(['audit'], '/prod/bank/')
+  await set({ '/sys/services/audit': { ...(await documentAt('/sys/services/audit')), reads: [] } })
+  t.match((await cs('sealed list /prod/bank/ --json')).json.result, {
+    values: [{ state: 'current' }],
+  })
+  write('bank.env', 'API_TOKEN=Zp7c-two-92le\n')
+  await cs('import bank.env --below /prod/bank/')
+  t.equal(await approveAll(), 1)
+  t.equal(await sealedFor('/prod/bank/API_TOKEN'), 'bank')
+  await cs('sealed reseal --for audit --identity bank.identity')
+  await approveAll()
+  t.equal(await sealedFor('/prod/bank/API_TOKEN'), 'audit bank')
+})
+
 await t.test('a node cannot invent a reader', async (t) => {
   await addServices(['spy'])
   const list = client.list.bind(client)
@@ -65,7 +84,7 @@ await t.test('a node cannot invent a reader', async (t) => {
     if (given[0] !== '/sys/people/') return answer
     return JSON.parse(JSON.stringify(answer).replace('/prod/spy/', '/prod/')) as typeof answer
   }
-  for (const line of [rotation, 'sealed reseal --identity shop.identity'])
+  for (const line of [rotation, 'sealed reseal --for spy --identity shop.identity'])
     t.match((await cs(line)).stderr, 'UNPROVEN')
 })
 
