@@ -33,6 +33,7 @@ const layers = {
   audit: { pure: true },
   'state-machine': { pure: true },
   kubernetes: { pure: true, types: ['state-machine'] },
+  deployments: { pure: true, types: ['state-machine'] },
   describe: { pure: true, types: ['state-machine'], npm: ['ajv'] },
   risk: {
     pure: true,

@@ -9,6 +9,7 @@ const pureFolders = [
   'audit',
   'state-machine',
   'kubernetes',
+  'deployments',
   'describe',
   'risk',
   'incidents',

@@ -20,6 +20,7 @@ const layers = [
   'audit',
   'state-machine',
   'kubernetes',
+  'deployments',
   'describe',
   'risk',
   'incidents',
@@ -41,6 +42,7 @@ const layers = [
 /** A value import of a folder whose types are allowed. */
 const typeRules: Readonly<Record<string, string>> = {
   kubernetes: 'state-machine',
+  deployments: 'state-machine',
   describe: 'state-machine',
   risk: 'state-machine',
   incidents: 'state-machine',
@@ -64,6 +66,7 @@ const packageRules: Readonly<Record<string, string>> = {
   incidents: 'ajv',
   'state-machine': 'ajv',
   kubernetes: 'yaml',
+  deployments: 'yaml',
   describe: 'yaml',
   queries: 'ajv',
   wire: '@grpc/grpc-js',
@@ -91,6 +94,7 @@ const builtinRules: Readonly<Record<string, string>> = {
   incidents: 'node:timers',
   'state-machine': 'node:crypto',
   kubernetes: 'node:child_process',
+  deployments: 'node:child_process',
   describe: 'node:fs',
   queries: 'node:timers',
   wire: 'node:fs',

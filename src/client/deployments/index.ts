@@ -4,21 +4,23 @@
  */
 export {
   deploymentAt,
+  deploymentLimits,
   deploymentPath,
   deploymentsPrefix,
+  deploymentValue,
+  imagesOfRelease,
   isDigest,
   isTarget,
-  readReference,
-  shortDigest,
-  type DeploymentKey,
-  type Digest,
-} from './names.js'
-export {
-  deploymentValue,
   readDeploymentValue,
+  readReference,
+  releaseDigest,
+  shortDigest,
+  withoutVersion,
   type Deployment,
+  type DeploymentKey,
   type DeploymentSource,
-} from './document.js'
+  type Digest,
+} from '../../deployments/index.js'
 export {
   checkDeployment,
   checkReceiptAt,
@@ -27,7 +29,6 @@ export {
   type Entry,
   type NotApproved,
 } from './verdict.js'
-export { checkRelease, imagesOfRelease, releaseDigest } from './releases.js'
-export { deploymentLimits } from './limits.js'
+export { checkRelease } from './releases.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'
 export { releaseRows, releasesOf, shortCommit, type TargetReleases } from './release-record.js'

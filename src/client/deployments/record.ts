@@ -1,9 +1,8 @@
 /** The audit record of a deployment: its author, its approvers and the state of the approval. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { HistoryView } from '../../queries/index.js'
-import type { Deployment } from './document.js'
+import { deploymentAt, type Deployment } from '../../deployments/index.js'
 import { readApproval } from './verdict.js'
-import { deploymentAt } from './names.js'
 
 export interface RecordedDeployment extends Required<Omit<Deployment, 'plan'>> {
   readonly path: Path

@@ -2,9 +2,7 @@
 import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
 import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
 import type { HistoryView } from '../../queries/index.js'
-import type { DeploymentSource } from './document.js'
-import type { Digest } from './names.js'
-import { releaseDigest } from './releases.js'
+import { releaseDigest, type DeploymentSource, type Digest } from '../../deployments/index.js'
 
 export interface RecordedRelease {
   readonly digest: Digest

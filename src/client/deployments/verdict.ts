@@ -10,8 +10,13 @@ import {
 import type { FileReport, ProvenChange } from '../../audit/receipt/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { HistoryView } from '../../queries/index.js'
-import { readDeploymentValue, type Deployment } from './document.js'
-import { deploymentAt, shortDigest, type DeploymentKey } from './names.js'
+import {
+  deploymentAt,
+  readDeploymentValue,
+  shortDigest,
+  type Deployment,
+  type DeploymentKey,
+} from '../../deployments/index.js'
 
 export interface NotApproved {
   /**

@@ -9,6 +9,7 @@ import {
   deploymentAt,
   recordOf,
   shortDigest,
+  withoutVersion,
   type Deployment,
   type RecordedDeployment,
 } from '../deployments/index.js'
@@ -77,10 +78,6 @@ export async function previousOf(
     latest ??= record ?? undefined
   }
   return latest
-}
-
-function withoutVersion(artifact: string): string {
-  return artifact.replace(/:[^/]*$/, '').replace(/\d+/g, '')
 }
 
 function versionOf(previous: RecordedDeployment, next: Deployment): PreviousVersion {

@@ -1,4 +1,4 @@
-import { deploymentsPrefix, digestSegmentStart, isPath, type Path } from '../../approval/index.js'
+import { deploymentsPrefix, digestSegmentStart, isPath, type Path } from '../approval/index.js'
 import { deploymentLimits } from './limits.js'
 
 export { deploymentsPrefix }
@@ -48,6 +48,11 @@ export function deploymentAt(path: Path): DeploymentKey | null {
 /** Shortens a digest to 12 digits, as container tools do. */
 export function shortDigest(digest: Digest): string {
   return digest.slice(0, 'sha256:'.length + 12)
+}
+
+/** Returns what the names of all versions of an image or file have in common. */
+export function withoutVersion(artifact: string): string {
+  return artifact.replace(/:[^/]*$/, '').replace(/\d+/g, '')
 }
 
 export type Reference =

@@ -1,6 +1,6 @@
-import { isPlanSummary, type PlanSummary } from '../../approval/index.js'
-import { isObject } from '../../base/unknown-json.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import { isPlanSummary, type PlanSummary } from '../approval/index.js'
+import { isObject } from '../base/unknown-json.js'
+import type { Json, JsonObject } from '../signing/index.js'
 import { deploymentLimits } from './limits.js'
 import { isDigest, isTarget, type DeploymentKey } from './names.js'
 
