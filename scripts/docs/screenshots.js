@@ -46,9 +46,9 @@ async function showServices(page) {
   try {
     await services.fill()
     await page.goto(`${services.url}#/services`)
-    for (const text of ['1 of 3 units refused', '1 unit Scale for the sale', 'healthy 2 units'])
+    for (const text of ['1 of 3 replicas refused', '1 of 3 replicas has', 'healthy 2 replicas'])
       await page.getByText(text).waitFor({ timeout: 120_000 })
-    await page.screenshot({ path: path.join(images, 'services.png') })
+    await page.screenshot({ path: path.join(images, 'services.png'), fullPage: true })
   } finally {
     await services.close()
   }

@@ -1,5 +1,8 @@
 /** A state machine with services, and the view that a node would make of it. */
+import { readsOfDefaultPrefixes } from '../../src/approval/index.js'
 import { atOnce } from '../../src/base/steps.js'
+import { distanceText } from '../../src/base/time-text.js'
+import { cellFacts, plainText } from '../../src/client/review/index.js'
 import type { KnownUnit } from '../../src/incidents/index.js'
 import type { ConfigReads } from '../../src/node/ports/index.js'
 import type {
@@ -10,7 +13,7 @@ import type {
 } from '../../src/queries/index.js'
 import type { Json } from '../../src/signing/index.js'
 import { knownUnit } from './adoptions.js'
-import { json, policy, rule } from './state-machine/harness.js'
+import { json, person, policy, rule } from './state-machine/harness.js'
 import { RoutineScene, routineHarness } from './state-machine/routine-scene.js'
 
 /** The paths of `set` are under `/prod/`, where changes can be rolled back. */
@@ -32,6 +35,26 @@ export class FleetScene extends RoutineScene {
   describe(name: string, ...reads: string[]): void {
     const set = { [`/sys/services/${name}`]: { name, reads, calls: [] } }
     this.harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+  }
+
+  /** Lets the service join with these default prefixes, its own first. */
+  join(name: string, ...prefixes: string[]): void {
+    const scope = prefixes.map((prefix) => `${prefix}**`).sort()
+    const set = {
+      [`/sys/people/${name}`]: json(person(name, { kind: 'service', scope })),
+      [`/sys/services/${name}`]: json({ name, reads: readsOfDefaultPrefixes(prefixes), calls: [] }),
+    }
+    this.harness.carry({ by: 'alice', kind: 'identity', set }, ['bob', 'carol'])
+  }
+
+  /** Returns the sentences of each cell in the table. */
+  sentences(name = 'shop'): readonly (readonly string[])[] {
+    const service = this.service(name)
+    const nowMs = this.harness.now
+    const manner = { isBrief: true, nowMs, time: (ms: number): string => distanceText(ms, nowMs) }
+    return service.cells.map((cell) =>
+      cellFacts(service, cell, manner).flatMap(({ lines }) => lines.map(plainText)),
+    )
   }
 
   /** Adds a unit of the shop, which stays at the present revision. */

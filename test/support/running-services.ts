@@ -6,8 +6,11 @@ import type { ProcessCluster } from '../../cluster/harness/process-cluster.js'
 import { runProgram } from '../../cluster/harness/program.js'
 import { run } from '../../cluster/outages/shop-cluster.js'
 import { People } from '../../cluster/harness/people.js'
+import { readsOfDefaultPrefixes } from '../../src/approval/index.js'
+import { membersOf } from '../../src/base/unknown-json.js'
 import { openConfig, type ConfigOptions } from '../../src/library/index.js'
 import type { ServiceHealth } from '../../src/queries/index.js'
+import { sha256OfText } from '../../src/signing/index.js'
 
 export const password = 'kT9vq2LmX4wz8Rb1'
 
@@ -49,7 +52,7 @@ export class RunningServices {
     await this.harness.close()
   }
 
-  /** In the end one unit of shop has refused a change, search is amid a rollout, and mail is healthy. */
+  /** In the end one unit of shop has refused a change, an image of it waits, search is amid a rollout, and mail is healthy. */
   async fill(): Promise<void> {
     for (const name of Object.keys(folders) as Name[]) await this.#join(name)
     await this.#import('shop-staging', 'env', shopFile('payments.staging.internal', 10))
@@ -75,6 +78,44 @@ export class RunningServices {
     await this.carry('propose', ...scale, '--stage=region=eu:2h', '--stage=100%:15m')
     const move = '--set=/prod/shop/PAYMENTS_URL=https://pay.internal'
     await run(this.harness, 'propose', '--as=alice', '--title=Use the new gateway', move)
+    for (const target of ['staging/shop', 'prod/shop'])
+      await this.#approve(await this.#gate('shop:1.4', `--for=${target}`))
+    await this.#gate('shop:1.5', '--for=staging/shop', '--then=prod/shop')
+  }
+
+  /** Gives a running service a second default prefix. */
+  async share(name: Name, prefix: string): Promise<void> {
+    const prefixes = [folders[name], prefix]
+    const edits = {
+      [`/sys/people/${name}`]: { scope: prefixes.map((one) => `${one}**`) },
+      [`/sys/services/${name}`]: { reads: readsOfDefaultPrefixes(prefixes) },
+    }
+    const { value: documents } = await this.harness.client.list('/sys/')
+    const options = documents.flatMap(({ path: at, content }) =>
+      at in edits && 'value' in content
+        ? `--set=${at}=${JSON.stringify({ ...membersOf(content.value), ...edits[at] })}`
+        : [],
+    )
+    await this.carry('propose', `--title=Share ${prefix}`, ...options)
+  }
+
+  /** Proposes an image, and returns the details of the change that waits. */
+  async #gate(
+    name: string,
+    ...targets: readonly string[]
+  ): Promise<Readonly<Record<string, unknown>>> {
+    const image = `registry.example/${name}@sha256:${sha256OfText(name)}`
+    const outcome = await this.harness.countersign(
+      'gate',
+      image,
+      ...targets,
+      '--wait=0',
+      '--as=alice',
+      '--yes',
+    )
+    const details = membersOf(outcome.ok ? undefined : membersOf(outcome.error)['details'])
+    if (details['changeId'] === undefined) throw new Error(JSON.stringify(outcome))
+    return details
   }
 
   /** Starts only shop, with three units and a kill switch. All rollbacks are left to people. */

@@ -97,7 +97,10 @@ await t.test(
     const columns = await main.getByRole('columnheader').allInnerTexts()
     t.same(columns, ['Service', 'dev', 'staging', 'prod', 'more environments'])
     t.match(await main.getByRole('cell').nth(3).innerText(), /lab[^]*edge/)
-    t.match(await main.innerText(), /rollback of\s+<img src=x>\\u\{202e\}[^]*and 8 more/)
+    t.match(
+      await main.innerText(),
+      /<img src=x>\\u\{202e\}.* is rolled back on all 900 replicas[^]*and 8 more/,
+    )
     await checkEveryScreen(t, page, 'services-awkward')
 
     const unit = { unit: title, environment: 'prod', person: 'till', since: 1, why: title }

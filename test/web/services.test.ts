@@ -2,6 +2,7 @@
 import path from 'node:path'
 import type { Locator } from 'playwright-core'
 import t from 'tap'
+import { runProgram } from '../../cluster/harness/program.js'
 import { visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { button, go } from './routine-harness.js'
@@ -30,17 +31,44 @@ await t.test('without services, it says how to add one', async (t) => {
 await services.fill()
 
 await t.test('the table says what runs, rolls out, waits and differs', async (t) => {
-  await shows(inProduction('shop'), /degraded 1 of 3 units refused a change/)
-  await shows(inProduction('shop'), /2 units Enlarge the pool.*1 unit Import shop.env \w+ older/)
+  await shows(inProduction('shop'), /degraded 1 of 3 replicas refused a change/)
+  await shows(inProduction('shop'), /shop:1.4 is approved.*2 of 3 replicas have "Enlarge the pool"/)
   await shows(
     inProduction('shop'),
-    /new gateway needs approval.*3 differ from staging.*checkout-off/,
+    /new gateway" needs approval.*3 differ from staging.*checkout-off: NEW_CHECKOUT is true/,
   )
-  await shows(rowOf('shop').getByRole('cell').first(), /TemporaryDebug the basket ends/)
-  await shows(inProduction('search'), /1 unit Scale for the sale.*2 units.*in stage 1 of 2/)
-  await shows(inProduction('mail'), 'healthy 2 units')
+  await shows(rowOf('shop').getByRole('cell').first(), /Temporary"Debug the basket" ends/)
+  await shows(inProduction('search'), /1 of 3 replicas has "Scale for the sale".*in stage 1 of 2/)
+  await shows(inProduction('mail'), 'healthy 2 replicas')
   t.same(await main.getByRole('columnheader').allInnerTexts(), ['Service', 'staging', 'prod'])
+  t.notMatch(await main.innerText(), /\b[0-9a-f]{8}\b|older|without/)
   await checkEveryScreen(t, page, 'services')
+})
+
+await t.test('a linked deployment is one row wherever it waits', async (t) => {
+  t.strictSame((await main.innerText()).match(/shop:1\.5.*/g), [
+    'shop:1.5 needs approval, then goes to prod',
+  ])
+  for (const [view, label] of [
+    ['changes', 'Changes'],
+    ['deployments', 'Waiting for approval'],
+    ['', 'Waiting for approval'],
+  ] as const) {
+    await go(page, `/${view}`)
+    const rows = main
+      .getByRole('table', { name: label })
+      .getByRole('row')
+      .filter({ hasText: 'shop:1.5' })
+    await shows(rows, /to staging\/shop.*then.*to prod\/shop/)
+    t.equal(await rows.count(), 1)
+  }
+  await checkEveryScreen(t, page, 'linked-waiting')
+  for (const words of [['changes', '--open'], ['deployments']]) {
+    const { stdout, stderr } = await runProgram([...words, '--dir', services.harness.directory])
+    const [line, ...others] = `${stdout}${stderr}`.match(/Deploy shop:1\.5.*/g) ?? []
+    t.match(line, /staging\/shop, then .*prod\/shop/)
+    t.strictSame(others, [])
+  }
 })
 
 await t.test('the warning about a unit leads to the services', async (t) => {
@@ -53,7 +81,7 @@ await t.test('a service is listed as in trouble for as long as it fails', async 
   await main.getByRole('link', { name: 'In trouble' }).click()
   await rowOf('mail').waitFor({ state: 'detached' })
   for (const unit of ['mail-1', 'mail-2']) services.faults.set(unit, 'no route')
-  await shows(inProduction('mail'), 'failing 2 of 2 units')
+  await shows(inProduction('mail'), 'failing 2 of 2 replicas')
   t.equal(await main.getByRole('rowheader').first().innerText(), 'mail')
   services.faults.clear()
   await rowOf('mail').waitFor({ state: 'detached' })
@@ -65,7 +93,7 @@ await t.test('the keyboard leads to a service and its units', async (t) => {
   await link('All 1').waitFor()
   await page.keyboard.press('Tab')
   await page.keyboard.press('Enter')
-  await shows(rowOf('shop-3'), /refused a change.*allows 15 connections.*Import shop.env/)
+  await shows(rowOf('shop-3'), /refused a change.*allows 15 connections.*lacks "Enlarge the pool"/)
   await checkEveryScreen(t, page, 'service')
   await main.getByRole('searchbox').fill('staging')
   await rowOf('shop-3').waitFor({ state: 'detached' })
@@ -74,7 +102,7 @@ await t.test('the keyboard leads to a service and its units', async (t) => {
 })
 
 await t.test('its differences have both values, and the printed command works', async (t) => {
-  await link('3 differ from staging').click()
+  await link('3 differ from staging; 1 secret not compared').click()
   await shows(main, 'How prod differs from staging')
   t.same(await rowOf('POOL_SIZE').getByRole('cell').allInnerTexts(), ['10', '20'])
   t.match(await main.innerText(), '1 secret not compared')
@@ -96,7 +124,7 @@ await t.test(
       'DB_PASSWORD=(sealed for shop)',
     ])
     t.notMatch(await page.content(), password)
-    t.match(await main.innerText(), 'Not all units run them.')
+    t.match(await main.innerText(), 'Not all replicas run them.')
     await checkEveryScreen(t, page, 'service-file')
     await link('staging').click()
     await link('LOG_LEVEL=debug').click()
@@ -131,7 +159,17 @@ await t.test('one person finds the service by the search, and uses its switch', 
   await shows(main, 'Signed and active.')
   await go(page, '/services/shop-staging?show=file&in=prod')
   await link('NEW_CHECKOUT=false').waitFor()
+  await link('Status').click()
+  await shows(main, 'checkout-off: NEW_CHECKOUT is false')
   t.strictSame(complaints, [])
+})
+
+await t.test('replicas that do not read a shared prefix yet need a restart', async (t) => {
+  await services.share('mail', '/prod/shared/')
+  await go(page, '/services')
+  await shows(inProduction('mail'), /behind.*both replicas need a restart to read \/prod\/shared\//)
+  t.same(await main.getByRole('rowheader').allInnerTexts(), ['shop', 'mail', 'search'])
+  await checkEveryScreen(t, page, 'services-restart')
 })
 
 await t.test('an unknown name says what may have happened', async (t) => {

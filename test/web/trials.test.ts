@@ -61,6 +61,8 @@ await t.test(
     await trials.getByText('Trial of cart passed with warnings.').waitFor()
     t.match(await trials.innerText(), /answers 500.*Trial of web passed/s)
     await looksRight(t, page, 'trial-passed')
+    const mainButton = page.locator('.decide > .first')
+    t.equal(await mainButton.innerText(), 'Approve')
 
     await button('Approve').click()
     const dialog = page.getByRole('dialog')
@@ -82,10 +84,12 @@ await t.test(
       /lisen 80;.*trial of web, error\[emerg\].*\}/s,
     )
     await looksRight(t, page, 'trial-failed')
+    t.equal(await mainButton.innerText(), 'Reject')
 
     await button('Approve').click()
     await dialog.getByRole('heading', { name: /^The trial of web failed\. .* anyway\?/ }).waitFor()
     await looksRight(t, page, 'trial-question')
+    t.equal(await dialog.locator('button.first').count(), 0)
     await button('Sign: approve').click()
     await dialog.waitFor({ state: 'detached' })
     t.same((await change(id)).explanation.floor.by, ['bob'])

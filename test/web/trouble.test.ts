@@ -39,7 +39,7 @@ await t.test('while all is well, it is short, and shows health and rollouts', as
 
 await t.test('without a key, it says what fails and who can act', async (t) => {
   services.broken.set('POOL_SIZE', '90')
-  await card.getByRole('heading', { name: 'shop in prod is failing: 1 of 3 units' }).waitFor()
+  await card.getByRole('heading', { name: 'shop in prod is failing: 1 of 3 replicas' }).waitFor()
   t.match(await card.innerText(), /POOL_SIZE does not work[^]*Enlarge the pool.* by alice.*10.*90/)
   t.match(await card.innerText(), /Who can: alice, bob, carol, dave[^]*Open your key/)
 })

@@ -4,6 +4,8 @@ import { shortId } from '../../base/short-id.js'
 import {
   changeStates,
   checkSummaryText,
+  groupWaiting,
+  linkedTitle,
   shownState,
   summariesBesideTrials,
 } from '../../client/review/index.js'
@@ -62,20 +64,24 @@ async function showChanges(session: Session, options: Options): Promise<void> {
     ...(states.length !== 0 && { states }),
     ...definedFields({ author: options.author, prefix: options.path }),
   })
+  const rows = options.open === true ? groupWaiting(value) : value.map((change) => [change])
   output.result({ changes: plainJson(value), revision }, () => [
     ...changeRowLines(
       session,
       ['CHANGE', 'STATE', 'APPROVALS', 'AUTHOR', 'AGE'],
-      value.map((change) => ({
-        ...change,
-        cells: [
-          shortId(change.changeId),
-          stateText(shownState(change), output.style),
-          approvalsText(change),
-          escapeLine(change.author),
-          distanceText(change.openedAt, Math.max(environment.wallMs(), change.openedAt)),
-        ],
-      })),
+      rows.flatMap((linked) =>
+        linked.slice(0, 1).map((change) => ({
+          ...change,
+          title: linkedTitle(linked),
+          cells: [
+            linked.map(({ changeId }) => shortId(changeId)).join(' '),
+            stateText(shownState(change), output.style),
+            linked.map(approvalsText).join(', '),
+            escapeLine(change.author),
+            distanceText(change.openedAt, Math.max(environment.wallMs(), change.openedAt)),
+          ],
+        })),
+      ),
     ),
     ...value.flatMap((change) => (isOpen(change) ? resultLines(change, output.style) : [])),
     ...unfinishedLines(session, value),

@@ -17,7 +17,8 @@ import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { Reasons } from '../../client/changes/index.js'
-import { withReason } from '../../client/review/index.js'
+import { groupWaiting, linkedPlace, withReason } from '../../client/review/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import type { Session } from '../session.js'
 
 interface Options {
@@ -45,7 +46,8 @@ export function define(command: Command, open: OpenSession): void {
           local: local === true,
         },
       )
-      output.result({ deployments, releases, waiting, revision }, () => [
+      const named = waiting.map(({ changeId, title }) => ({ changeId, title }))
+      output.result({ deployments, releases, waiting: named, revision }, () => [
         ...releaseLines(releases),
         ...(deployments.length === 0
           ? [
@@ -58,11 +60,18 @@ export function define(command: Command, open: OpenSession): void {
       ])
       if (!output.json) await noteRevocations(session, deployments, local === true)
       if (deployments.length === limit) output.note('There may be more: raise --limit.')
-      for (const { changeId, title } of waiting) {
-        output.note(`Waiting: ${shortId(changeId)}  ${escapeLine(title)}`)
-      }
+      output.note(groupWaiting(waiting).map(waitingLine))
       if (!output.json) output.note(await hotfixLines(session, waiting.length > 0))
     })
+}
+
+/** Each of two linked changes keeps its id, because a hotfix copies only one. */
+function waitingLine(linked: readonly ChangeSummary[]): string {
+  const parts = linked.map(
+    (one, at) =>
+      `${shortId(one.changeId)} ${at === 0 ? ` ${one.title}` : `for ${linkedPlace(one)}`}`,
+  )
+  return escapeLine(`Waiting: ${parts.join(', then ')}`)
 }
 
 async function noteRevocations(

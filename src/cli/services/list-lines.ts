@@ -1,24 +1,14 @@
 /** The table of services. A cell has a line for its health, and one for each thing that is not as usual. */
 import { maxOf } from '../../base/lists.js'
-import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import {
-  comparisonText,
-  configurationText,
-  endText,
-  environmentText,
-  needsAttention,
-  serviceRolloutText,
-  serviceWaitText,
-  switchWarning,
-} from '../../client/review/index.js'
-import type { NamedChange, ServiceCell, ServiceList } from '../../queries/index.js'
+import { cellFacts, environmentText, needsAttention } from '../../client/review/index.js'
+import type { ServiceCell, ServiceList } from '../../queries/index.js'
 import { table } from '../columns.js'
 import { wrap } from '../layout/wrap.js'
 import type { Output } from '../output.js'
-import { escapeLine, flatLines, type Lines, type Style } from '../terminal-text.js'
-import { healthLine } from './tones.js'
+import { escapeLine, type Lines, type Style } from '../terminal-text.js'
+import { factTexts, healthLine } from './tones.js'
 
 /** With less room than this for each, the environments go below each other. */
 const cellColumnsMin = 24
@@ -30,7 +20,6 @@ export function listLines(
   nowMs: number,
 ): readonly string[] {
   if (services.length === 0) return ['There are no services yet.']
-  const linesOf = (cell: ServiceCell): readonly string[] => flatLines(cellLines(cell, style, nowMs))
   const nameColumns = maxOf(
     ['SERVICE', ...services.map(({ name }) => name)].map((one) => one.length),
   )
@@ -38,7 +27,11 @@ export function listLines(
   if (room < cellColumnsMin) {
     const rows = services.flatMap(({ name, cells }) =>
       cells.flatMap((cell) =>
-        sideBySide([[escapeLine(name)], [environmentText(cell.environment)], linesOf(cell)]),
+        sideBySide([
+          [escapeLine(name)],
+          [environmentText(cell.environment)],
+          cellLines(cells, cell, style, nowMs),
+        ]),
       ),
     )
     return table(['SERVICE', 'ENVIRONMENT', 'STATE'], rows)
@@ -46,7 +39,9 @@ export function listLines(
   const rows = services.flatMap(({ name, cells }) => {
     const texts = environments.map((environment) => {
       const cell = cells.find((one) => one.environment === environment)
-      return cell === undefined ? ['-'] : linesOf(cell).flatMap((line) => wrap(line, room, gap))
+      return cell === undefined
+        ? ['-']
+        : cellLines(cells, cell, style, nowMs).flatMap((line) => wrap(line, room, gap))
     })
     return sideBySide([[style.bold(escapeLine(name))], ...texts])
   })
@@ -58,38 +53,17 @@ function sideBySide(cells: readonly (readonly string[])[]): readonly (readonly s
   return Array.from({ length }, (_, at) => cells.map((lines) => lines[at] ?? ''))
 }
 
-function cellLines(cell: ServiceCell, style: Style, nowMs: number): Lines {
-  const { running, rollouts, waiting, temporary, counts, source } = cell
-  const time = (ms: number): string => distanceText(ms, nowMs)
-  const [only] =
-    counts.running === 1 && cell.health === 'healthy' && !cell.states.unreporting ? running : []
-  const usable = cell.switches.filter(({ state }) => state === 'in-force')
-  const unlisted = counts.running - running.length
-  return [
-    healthLine(cell, style) + (only ? ` on ${configurationText(only)}` : ''),
-    only ? [] : running.map((one) => `${one.units} on ${configurationText(one)}`),
-    unlisted > 0 && `and ${counted(unlisted, 'more configuration')}`,
-    changeLines(rollouts, counts.rollouts, 'are rolling out', serviceRolloutText),
-    changeLines(waiting, counts.waiting, 'are waiting', (one) => serviceWaitText(one, time)),
-    changeLines(temporary, counts.temporary, 'are temporary', ({ end }) => endText(end, time)),
-    source !== undefined && source.differing > 0 && comparisonText(source),
-    usable.length > 0 && `may switch: ${firstFew(usable, 2, ({ name }) => escapeLine(name))}`,
-    cell.switches.map((one) => {
-      const warning = switchWarning(one, nowMs)
-      return warning !== undefined && style.yellow(`switch ${escapeLine(one.name)} ${warning}`)
-    }),
-    cell.isPartial && cell.health !== 'restricted' && 'partly restricted',
-  ]
-}
-
-function changeLines<Change extends NamedChange>(
-  changes: readonly Change[],
-  count: number,
-  many: string,
-  textOf: (change: Change) => string,
+function cellLines(
+  cells: readonly ServiceCell[],
+  cell: ServiceCell,
+  style: Style,
+  nowMs: number,
 ): readonly string[] {
-  if (count > 2) return [`${count} changes ${many}`]
-  return changes.map((one) => `${escapeLine(shortId(one.changeId))} ${textOf(one)}`)
+  const time = (ms: number): string => distanceText(ms, nowMs)
+  const facts = cellFacts({ cells }, cell, { isBrief: true, nowMs, time }).filter(
+    ({ label }) => label !== 'settings' || cell.source?.differing !== 0,
+  )
+  return [healthLine(cell, style), ...facts.flatMap((one) => factTexts(one, style))]
 }
 
 /** The top of a long table has scrolled away, so the trouble is named again below it. */
@@ -104,6 +78,6 @@ export function listNotes({ services, total }: ServiceList): Lines {
       `${unwell.length} of ${counted(total, 'service')} ${unwell.length === 1 ? 'needs' : 'need'} attention: ${names}.`,
     total > services.length &&
       `Only ${services.length} of ${total} services are shown. Ask for another by its name.`,
-    `Units and details: countersign services ${escapeLine(first.name)}`,
+    `Replicas and details: countersign services ${escapeLine(first.name)}`,
   ]
 }

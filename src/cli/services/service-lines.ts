@@ -6,25 +6,23 @@ import { distanceText, timeText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
 import { maskSecrets } from '../../client/import/index.js'
 import {
-  comparisonText,
-  configurationText,
-  endText,
+  cellFacts,
   environmentText,
   needsAttention,
+  plainText,
   quotedText,
-  serviceRolloutText,
-  serviceSwitchText,
-  serviceWaitText,
   switchWarning,
-  uncomparedText,
   unitStateText,
   unitStateTones,
+  unitValuesPhrase,
   wordText,
 } from '../../client/review/index.js'
 import type {
   NamedChange,
   ServiceCell,
   ServiceDetail,
+  ServiceRow,
+  ServiceSwitch,
   ServiceUnit,
   SettingDifference,
 } from '../../queries/index.js'
@@ -33,10 +31,10 @@ import { table } from '../columns.js'
 import type { Output } from '../output.js'
 import { fact } from '../present/review.js'
 import { escapeLine, type Lines, type Style } from '../terminal-text.js'
-import { colours, healthLine } from './tones.js'
+import { colours, factTexts, healthLine } from './tones.js'
 
 /** `--verbose` shows all that the node has sent. */
-const briefMax = { units: 20, differences: 10 }
+const briefMax = { units: 20, differences: 10, changes: 5 }
 
 type Shown = Pick<Output, 'style' | 'detail'>
 
@@ -48,55 +46,28 @@ export function serviceLines(service: ServiceDetail, output: Shown, nowMs: numbe
     service.cells.map((cell, at) => [
       at > 0 && '',
       `${style.bold([service.name, cell.environment].filter(Boolean).map(escapeLine).join(' in '))}  ${healthLine(cell, style)}`,
-      factLines(cell),
+      factLines(service, cell, output, nowMs),
       renewalLines(cell, nowMs),
-      differenceLines(cell, service.differences, output),
     ]),
     units.length > 0 && '',
     table(
-      ['UNIT', 'ENVIRONMENT', 'STATE', 'SINCE', 'RUNS'],
+      ['REPLICA', 'ENVIRONMENT', 'STATE', 'SINCE', 'VALUES'],
       units.map((unit) => unitRow(unit, style, nowMs)),
     ),
     unlisted > 0 &&
-      `${counted(unlisted, 'more unit')} not shown. Find one with --unit TEXT${detail === 'whole' ? '' : ', or add --verbose'}.`,
+      `${counted(unlisted, 'more replica')} not shown. Find one with --unit TEXT${detail === 'whole' ? '' : ', or add --verbose'}.`,
     reasonLines(units),
   ]
 }
 
-function factLines(cell: ServiceCell): Lines {
-  const { record, reads, counts } = cell
-  const titleOf = ({ title }: NamedChange): string => (title === '' ? '' : ` ${quotedText(title)}`)
-  const nameOf = (change: NamedChange): string =>
-    escapeLine(shortId(change.changeId)) + titleOf(change)
-  const running = cell.running.map((one) => {
-    const [name, ...without] = configurationText(one).split(' without ')
-    const titled = [`${name ?? ''}${titleOf(one)}`, ...without].join(' without ')
-    return `${one.units} on ${titled}${one.isLatest ? ' (latest)' : ''}`
-  })
+function factLines(service: ServiceDetail, cell: ServiceCell, output: Shown, nowMs: number): Lines {
+  const { record, reads } = cell
   return [
     fact('reads', escapeLine(`${reads.join(', ') || 'nothing'}${record ? ` as ${record}` : ''}`)),
-    cell.isPartial && fact('restricted', 'the paths that you may not read are left out'),
-    facts('runs', counts.running, running),
-    facts(
-      'rolling out',
-      counts.rollouts,
-      cell.rollouts.map((one) => `${nameOf(one)} ${serviceRolloutText(one)}`),
-    ),
-    facts(
-      'waiting',
-      counts.waiting,
-      cell.waiting.map((one) => `${nameOf(one)} ${serviceWaitText(one, timeText)}`),
-    ),
-    facts(
-      'temporary',
-      counts.temporary,
-      cell.temporary.map((one) => `${nameOf(one)} ${endText(one.end, timeText)}`),
-    ),
-    facts(
-      'may switch',
-      counts.switches,
-      cell.switches.map((one) => `${escapeLine(one.name)}: ${serviceSwitchText(one, timeText)}`),
-    ),
+    cellFacts(service, cell, { isBrief: false, nowMs, time: timeText }).map((one) => [
+      factTexts(one, output.style).map((text, at) => fact(at === 0 ? one.label : '', text)),
+      one.label === 'settings' && differenceLines(cell, service.differences, output),
+    ]),
   ]
 }
 
@@ -108,11 +79,6 @@ function renewalLines({ switches }: ServiceCell, nowMs: number): Lines {
       fact('warning', `${name} ${warning}. To renew it: countersign allow ${name} --renew`)
     )
   })
-}
-
-function facts(name: string, total: number, texts: readonly string[]): readonly string[] {
-  const all = total > texts.length ? [...texts, `and ${total - texts.length} more`] : texts
-  return all.flatMap((text, at) => fact(at === 0 ? name : '', text))
 }
 
 function differenceLines(
@@ -127,23 +93,18 @@ function differenceLines(
     .map(({ path, value = 'not set', sourceValue = 'not set' }) =>
       escapeLine(`${path.slice(folder.length)}: ${value} (${source.environment}: ${sourceValue})`),
     )
-  return [
-    fact('settings', [comparisonText(source), uncomparedText(source)].filter(Boolean).join('; ')),
-    facts('', source.differing, shown),
-  ]
+  const more = source.differing - shown.length
+  return [shown.map((text) => fact('', text)), more > 0 && fact('', `and ${more} more`)]
 }
 
-function unitRow(
-  { unit, environment, state, since, runs }: ServiceUnit,
-  style: Style,
-  nowMs: number,
-): readonly string[] {
+function unitRow(one: ServiceUnit, style: Style, nowMs: number): readonly string[] {
+  const { unit, environment, state, since } = one
   return [
     wordText(unit),
     environmentText(environment),
     style[colours[unitStateTones[state]]](unitStateText(state)),
     distanceText(Math.min(since, nowMs), nowMs),
-    runs === undefined ? '-' : configurationText(runs),
+    plainText(unitValuesPhrase(one)) || '-',
   ]
 }
 
@@ -161,16 +122,22 @@ export function serviceNotes({ health, cells }: ServiceDetail): Lines {
     (needsAttention(health) ? cells.findLast((one) => one.health === health) : undefined) ??
     cells.at(-1)
   if (cell === undefined || cell.folder === '' || cell.health === 'restricted') return []
-  const { folder, source, rollouts, running, waiting } = cell
-  const heldBack = running.flatMap(({ without }) => without)
-  const mayBeChange = needsAttention(cell.health) && cell.health !== 'drifted'
-  const suspects = mayBeChange ? running.filter(({ isLatest }) => isLatest) : []
-  const [changeId = ''] = [
-    ...heldBack,
-    ...[...rollouts, ...suspects, ...waiting].map((one) => one.changeId),
+  const { folder, source, rollouts, running, updates = [] } = cell
+  const mayBeChange = needsAttention(cell.health) && cell.health !== 'drifted' && !cell.unread
+  const changes: readonly NamedChange[] = [
+    ...updates.filter(({ units, readers }) => units < readers),
+    ...rollouts,
+    ...running.filter(({ isLatest }) => mayBeChange && isLatest),
+    ...cells.flatMap(({ waiting }) => waiting),
   ]
+  const titles = new Map(changes.map(({ changeId, title }) => [changeId, title]))
+  const targets = new Set(cell.deployments?.map(({ target }) => target))
   const commands = [
-    changeId === '' ? [] : ['The change:', `show ${shortId(changeId)}`],
+    ...[...titles]
+      .filter(([changeId]) => changeId !== '')
+      .slice(0, briefMax.changes)
+      .map(([changeId, title]) => [`${quotedText(title)}:`, `show ${shortId(changeId)}`]),
+    ...[...targets].map((target) => ['Its deployments:', `deployments ${target}`]),
     folder.endsWith('/') ? ['Its settings:', `list ${folder}`] : [],
     ['Its history:', `history ${folder}`],
     source?.differing ? ['Differences:', `diff ${folder} ${source.folder}`] : [],
@@ -183,14 +150,30 @@ export function serviceNotes({ health, cells }: ServiceDetail): Lines {
   ]
 }
 
-/** Hides passwords that were never sealed, as `diff` does. */
+/** Hides a password that was never sealed, as `diff` does. */
+function mask(path: string, text: string | undefined): string | undefined {
+  if (text === undefined || text.startsWith('(')) return text
+  const after = { kind: 'value', value: JSON.parse(text) as Json } as const
+  const masked = maskSecrets([{ path, modRevision: 0, after }])[0]?.after
+  return masked?.kind === 'value' ? JSON.stringify(masked.value) : text
+}
+
 export function maskDifference(difference: SettingDifference): SettingDifference {
   const { path, value, sourceValue } = difference
-  const mask = (text: string | undefined): string | undefined => {
-    if (text === undefined || text.startsWith('(')) return text
-    const after = { kind: 'value', value: JSON.parse(text) as Json } as const
-    const masked = maskSecrets([{ path, modRevision: 0, after }])[0]?.after
-    return masked?.kind === 'value' ? JSON.stringify(masked.value) : text
+  return {
+    ...difference,
+    ...definedFields({ value: mask(path, value), sourceValue: mask(path, sourceValue) }),
   }
-  return { ...difference, ...definedFields({ value: mask(value), sourceValue: mask(sourceValue) }) }
+}
+
+export function maskPositions<Row extends ServiceRow>(row: Row): Row {
+  const maskSwitch = (one: ServiceSwitch): ServiceSwitch => {
+    const positions = one.positions?.map((position) => ({
+      ...position,
+      ...definedFields({ value: mask(position.path, position.value) }),
+    }))
+    return { ...one, ...definedFields({ positions }) }
+  }
+  const cells = row.cells.map((cell) => ({ ...cell, switches: cell.switches.map(maskSwitch) }))
+  return { ...row, cells }
 }

@@ -3,7 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import type { OpenSession } from '../command-module.js'
 import { listLines, listNotes } from './list-lines.js'
-import { maskDifference, serviceLines, serviceNotes } from './service-lines.js'
+import { maskDifference, maskPositions, serviceLines, serviceNotes } from './service-lines.js'
 
 interface Options {
   readonly unit?: string
@@ -26,18 +26,22 @@ export function define(command: Command, open: OpenSession): void {
       const local = options.local === true
       if (name === undefined) {
         const { value, revision } = await client.listServices({ local }).catch(explainOlderNode)
-        output.result({ ...value, revision }, () => listLines(value, output, environment.wallMs()))
+        const list = { ...value, services: value.services.map(maskPositions) }
+        output.result({ ...list, revision }, () => listLines(list, output, environment.wallMs()))
         output.note(listNotes(value))
         return
       }
       const query = { name, unit: options.unit ?? '', local }
       const { value, revision } = await client.getService(query).catch(explainOlderNode)
-      const service = { ...value, differences: value.differences.map(maskDifference) }
+      const service = {
+        ...maskPositions(value),
+        differences: value.differences.map(maskDifference),
+      }
       output.result({ ...service, revision }, () =>
         serviceLines(service, output, environment.wallMs()),
       )
       output.note(
-        query.unit !== '' && value.unitsTotal === 0 && 'No unit has that text in its name.',
+        query.unit !== '' && value.unitsTotal === 0 && 'No replica has that text in its name.',
       )
       output.note(serviceNotes(service))
     })

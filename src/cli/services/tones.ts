@@ -1,7 +1,9 @@
 import {
   healthReasonText,
+  renderPhrase,
   serviceHealthText,
   serviceHealthTones,
+  type CellFact,
   type ServiceTone,
 } from '../../client/review/index.js'
 import type { ServiceCell } from '../../queries/index.js'
@@ -19,4 +21,12 @@ export function healthLine(cell: ServiceCell, style: Style): string {
   const state = style[colours[serviceHealthTones[cell.health]]](serviceHealthText(cell.health))
   const reason = healthReasonText(cell)
   return reason === '' ? state : `${state}: ${reason}`
+}
+
+export function factTexts({ lines, more }: CellFact, style: Style): readonly string[] {
+  return lines
+    .map((line) =>
+      renderPhrase(line, ({ as, text }) => (as === 'warning' ? style.yellow(text) : text)).join(''),
+    )
+    .concat(more ?? [])
 }

@@ -1,6 +1,7 @@
-import { openStates, type Hex16, type Path, type Revision } from '../../approval/index.js'
+import { openStates, type Path, type Revision } from '../../approval/index.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import {
   approvedBy,
   deploymentAt,
@@ -23,7 +24,7 @@ interface DeploymentRecord {
   readonly deployments: readonly RecordedDeployment[]
   /** Sorted by target. */
   readonly releases: readonly TargetReleases[]
-  readonly waiting: readonly { readonly changeId: Hex16; readonly title: string }[]
+  readonly waiting: readonly ChangeSummary[]
   readonly revision: Revision
 }
 
@@ -45,7 +46,7 @@ export async function readRecord(
   return {
     deployments: deployments.sort((a, b) => b.revision - a.revision).slice(0, limit),
     releases,
-    waiting: open.value.map(({ changeId, title }) => ({ changeId, title })),
+    waiting: open.value,
     revision: open.revision,
   }
 }

@@ -1,7 +1,15 @@
 /** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
 export { planBatch, type Batch, type Skipped } from './batch.js'
 export { groupSameEdits } from './same-edits.js'
-export { groupLinked, linkedTitle, linkText, partTitle, whyStranded } from './linked-changes.js'
+export {
+  groupLinked,
+  groupWaiting,
+  linkedPlace,
+  linkedTitle,
+  linkText,
+  partTitle,
+  whyStranded,
+} from './linked-changes.js'
 export {
   areDifferentBuilds,
   buildIn,
@@ -288,18 +296,15 @@ export { findingsOfMarks, overwriteMarks, writerName } from './overwrite-marks.j
 export { timelyResult, timingText } from './timing.js'
 export {
   comparisonText,
-  configurationText,
   environmentText,
-  filesText,
   healthReasonText,
   needsAttention,
   serviceHealthText,
   serviceHealthTones,
   serviceRolloutText,
-  serviceSwitchText,
-  serviceWaitText,
   uncomparedText,
   unitStateText,
   unitStateTones,
   type ServiceTone,
 } from './service-texts.js'
+export { cellFacts, unitValuesPhrase, type CellFact } from './service-facts.js'

@@ -2,6 +2,7 @@
 import {
   deploymentsPrefix,
   firstOf,
+  isOpen,
   linkMark,
   markIn,
   partOf,
@@ -36,6 +37,24 @@ export function groupLinked<Row extends Listed>(rows: readonly Row[]): readonly 
   )
 }
 
+type Waiting = Listed &
+  Pick<ChangeSummary, 'state' | 'paths'> & { readonly difference?: string; readonly needs?: string }
+
+/** Returns the rows of a list. Linked changes share one while they carry the same thing, and wait for the same. */
+export function groupWaiting<Row extends Waiting>(
+  rows: readonly Row[],
+): readonly (readonly Row[])[] {
+  const keyOf = ({ changeId, state, needs, paths, difference }: Row): string => {
+    if (!isOpen(state) || partOf(changeId) !== undefined) return changeId
+    const names = paths.map((path) => path.slice(path.lastIndexOf('/')))
+    const isDeployment = paths.every((path) => path.startsWith(deploymentsPrefix))
+    return JSON.stringify([state, needs, isDeployment ? names[0] : [names, difference]])
+  }
+  const groups = [...groupedBy(rows, keyOf).values()].flatMap(groupLinked)
+  const groupOf = new Map(groups.flatMap((group) => group.map((row) => [row, group] as const)))
+  return [...new Set(rows.map((row) => groupOf.get(row) ?? [row]))]
+}
+
 export function linkText(body: ProposeBody): string | undefined {
   const { number = 1, all = [] } = partOf(body.changeId) ?? {}
   if (all.length > 1) return `Its author has proposed it as part ${number} of ${all.length}.`
@@ -63,11 +82,11 @@ export function linkedTitle([first, ...later]: readonly Pick<
   if (first !== undefined && later.length > 0 && partOf(first.changeId) !== undefined) {
     return `${first.title.replace(/ \(\d+ of \d+\): .*/, '')} (${later.length + 1} parts)`
   }
-  const places = later.map(({ paths: [path = ''] }) => {
-    const folder = path.slice(0, path.lastIndexOf('/') + 1)
-    return folder.startsWith(deploymentsPrefix)
-      ? folder.slice(deploymentsPrefix.length, -1)
-      : folder
-  })
-  return [first?.title, ...places].join(', then ')
+  return [first?.title, ...later.map(linkedPlace)].join(', then ')
+}
+
+/** Returns the target or the folder of a linked change. The text is not escaped. */
+export function linkedPlace({ paths: [path = ''] }: Pick<ChangeSummary, 'paths'>): string {
+  const folder = path.slice(0, path.lastIndexOf('/') + 1)
+  return folder.startsWith(deploymentsPrefix) ? folder.slice(deploymentsPrefix.length, -1) : folder
 }

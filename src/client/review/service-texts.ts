@@ -1,19 +1,14 @@
 /** Words the view of services, the same for the terminal and the page. All results are safe to print. */
-import { shortId } from '../../base/short-id.js'
 import { counted } from '../../base/wording.js'
 import type {
-  Configuration,
   ServiceCell,
   ServiceHealth,
   ServiceRollout,
-  ServiceSwitch,
-  ServiceWait,
   SourceComparison,
   UnitState,
 } from '../../queries/index.js'
 import { stragglerStateText } from './adoption-texts.js'
 import { escapeLine } from './escape.js'
-import type { TimeText } from './signed-terms.js'
 
 export type ServiceTone = 'bad' | 'warning' | 'busy' | 'good' | 'neutral'
 
@@ -50,7 +45,8 @@ export const unitStateTones: Readonly<Record<UnitState, ServiceTone>> = {
 export const needsAttention = (health: ServiceHealth): boolean =>
   ['bad', 'warning'].includes(serviceHealthTones[health])
 
-export const serviceHealthText = (health: ServiceHealth): string => health.replace('-', ' ')
+export const serviceHealthText = (health: ServiceHealth): string =>
+  health === 'no-units' ? 'no replicas' : health
 
 export function unitStateText(state: UnitState): string {
   if (state === 'unready') return 'not healthy yet'
@@ -59,9 +55,7 @@ export function unitStateText(state: UnitState): string {
 
 export const environmentText = (name: string): string => (name === '' ? 'other' : escapeLine(name))
 
-const idText = (changeId: string): string => escapeLine(shortId(changeId))
-
-/** Returns a phrase to follow the state, such as `3 units` or `1 of 3 units died, 1 behind`. It may be empty. */
+/** Returns a phrase to follow the state, such as `3 replicas` or `1 of 3 replicas died, 1 behind`. It may be empty. */
 export function healthReasonText({ health, units, states }: ServiceCell): string {
   if (health === 'restricted') return 'you may not read its settings'
   if (health === 'suspended') return 'its keys do not count'
@@ -70,46 +64,17 @@ export function healthReasonText({ health, units, states }: ServiceCell): string
   const unwell = (Object.keys(unitStateTones) as UnitState[])
     .filter((state) => state !== 'healthy' && state !== 'unreporting' && state in states)
     .map((state, at) => {
-      const whole = at === 0 ? ` of ${counted(units, 'unit')}` : ''
+      const whole = at === 0 ? ` of ${counted(units, 'replica')}` : ''
       return `${states[state] ?? 0}${whole} ${unitStateText(state)}`
     })
   return [
-    ...(unwell.length === 0 && units > 0 ? [counted(units, 'unit')] : unwell),
+    ...(unwell.length === 0 && units > 0 ? [counted(units, 'replica')] : unwell),
     ...(readers > 0 ? [`${counted(readers, 'reader')} without reports`] : []),
   ].join(', ')
 }
 
-/** Returns a name without the title, such as `b634dc4b` or `rollback of b634dc4b`. */
-export function configurationText(configuration: Configuration): string {
-  const { changeId, of, without } = configuration
-  const kind = of === 'change' ? '' : `${of} of `
-  const values = changeId === '' ? 'initial values' : kind + idText(changeId)
-  const name = filesText(configuration) + values
-  return without.length === 0 ? name : `${name} without ${without.map(idText).join(', ')}`
-}
-
-/** Returns what goes before the name of values that a program is not known to run. It may be empty. */
-export function filesText({ isDrifted, isOnlyWritten }: Configuration): string {
-  if (isDrifted === true) return 'edited files of '
-  return isOnlyWritten === true ? 'written files of ' : ''
-}
-
 export function serviceRolloutText({ stage, stages, state }: ServiceRollout): string {
   return `${state === 'running' ? '' : `${state} `}in stage ${stage + 1} of ${stages}`
-}
-
-export function serviceWaitText({ state, notBefore, after }: ServiceWait, time: TimeText): string {
-  return [
-    state === 'OPEN' ? 'needs approval' : 'approved',
-    ...(after === undefined ? [] : [`follows ${idText(after)}`]),
-    ...(notBefore === undefined ? [] : [`not before ${time(notBefore)}`]),
-  ].join(', ')
-}
-
-export function serviceSwitchText({ text, state, until }: ServiceSwitch, time: TimeText): string {
-  const when =
-    state === 'in-force' ? `until ${time(until)}` : `but not now (${state.replace('-', ' ')})`
-  return `${escapeLine(text)}, ${when}`
 }
 
 /** Returns a phrase such as `2 differ from staging`. */

@@ -4,20 +4,19 @@ import { definedFields } from '../../base/defined-fields.js'
 import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { truncate } from '../../base/wording.js'
-import { powerText } from '../../describe/index.js'
+import type { Environments } from '../../describe/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { rolloutSummary } from '../changes/rollout-view.js'
 import { endView, temporaryFacts } from '../standing/end-view.js'
-import type { StandingView } from '../views.js'
+import type { EndView, StandingView } from '../views.js'
 import type { Folders } from './folders.js'
-import { switchTextLengthMax } from './limits.js'
-import { covers, readsCovering } from '../../base/prefixes.js'
-import type { ServiceRollout, ServiceSwitch, ServiceTemporary, ServiceWait } from './types.js'
+import { approvalIn, targetAt } from './targets.js'
+import { commonFolderOf, readsCovering } from '../../base/prefixes.js'
+import type { ServiceRollout, ServiceTemporary, ServiceWait } from './types.js'
 
-/** Finds the items that touch some reads. */
+/** Finds the items that touch some reads or deployment targets. */
 class ByRead<Item> {
   readonly #wanted: ReadonlySet<string>
   readonly #items = new Map<string, Set<Item>>()
@@ -28,7 +27,8 @@ class ByRead<Item> {
 
   add(item: Item, paths: readonly Path[]): Steps<void> {
     return eachInSteps(paths, (path) => {
-      for (const read of readsCovering(path).filter((one) => this.#wanted.has(one)))
+      const places = readsCovering(path).concat(targetAt(path) ?? [])
+      for (const read of places.filter((one) => this.#wanted.has(one)))
         this.#items.set(read, (this.#items.get(read) ?? new Set<Item>()).add(item))
     })
   }
@@ -43,18 +43,23 @@ export interface Activity {
   readonly waiting: ByRead<ServiceWait>
   readonly temporary: ByRead<ServiceTemporary>
   readonly standing: ByRead<StandingView>
+  /** The end of each temporary value. */
+  readonly ends: Map<Path, EndView>
 }
 
 export function* gatherActivity(
-  { current, access }: Folders,
+  folders: Folders,
+  environments: Environments,
   reads: ReadonlySet<string>,
   { standing, nowMs }: { readonly standing: readonly StandingView[]; readonly nowMs: Ms },
 ): Steps<Activity> {
+  const { current, access } = folders
   const activity: Activity = {
     rollouts: new ByRead(reads),
     waiting: new ByRead(reads),
     temporary: new ByRead(reads),
     standing: new ByRead(reads),
+    ends: new Map(),
   }
   for (const change of yield* unfinishedChanges(current)) {
     yield 0
@@ -67,13 +72,15 @@ export function* gatherActivity(
     }
     if (!isVisible) continue
     if (isOpen(change)) {
-      yield* activity.waiting.add(yield* paced(() => waitOf(current(), change, nowMs)), paths)
+      const wait = yield* paced(() => waitOf(folders, environments, change, nowMs))
+      yield* activity.waiting.add(wait, paths)
       continue
     }
     const end = endView(current(), change)
     if (end?.state !== 'running') continue
     const { holds = [] } = yield* paced(() => temporaryFacts(current(), change))
     yield* activity.temporary.add({ changeId, title, end }, holds)
+    yield* eachInSteps(holds, (path) => activity.ends.set(path, end))
   }
   for (const view of standing) {
     yield* activity.standing.add(view, pathsOfStanding(view.document))
@@ -98,27 +105,30 @@ function* unfinishedChanges(current: () => ReadContext): Steps<readonly ChangeRo
   return changes.sort((a, b) => a.openedIndex - b.openedIndex)
 }
 
-function waitOf({ state, reader }: ReadContext, change: ChangeRow, nowMs: Ms): ServiceWait {
+function waitOf(
+  { current, access }: Folders,
+  environments: Environments,
+  change: ChangeRow,
+  nowMs: Ms,
+): ServiceWait {
+  const { state, reader } = current()
   const body = reader.body(change)
   const { notBefore = 0 } = body.schedule ?? {}
+  const after = firstOf(body)
+  const first =
+    after !== undefined && access.seesChange(after) ? state.changes.get(after) : undefined
+  const { environment } = environments.locate(commonFolderOf(first?.paths ?? []))
+  const [op, other] = body.ops
+  const approval = op && !other && 'value' in op ? approvalIn(op.path, op.value) : undefined
   return {
     changeId: change.changeId,
     title: change.title,
     state: change.state === 'OPEN' ? 'OPEN' : 'APPROVED',
     ...(notBefore > Math.max(nowMs, state.logTime) && { notBefore }),
-    ...definedFields({ after: firstOf(body) }),
+    ...definedFields({ after }),
+    ...(environment !== '' && { afterEnvironment: environment }),
+    // The title of a plan says more than the name of its file.
+    ...(approval &&
+      !approval.plan && { deploys: { name: approval.artifact, digest: approval.digest } }),
   }
-}
-
-/** Words only those choices of the standing approval that touch these reads. */
-export function switchOf(
-  { name, state, document }: StandingView,
-  reads: readonly string[],
-): ServiceSwitch {
-  const isRead = ({ path }: { readonly path: Path }): boolean =>
-    reads.some((read) => covers(read, path))
-  const choices = document.choices?.filter((choice) => choice.some(isRead))
-  const forms = document.forms?.filter(isRead)
-  const text = powerText({ ...document, ...definedFields({ choices, forms }) })
-  return { name, state, until: document.until, text: truncate(text, switchTextLengthMax) }
 }

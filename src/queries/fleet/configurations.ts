@@ -21,6 +21,9 @@ export interface UnitValues {
   /** The revision of the newest write. */
   readonly revision: Revision
   readonly configuration: Configuration
+  readonly newest: Written | undefined
+  /** The last writes in whose place it has other values. */
+  readonly lacks: Folder
 }
 
 type Position = Pick<KnownUnit, 'unit' | 'labels' | 'reads' | 'revision'>
@@ -62,12 +65,12 @@ export class Configurations {
       latest = latest.concat(yield* this.#folders.visible(read))
     }
     latest = yield* this.#traceRollbacks(latest, unit, gaps)
-    const writes = [...latest]
+    const writes = latest.map((written) => ({ written, last: written }))
+    const differences = new Map<Written, bigint>()
     const lacked: Written[] = []
     let newest: Written | undefined
-    let fingerprint = 0n
     let isPersonal = false
-    for (const [index, written] of writes.entries()) {
+    for (const { written, last } of writes) {
       const { revision, delivery } = written
       const isStaged =
         delivery !== undefined && (gaps.length > 0 || !isOver(written, unit.revision))
@@ -76,15 +79,19 @@ export class Configurations {
         at !== undefined && (at <= unit.revision || ahead.includes(at)) && !gaps.includes(at)
       isPersonal ||= isStaged
       // The fingerprint holds the last writes that the unit lacks, and the earlier ones that it has instead.
-      if (hasIt !== index < latest.length) fingerprint ^= yield* this.#fingerprintOf(written)
+      if (hasIt !== (written === last))
+        differences.set(last, (differences.get(last) ?? 0n) ^ (yield* this.#fingerprintOf(written)))
       if (hasIt && revision > (newest?.revision ?? 0)) newest = written
       if (hasIt) continue
       lacked.push(written)
       const before = yield* this.#before(written, maxOf([unit.revision, ...ahead]))
-      for (const earlier of yield* this.#traceRollbacks(before, unit, gaps)) writes.push(earlier)
+      for (const earlier of yield* this.#traceRollbacks(before, unit, gaps))
+        writes.push({ written: earlier, last })
     }
+    const fingerprint = [...differences.values()].reduce((all, one) => all ^ one, 0n)
+    const lacks = [...differences.keys()].filter((last) => differences.get(last) !== 0n)
     const configuration = nameOf(newest, lacked, fingerprint === 0n)
-    const values = { fingerprint, revision: newest?.revision ?? 0, configuration }
+    const values = { fingerprint, revision: newest?.revision ?? 0, configuration, newest, lacks }
     if (!isPersonal) this.#known.set(key, values)
     yield 0
     return values

@@ -89,7 +89,7 @@ export function* listDifferences(
 }
 
 /** A value is not cut short, because a client could then not find and mask a password in it. */
-function shownValue({ state }: ReadContext, path: Path): string | undefined {
+export function shownValue({ state }: ReadContext, path: Path): string | undefined {
   const content = state.entries.get(path)?.content
   if (content?.kind === 'sealed') return '(sealed)'
   const text = comparableText(content)

@@ -11,10 +11,10 @@ import type { ReadFilter } from '../access/read-filter.js'
 import { touchesOf, type TouchMark } from '../values/touches.js'
 import { rememberedPathsMax } from './limits.js'
 import { readsCovering } from '../../base/prefixes.js'
-import type { Configuration } from './types.js'
+import type { ServiceUpdate } from './types.js'
 
 /** Paths that one activation has written or deleted. */
-export interface Written extends Pick<Configuration, 'changeId' | 'title' | 'of'> {
+export interface Written extends ServiceUpdate {
   readonly revision: Revision
   readonly paths: readonly Path[]
   /** Absent if all readers got them at once. */
@@ -99,7 +99,7 @@ function remember(current: () => ReadContext, memory: Memory, read: string): Rem
   const remembered: Remembered = {
     paths: 0,
     read: sharedSteps(function* () {
-      const revisions = yield* lastRevisionsOf(current, read)
+      const revisions = yield* lastRevisionsFrom(current, read.endsWith('/') ? read : `${read}@`)
       remembered.paths = revisions.size + pathsPerEntry
       if (memory.folders.get(read) === remembered) memory.paths += remembered.paths
       return yield* groupWrites(current, revisions)
@@ -109,11 +109,11 @@ function remember(current: () => ReadContext, memory: Memory, read: string): Rem
   return remembered
 }
 
-function* lastRevisionsOf(
+/** Returns the last revision of each path whose writes have ids that begin with `start`. */
+export function* lastRevisionsFrom(
   current: () => ReadContext,
-  read: string,
+  start: string,
 ): Steps<ReadonlyMap<Path, Revision>> {
-  const start = read.endsWith('/') ? read : `${read}@`
   const revisions = new Map<Path, Revision>()
   for (let from: string | null = start; from !== null; yield 0) {
     const { writes, writeIndex } = current().state
@@ -157,7 +157,7 @@ export function* groupWrites(
   return groups
 }
 
-function originOf(
+export function originOf(
   state: State,
   changeId: string,
   revision: Revision,

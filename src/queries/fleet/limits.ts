@@ -6,6 +6,8 @@ export const cellItemsMax = 5
 export const serviceItemsMax = 100
 /** Units that are listed for one service. Exceeded: the healthiest are left out, and can be asked for by name. */
 export const serviceUnitsMax = 500
+/** The newest approvals of a target, among which that view finds its artifacts. Exceeded: `countersign deployments` lists the others. */
+export const targetApprovalsMax = 20
 
 // Users do not meet the rest.
 
@@ -14,3 +16,6 @@ export const rememberedPathsMax = 500_000
 export const shownValueLengthMax = 200
 export const switchTextLengthMax = 500
 export const leftOutNamedMax = 3
+export const switchPositionsMax = 5
+/** If nobody asks while this many paths of a target are written, the node forgets the target. */
+export const unreadApprovalsMax = 1000

@@ -1,5 +1,11 @@
 /** Finds each service in each environment, and its units. */
-import { isSystemPath, type Id, type ServiceRecord } from '../../approval/index.js'
+import {
+  isSystemPath,
+  parseReadMode,
+  readModeTextIn,
+  type Id,
+  type ServiceRecord,
+} from '../../approval/index.js'
 import { eachInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { declaredServiceOf, isUnwell, type KnownUnit } from '../../incidents/index.js'
@@ -7,6 +13,7 @@ import { releaseTargetAt } from '../../kubernetes/index.js'
 import { listServices } from '../services.js'
 import type { Environments, Location } from '../../describe/index.js'
 import type { Folders } from './folders.js'
+import { targetsOf } from './targets.js'
 import { covers, readOfGlob, readsCovering, withoutCovered } from '../../base/prefixes.js'
 
 /** One service in one environment. */
@@ -16,6 +23,7 @@ export interface Member extends Location {
   readonly name: Id | undefined
   readonly folder: string
   readonly reads: readonly string[]
+  readonly targets: readonly string[]
   units: readonly KnownUnit[]
 }
 
@@ -38,8 +46,9 @@ export function* findMembers(
     if (folders.current().state.governance.person(unit.person)?.status === 'removed') continue
     const reads = unit.reads.filter((one) => !isSystemPath(one) && folders.access.mayWatch(one))
     let member = members.find(unit, reads)
-    if (member === undefined && (yield* isService(folders, alike, reads)))
-      member = members.addUnrecorded(givenNameOf(unit), reads)
+    const hasOwn = givenNameOf(unit) !== undefined || reads.some((one) => !members.isShared(one))
+    if (member === undefined && hasOwn && (yield* isService(folders, alike, reads)))
+      member = members.addUnrecorded(unit, reads)
     if (member !== undefined) member.units = member.units.concat(alike)
   }
   return members.all
@@ -80,13 +89,20 @@ class Members {
   readonly #byFolder = new Map<string, Member[]>()
   /** The number of records that read each folder. */
   readonly #readers = new Map<string, number>()
+  readonly #shared = new Set<string>()
 
   constructor(environments: Environments) {
     this.#environments = environments
   }
 
+  /** Reports whether services take these values beside their own. Such a prefix is no service. */
+  isShared(read: string): boolean {
+    return readsCovering(read).some((one) => this.#shared.has(one))
+  }
+
   *addRecords(records: readonly ServiceRecord[]): Steps<void> {
     yield* eachInSteps(records, (record) => {
+      for (const prefix of record.defaultPrefixes?.slice(1) ?? []) this.#shared.add(prefix)
       for (const folder of new Set(readsOf(record).map(folderOf)))
         this.#readers.set(folder, (this.#readers.get(folder) ?? 0) + 1)
     })
@@ -96,9 +112,9 @@ class Members {
     }
   }
 
-  addUnrecorded(name: Id | undefined, reads: readonly string[]): Member {
-    const folder = this.#ownFolder(name, reads)
-    return this.#add({ name, folder, reads: withoutCovered(reads) })
+  addUnrecorded(unit: KnownUnit, reads: readonly string[]): Member {
+    const folder = this.#folderOfUnit(unit, reads)
+    return this.#add({ name: givenNameOf(unit), folder, reads: withoutCovered(reads) })
   }
 
   /** The key of a joined service decides. Other units go by the name that they give, and then by what they read. */
@@ -109,9 +125,12 @@ class Members {
     if (joined?.length) return joined.find(isRead) ?? joined[0]
     if (reads.length === 0) return undefined
     const name = givenNameOf(unit)
-    const named = this.#byName.get(name ?? unit.person)?.find(isRead)
+    const namesakes = this.#byName.get(name ?? unit.person) ?? []
+    const named =
+      namesakes.find(isRead) ??
+      namesakes.find(({ record }) => reads.every((read) => record?.defaultPrefixes?.includes(read)))
     if (named !== undefined) return named
-    const own = this.#ownFolder(name, reads)
+    const own = this.#folderOfUnit(unit, reads)
     for (const folder of readsCovering(own)) {
       const [first] = this.#byFolder.get(folder) ?? []
       if (first === undefined || (folder !== own && (!first.record || first.rest === ''))) continue
@@ -124,15 +143,29 @@ class Members {
   #addRecord(record: ServiceRecord): void {
     const locate = (read: string): Location => this.#environments.locate(folderOf(read))
     const all = readsOf(record)
-    const own = this.#ownFolder(record.name, all)
+    const [own = this.#ownFolder(record.name, all), ...shared] = record.defaultPrefixes ?? []
     const { rest } = locate(own)
-    const twins = [...all.map(folderOf).filter((one) => locate(one).rest === rest), own]
+    const twins = [
+      ...all.map(folderOf).filter((one) => locate(one).rest === rest && !shared.includes(one)),
+      own,
+    ]
     const byEnvironment = new Map(twins.map((one) => [locate(one).environment, one]))
     for (const [environment, folder] of byEnvironment) {
       const isOwn = (name: string): boolean => name === environment || !byEnvironment.has(name)
-      const reads = all.filter((read) => isOwn(locate(read).environment))
+      const reads = all.filter(
+        (read) => isOwn(locate(read).environment) || (folder === own && shared.includes(read)),
+      )
       this.#add({ record, name: record.name, folder, reads })
     }
+  }
+
+  /** `exec` and the library name their own prefix first. */
+  #folderOfUnit(unit: KnownUnit, reads: readonly string[]): string {
+    const kind = parseReadMode(readModeTextIn(unit.labels ?? []))?.kind
+    const isOrdered = kind === 'environment' || kind === 'library'
+    const unshared = reads.filter((read) => !this.isShared(read))
+    const own = isOrdered ? reads.slice(0, 1) : unshared
+    return this.#ownFolder(givenNameOf(unit), own.length > 0 ? own : reads)
   }
 
   /** Prefers a folder that is named like the service, and then the one that the fewest services read. */
@@ -146,7 +179,8 @@ class Members {
   }
 
   #add(given: Pick<Member, 'record' | 'name' | 'folder' | 'reads'>): Member {
-    const member = { ...given, ...this.#environments.locate(given.folder), units: [] }
+    const targets = targetsOf(given.folder, given.reads)
+    const member = { ...given, ...this.#environments.locate(given.folder), targets, units: [] }
     this.all.push(member)
     append(this.#byFolder, member.folder, member)
     if (member.name !== undefined) append(this.#byName, member.name, member)

@@ -16,7 +16,7 @@ export type ServiceHealth =
   | 'restricted'
 
 /**
- * `behind`: it lacks values that have reached it. `updating`: it does so only until its turn is over. `starting`: it runs
+ * `behind`: it lacks values that have reached it, or a default prefix. `updating`: it does so only until its turn is over. `starting`: it runs
  * nothing yet. `unknown`: its edge or node is silent. `unreporting`: it only reads. `drifted`: its files were edited.
  * `unready`: its health check has not passed since its restart or reload, and it still has time.
  */
@@ -36,10 +36,39 @@ export interface NamedChange {
   readonly title: string
 }
 
-/** A set of values, named after the newest write in it. `changeId` is empty for values from genesis, and for none. */
-export interface Configuration extends NamedChange {
+/** The values that one change has brought. `changeId` is empty for those from genesis. */
+export interface ServiceUpdate extends NamedChange {
   /** `rollback` and `end` are the values that returned when that change was rolled back, or ended as planned. */
   readonly of: 'change' | 'rollback' | 'end'
+}
+
+export interface UpdateProgress extends ServiceUpdate {
+  /** The units that have these values. */
+  readonly units: number
+  /** The units that read one of their paths. */
+  readonly readers: number
+}
+
+/** A default prefix of the service, and the number of its units that were started without it. */
+export interface UnreadPrefix {
+  readonly prefix: string
+  readonly units: number
+}
+
+/** What was approved for a deployment target. Nodes do not learn whether a pipeline has deployed it. */
+export interface ServiceDeployment {
+  readonly target: string
+  readonly kind: 'artifact' | 'release'
+  /** The name of the image or file. For a release it is the commit, which may be empty. */
+  readonly name: string
+  readonly digest: string
+  readonly state: 'approved' | 'revoked' | 'rolled-back' | 'ended'
+  /** The change that has approved it, or else the one that has revoked it. */
+  readonly changeId: Hex16
+}
+
+/** A set of values, named after the newest write in it. `changeId` is empty for values from genesis, and for none. */
+export interface Configuration extends ServiceUpdate {
   /** Some earlier changes that are left out, because they are held back or their stages have not come. */
   readonly without: readonly Hex16[]
   /** True if these are the newest approved values. */
@@ -62,10 +91,20 @@ export interface ServiceWait extends NamedChange {
   readonly notBefore?: Ms
   /** The linked change that goes first. */
   readonly after?: Hex16
+  /** The environment of that change, if the caller may read it. */
+  readonly afterEnvironment?: string
+  /** Set if all that it does is to approve this image or file. */
+  readonly deploys?: Pick<ServiceDeployment, 'name' | 'digest'>
 }
 
 export interface ServiceTemporary extends NamedChange {
   readonly end: EndView
+}
+
+/** The latest value of a path that a standing approval may set. */
+export interface SwitchPosition extends Pick<SettingDifference, 'path' | 'value'> {
+  /** Set if the value is temporary. */
+  readonly end?: EndView
 }
 
 /** A standing approval that covers some of the service's paths. */
@@ -73,6 +112,9 @@ export interface ServiceSwitch extends Pick<StandingView, 'name' | 'state'> {
   readonly until: Ms
   /** Who may set which of these paths to what, such as `bob may alone set /prod/shop/POOL to 5 or 10`. */
   readonly text: string
+  /** The first of those paths that the caller may read. `positionsTotal` counts them all. */
+  readonly positions?: readonly SwitchPosition[]
+  readonly positionsTotal?: number
 }
 
 /** How the latest values differ from those in the environment that they are promoted from. */
@@ -100,12 +142,18 @@ export interface ServiceCell {
   readonly states: Readonly<Partial<Record<UnitState, number>>>
   /** The units by the values that they run, newest first. */
   readonly running: readonly RunningConfiguration[]
+  /** The updates that some unit lacks, newest first. If none lacks any, it has the newest one. */
+  readonly updates?: readonly UpdateProgress[]
+  readonly unread?: readonly UnreadPrefix[]
+  /** The newest approved version of each artifact, and a newer one whose approval is gone. */
+  readonly deployments?: readonly ServiceDeployment[]
   readonly rollouts: readonly ServiceRollout[]
   readonly waiting: readonly ServiceWait[]
   readonly temporary: readonly ServiceTemporary[]
   readonly switches: readonly ServiceSwitch[]
   readonly counts: Readonly<
-    Record<'running' | 'rollouts' | 'waiting' | 'temporary' | 'switches', number>
+    Record<'running' | 'rollouts' | 'waiting' | 'temporary' | 'switches', number> &
+      Partial<Record<'updates' | 'deployments', number>>
   >
   readonly source?: SourceComparison
   /** True if the caller may not read all its paths. The cell then speaks only of the others. */
@@ -143,6 +191,11 @@ export interface ServiceUnit {
   readonly why?: string
   /** Absent if it runs nothing, or does not say what. */
   readonly runs?: Configuration
+  /** The newest updates that it does not have. `lacksTotal` counts them all. */
+  readonly lacks?: readonly ServiceUpdate[]
+  readonly lacksTotal?: number
+  /** The default prefixes of its service that it does not read. */
+  readonly unread?: readonly string[]
 }
 
 export interface SettingDifference {

@@ -1,5 +1,6 @@
 /** Says what each unit of a service runs, and groups the units by that. */
 import { eachInSteps } from '../../base/lists-in-steps.js'
+import { covers } from '../../base/prefixes.js'
 import type { Steps } from '../../base/steps.js'
 import {
   driftedSince,
@@ -11,7 +12,15 @@ import {
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Configurations, UnitValues } from './configurations.js'
 import { unitStateOf } from './health.js'
-import type { RunningConfiguration, ServiceCell, ServiceUnit, UnitState } from './types.js'
+import { leftOutNamedMax } from './limits.js'
+import type {
+  RunningConfiguration,
+  ServiceCell,
+  ServiceUnit,
+  UnitState,
+  UnreadPrefix,
+} from './types.js'
+import { updatesIn, type UnitWithValues } from './updates.js'
 
 /** The units with equal values. They are named after the newest write that any of them has. */
 interface Group {
@@ -20,8 +29,8 @@ interface Group {
   isOnlyWritten?: boolean
 }
 
-export interface CountedUnit {
-  readonly unit: KnownUnit
+export interface CountedUnit extends UnitWithValues {
+  readonly unread: readonly string[]
   readonly state: UnitState
   readonly group: Group | undefined
 }
@@ -29,12 +38,15 @@ export interface CountedUnit {
 export interface Census extends Pick<ServiceCell, 'states'> {
   readonly units: readonly CountedUnit[]
   readonly running: readonly RunningConfiguration[]
+  readonly unread: readonly UnreadPrefix[]
 }
 
 export function* countUnits(
   all: readonly KnownUnit[],
   configurations: Configurations,
+  defaultPrefixes: readonly string[],
 ): Steps<Census> {
+  const unreadBy = yield* findUnread(all, defaultPrefixes)
   const groups = new Map<string, Group>()
   const states: Partial<Record<UnitState, number>> = {}
   const units: CountedUnit[] = []
@@ -43,16 +55,36 @@ export function* countUnits(
     const values = isRunning ? yield* configurations.running(unit) : undefined
     const isBehind =
       values !== undefined && values.fingerprint !== (yield* configurations.due(unit)).fingerprint
-    const state = unitStateOf(unit, isBehind)
+    const unread = isRunning ? unreadBy(unit) : []
+    const state = unitStateOf(unit, isBehind || unread.length > 0)
     states[state] = (states[state] ?? 0) + 1
     const group = values && join(groups, withDrift(values, unit))
     if (group && isOnlyWritten(unit)) group.isOnlyWritten = true
-    if (units.push({ unit, state, group }) % 64 === 0) yield 0
+    if (units.push({ unit, state, group, values, unread }) % 64 === 0) yield 0
   }
   const running = [...groups.values()]
     .sort((a, b) => newestFirst(a.values, b.values))
     .map(({ values, ...group }) => ({ ...values.configuration, ...group }))
-  return { units, states, running }
+  const unread = defaultPrefixes
+    .map((prefix) => ({ prefix, units: units.filter((one) => one.unread.includes(prefix)).length }))
+    .filter((one) => one.units > 0)
+  return { units, states, running, unread }
+}
+
+/** A unit that takes only single paths has chosen them. One that opens each prefix by itself sends a report for each. */
+function* findUnread(
+  all: readonly KnownUnit[],
+  [own, ...shared]: readonly string[],
+): Steps<(unit: KnownUnit) => readonly string[]> {
+  if (own === undefined) return () => []
+  const read = new Set<string>()
+  yield* eachInSteps(all, ({ unit, reads }) => {
+    for (const prefix of shared)
+      if (reads.some((one) => covers(one, prefix) || covers(prefix, one)))
+        read.add(`${prefix} ${unit}`)
+  })
+  return ({ unit, reads }) =>
+    reads.includes(own) ? shared.filter((prefix) => !read.has(`${prefix} ${unit}`)) : []
 }
 
 const newestFirst = (a: UnitValues, b: UnitValues): number =>
@@ -91,20 +123,25 @@ const signalledNote = 'It is only signalled, so its environment is still that of
 const driftedNote =
   "A file was edited or deleted: see the agent's log. Propose the edit, or restart the agent to undo it."
 
-function noteOn(unit: KnownUnit): string {
+const unreadNote =
+  'Restart it. If its command, plan or code names its prefixes, first add the missing one there.'
+
+function noteOn(unit: KnownUnit, unread: readonly string[]): string {
   if (driftedSince(unit) !== undefined) return driftedNote
+  if (unread.length > 0) return unreadNote
   return isOnlySignalled(unit) ? signalledNote : ''
 }
 
 export function showUnit(
-  { unit: known, state, group }: CountedUnit,
+  { unit: known, state, group, values, unread }: CountedUnit,
   environment: string,
   access: ReadFilter,
 ): ServiceUnit {
   const { unit, person, signer, problem, reads, heardAt, startedAt } = known
   // A reason may quote any value that its unit reads.
   const reason = reads.every(access.seesAllOf) ? (problem?.why ?? whyUnready(known)) : undefined
-  const why = reason ?? noteOn(known)
+  const why = reason ?? noteOn(known, unread)
+  const lacks = updatesIn(values?.lacks ?? [])
   return {
     unit,
     environment,
@@ -115,6 +152,11 @@ export function showUnit(
       state === 'unknown' ? heardAt : (problem?.since ?? driftedSince(known) ?? startedAt),
     ),
     ...(why !== '' && { why }),
+    ...(lacks.length > 0 && {
+      lacks: lacks.slice(0, leftOutNamedMax).map(access.titled),
+      lacksTotal: lacks.length,
+    }),
+    ...(unread.length > 0 && { unread }),
     ...(group && {
       runs: {
         ...access.titled(group.values.configuration),

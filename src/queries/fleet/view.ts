@@ -8,8 +8,9 @@ import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { openFilter } from '../access/state-filters.js'
 import type { StandingView } from '../views.js'
-import { gatherActivity, switchOf, type Activity } from './activity.js'
+import { gatherActivity, type Activity } from './activity.js'
 import { Configurations } from './configurations.js'
+import { listDeployments } from './deployments.js'
 import { compareFolders, listDifferences } from './differences.js'
 import { Environments } from '../../describe/index.js'
 import { Folders } from './folders.js'
@@ -17,16 +18,19 @@ import { healthOf, healthOrder, unitStateOrder } from './health.js'
 import { cellItemsMax, serviceItemsMax, serviceListBytesMax, serviceUnitsMax } from './limits.js'
 import { findMembers, type Member } from './members.js'
 import { rowsOf, type Row } from './rows.js'
+import { switchOf } from './switches.js'
 import type {
   ServiceCell,
   ServiceDetail,
   ServiceList,
   ServiceQuery,
   ServiceRow,
+  ServiceSwitch,
   SettingDifference,
   SourceComparison,
 } from './types.js'
 import { countUnits, showUnit, type CountedUnit } from './units.js'
+import { countUpdates } from './updates.js'
 
 export interface FleetInput {
   readonly units: readonly KnownUnit[]
@@ -107,8 +111,8 @@ function* sceneOf(current: () => ReadContext, input: FleetInput): Steps<Scene> {
   const environments = new Environments(policies.flatMap(({ document }) => document.rules))
   const members = yield* findMembers(folders, environments, units)
   const rows = yield* rowsOf(members, environments)
-  const reads = new Set(members.flatMap((member) => member.reads))
-  const activity = yield* gatherActivity(folders, reads, input)
+  const places = new Set(members.flatMap(placesOf))
+  const activity = yield* gatherActivity(folders, environments, places, input)
   const configurations = new Configurations(folders)
   return { folders, environments, rows, activity, configurations, isComplete }
 }
@@ -119,26 +123,19 @@ function* cellOf(
   member: Member,
   itemsMax: number,
 ): Steps<{ readonly cell: ServiceCell; readonly units: readonly CountedUnit[] }> {
-  const { folders, activity } = scene
+  const { folders, configurations } = scene
   const { environment, record, folder, reads } = member
-  const { seesAllOf, titled } = folders.access
+  const { mayWatch, seesAllOf, titled } = folders.access
   const isPartial = !reads.every(seesAllOf)
   const isRestricted =
     isPartial && !seesAllOf(folder) && (yield* folders.visible(folder)).length === 0
-  const census = yield* countUnits(isRestricted ? [] : member.units, scene.configurations)
-  const { states, running } = census
+  const prefixes = record?.defaultPrefixes?.filter((one, at) => at === 0 || mayWatch(one)) ?? []
+  const census = yield* countUnits(isRestricted ? [] : member.units, configurations, prefixes)
+  const { states, running, unread } = census
   const units = census.units.length - (states.unreporting ?? 0)
-  const rollouts = activity.rollouts.under(reads)
-  const waiting = activity.waiting.under(reads)
-  const temporary = activity.temporary.under(reads)
-  // The list is cut short, which must not hide a switch that needs a renewal.
-  const standing = activity.standing
-    .under(reads)
-    .toSorted(
-      (a, b) =>
-        Number(a.state === 'in-force') - Number(b.state === 'in-force') ||
-        a.document.until - b.document.until,
-    )
+  const updates = yield* countUpdates(census.units, itemsMax)
+  const { counts, ...underWay } = yield* activityOf(scene, member, itemsMax)
+  const { rollouts } = underWay
   const source = isRestricted ? undefined : yield* compareWithSource(scene, row, member)
   const health = isRestricted
     ? 'restricted'
@@ -152,22 +149,66 @@ function* cellOf(
     units,
     states,
     running: running.slice(0, itemsMax).map(titled),
-    rollouts: rollouts.slice(0, itemsMax),
-    waiting: waiting.slice(0, itemsMax),
-    temporary: temporary.slice(0, itemsMax),
-    switches: standing.slice(0, itemsMax).map((view) => switchOf(view, reads)),
+    ...(updates.total > 0 && { updates: updates.listed.map(titled) }),
+    ...(unread.length > 0 && { unread }),
+    ...underWay,
     counts: {
       running: running.length,
-      rollouts: rollouts.length,
-      waiting: waiting.length,
-      temporary: temporary.length,
-      switches: standing.length,
+      ...counts,
+      ...(updates.total > 0 && { updates: updates.total }),
     },
     ...(source && { source }),
     isPartial,
   }
   yield 0
   return { cell, units: census.units }
+}
+
+const placesOf = ({ reads, targets }: Member): readonly string[] => [...reads, ...targets]
+
+interface CellActivity extends Pick<
+  ServiceCell,
+  'deployments' | 'rollouts' | 'waiting' | 'temporary' | 'switches'
+> {
+  readonly counts: Omit<ServiceCell['counts'], 'running' | 'updates'>
+}
+
+/** Returns the part of a cell that does not depend on its units. */
+function* activityOf(
+  { folders, activity }: Scene,
+  member: Member,
+  itemsMax: number,
+): Steps<CellActivity> {
+  const places = placesOf(member)
+  const deployments = yield* listDeployments(folders, member.targets)
+  const rollouts = activity.rollouts.under(places)
+  const waiting = activity.waiting.under(places)
+  const temporary = activity.temporary.under(places)
+  // The list is cut short, which must not hide a switch that needs a renewal.
+  const standing = activity.standing
+    .under(places)
+    .toSorted(
+      (a, b) =>
+        Number(a.state === 'in-force') - Number(b.state === 'in-force') ||
+        a.document.until - b.document.until,
+    )
+  const switches: ServiceSwitch[] = []
+  for (const view of standing.slice(0, itemsMax))
+    switches.push(yield* switchOf(folders, activity, view, member))
+  return {
+    ...(deployments.length > 0 && { deployments: deployments.slice(0, itemsMax) }),
+    rollouts: rollouts.slice(0, itemsMax),
+    waiting: waiting.slice(0, itemsMax),
+    temporary: temporary.slice(0, itemsMax),
+    switches,
+    counts: {
+      rollouts: rollouts.length,
+      waiting: waiting.length,
+      temporary: temporary.length,
+      switches: standing.length,
+      ...(deployments.length > 0 && { deployments: deployments.length }),
+    },
+  }
 }
 
 /** Without a rule, the source is the environment to the left in the row. */

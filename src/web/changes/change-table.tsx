@@ -1,9 +1,12 @@
 /** A table of changes with their signers and times. Rows update in place, so nothing jumps under the pointer. */
-import type { ComponentChildren } from 'preact'
+import { Fragment, type ComponentChildren } from 'preact'
 import { isOpen } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import {
   checkSummaryText,
   escapeLine,
+  groupWaiting,
+  linkedPlace,
   summariesBesideTrials,
   trialSummaryText,
 } from '../../client/review/index.js'
@@ -43,18 +46,33 @@ export function ChangeTable<Row extends ChangeRow>({
   readonly marks?: (change: Row) => ComponentChildren
 }) {
   useLive(({ nodeState }) => nodeState?.version)
+  const latest = changes.map((row) => ({ ...row, ...latestOf(row) }))
+  const groupOf = new Map(
+    groupWaiting(latest).flatMap((group) => group.map((row) => [row.changeId, group] as const)),
+  )
+  const linkedTo = (row: Row): readonly Row[] => groupOf.get(row.changeId) ?? [row]
+  // Linked changes have the place and the time of the one that the list has first.
+  const rows = [...groupedBy(latest, linkedTo).values()].flatMap((group) => group.slice(0, 1))
   return (
     <div class="changes" onKeyDown={walk}>
       <Table<Row>
         label={label}
-        rows={changes.map((row) => ({ ...row, ...latestOf(row) }))}
+        rows={rows}
         keyOf={({ changeId }) => changeId}
         columns={[
-          { title: 'Change', of: (change) => <Named change={change}>{marks?.(change)}</Named> },
+          {
+            title: 'Change',
+            of: (row) =>
+              linkedTo(row).map((change, at, all) => (
+                <Named key={change.changeId} change={change} follows={all[at - 1]}>
+                  {marks?.(change)}
+                </Named>
+              )),
+          },
           state,
           {
             title: 'Approvals',
-            of: (change) => <Approvals change={change} />,
+            of: (row) => <LinkedApprovals changes={linkedTo(row)} />,
           },
           time,
         ]}
@@ -65,9 +83,12 @@ export function ChangeTable<Row extends ChangeRow>({
 
 function Named({
   change,
+  follows,
   children,
 }: {
   readonly change: ChangeRow
+  /** The linked change above it in the same row. */
+  readonly follows: ChangeRow | undefined
   readonly children: ComponentChildren
 }) {
   const { changeId, kind, title, difference, author, paths, pathCount, risk, checks } = change
@@ -77,6 +98,7 @@ function Named({
   return (
     <>
       <span class="changes-title">
+        {follows && <span class="quiet">then</span>}
         <TitleLink of={{ changeId, title }} />
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
         {change.standing !== null && <span class="tag">standing approval</span>}
@@ -94,7 +116,9 @@ function Named({
         )}
         {children}
       </span>
-      {difference !== '' && <code class="changes-difference">{withArrows(difference)}</code>}
+      {difference !== '' && difference !== follows?.difference && (
+        <code class="changes-difference">{withArrows(difference)}</code>
+      )}
       <span class="changes-facts">
         <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}
         <code class="changes-path">{escapeLine(paths[0] ?? '')}</code>
@@ -102,6 +126,16 @@ function Named({
       </span>
     </>
   )
+}
+
+/** Each environment has its own rules, so each linked change has its own signatures. */
+function LinkedApprovals({ changes }: { readonly changes: readonly ChangeRow[] }) {
+  return changes.map((change) => (
+    <Fragment key={change.changeId}>
+      {changes.length > 1 && <p class="quiet small">{escapeLine(linkedPlace(change))}</p>}
+      <Approvals change={change} />
+    </Fragment>
+  ))
 }
 
 /** For an emergency change, the ratifications follow the approvals. */

@@ -42,7 +42,7 @@ import type { OpenedChange } from './open-answer.js'
 import { actionLabel, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 import { Timing } from './timing.js'
-import { Trials } from './trials.js'
+import { isAgainstTrial, Trials } from './trials.js'
 
 /** A rollback of more paths is shown as a difference. */
 const pathsMax = 5
@@ -192,7 +192,11 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
           <AskToDiscard {...{ noun, stay, discard }} />
         ) : (
           <p class="buttons">
-            <button type="submit" class="first" disabled={!canSign}>
+            <button
+              type="submit"
+              class={isAgainstTrial(action, shown.change) ? undefined : 'first'}
+              disabled={!canSign}
+            >
               {isSending && !isStuck
                 ? 'Signing …'
                 : `Sign: ${actionLabel(action, shown).toLowerCase()}`}

@@ -17,6 +17,7 @@ import { commentFieldId, useMayComment } from './comment-form.js'
 import { Confirm } from './confirm.js'
 import type { OpenedChange } from './open-answer.js'
 import { actionLabel } from './sign-shown.js'
+import { isAgainstTrial } from './trials.js'
 
 export interface DecideProps {
   /** The change as the user sees it. */
@@ -71,6 +72,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
   const wanted: readonly ChangeAction[] = mayWant ? [verb, ...allowed] : allowed
   const obstacle = wanted.map((action) => obstacleTo(action, change)).find(Boolean) ?? null
   const lead = actions.find((action) => leading.has(action))
+  const main = isAgainstTrial(lead, change) ? 'reject' : lead
   const hint =
     excluded ??
     (obstacle === null || (isKeyUsable && !isApprover)
@@ -92,7 +94,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
         <button
           key={action}
           type="button"
-          class={action === lead ? 'first' : undefined}
+          class={action === main ? 'first' : undefined}
           onClick={() => {
             setDone(null)
             setPending({ action, shown })

@@ -7,6 +7,7 @@ import {
   trialAdvice,
   trialsUnfoldedMax,
   writeFinding,
+  type ChangeAction,
   type TrialRow,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
@@ -21,6 +22,11 @@ const toneOfState: Readonly<Record<TrialRow['state'], Tone>> = {
   outdated: 'plain',
   passed: 'good',
   untried: 'warn',
+}
+
+/** A person may overrule a failed trial, but the page must not suggest it. */
+export function isAgainstTrial(action: ChangeAction | undefined, change: ChangeView): boolean {
+  return action === 'approve' && shownTrials(change).some(({ state }) => state === 'failed')
 }
 
 export function Trials({

@@ -166,7 +166,9 @@ function List({
   isAll,
 }: ListProps & { readonly label: string; readonly isOwn: boolean }) {
   const stateOf = (row: WaitingRow) => {
-    const ask = asks[row.needs][isOwn ? 0 : 1]
+    const hasFailed =
+      row.needs === 'approval' && row.trials?.some(({ state }) => state === 'failed')
+    const ask = isOwn && hasFailed === true ? 'Review' : asks[row.needs][isOwn ? 0 : 1]
     if (ask === null) return <State change={row} />
     return isOwn ? <strong class="overview-ask">{ask}</strong> : <Badge tone="open">{ask}</Badge>
   }

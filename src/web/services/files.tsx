@@ -22,7 +22,7 @@ export function Files({ cell: { folder, running } }: { readonly cell: ServiceCel
       {({ files, isWhole }) => (
         <>
           {running.some(({ isLatest }) => !isLatest) && (
-            <Notice>These are the newest approved values. Not all units run them.</Notice>
+            <Notice>These are the newest approved values. Not all replicas run them.</Notice>
           )}
           {!isWhole && (
             <Notice tone="warn">

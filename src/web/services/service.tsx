@@ -66,7 +66,7 @@ export function Service({ name, query }: { readonly name: string; readonly query
       <PageHeader title={<UserText of={answer.value.name} />} trail={trail}>
         <HealthBadge of={health} />
         <span>
-          {counted(units, 'unit')} in {counted(cells.length, 'environment')}
+          {counted(units, 'replica')} in {counted(cells.length, 'environment')}
         </span>
       </PageHeader>
       <div class="stack">
@@ -86,7 +86,7 @@ export function Service({ name, query }: { readonly name: string; readonly query
           <>
             <div class="service-cards">
               {cells.map((cell) => (
-                <Card key={cell.environment} name={name} cell={cell} />
+                <Card key={cell.environment} service={service} cell={cell} />
               ))}
             </div>
             <UnitList service={service} query={query} />
@@ -99,7 +99,7 @@ export function Service({ name, query }: { readonly name: string; readonly query
   )
 }
 
-function Card({ name, cell }: { readonly name: string; readonly cell: ServiceCell }) {
+function Card({ service, cell }: { readonly service: ServiceDetail; readonly cell: ServiceCell }) {
   const { environment, folder, health, isPartial } = cell
   return (
     <Panel
@@ -108,7 +108,7 @@ function Card({ name, cell }: { readonly name: string; readonly cell: ServiceCel
       actions={folder !== '' && <PlaceLink place={folder} />}
     >
       <CellHealth cell={cell} />
-      <CellFacts name={name} cell={cell} />
+      <CellFacts service={service} cell={cell} />
       {isPartial && <a href={keyLink()}>Show it with your key.</a>}
       {folder !== '' && health !== 'restricted' && (
         <>

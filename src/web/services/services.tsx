@@ -143,7 +143,7 @@ function environmentColumn(environments: readonly string[]): Column<ServiceRow> 
               {environmentText(cell.environment)}
             </p>
             <CellHealth cell={cell} />
-            <CellFacts name={name} cell={cell} isBrief />
+            <CellFacts service={{ name, cells }} cell={cell} isBrief />
           </div>
         )),
   }
@@ -154,7 +154,7 @@ function FirstSteps() {
     <Panel title="No services yet" class="services-first">
       <p class="quiet">
         Once a service has joined, you see here whether it is healthy, which change each of its
-        units runs, and how production differs from staging.
+        replicas runs, and how production differs from staging.
       </p>
       <ol>
         <li>

@@ -1,5 +1,5 @@
 /** The units of one service, those in trouble first. */
-import { environmentText } from '../../client/review/index.js'
+import { environmentText, unitValuesPhrase } from '../../client/review/index.js'
 import type { ServiceDetail, ServiceUnit } from '../../queries/index.js'
 import { SearchField } from '../find/search-field.js'
 import { Empty } from '../parts/answered.js'
@@ -8,7 +8,7 @@ import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import type { Query } from '../routes.js'
-import { Runs } from './cell-facts.js'
+import { Sentence } from './cell-facts.js'
 import { UnitBadge } from './health.js'
 import { serviceLink } from './links.js'
 import { Paged } from './paged.js'
@@ -22,18 +22,18 @@ export function UnitList({
 }) {
   if (unitsTotal === 0 && cells.every(({ states }) => Object.keys(states).length === 0)) {
     return (
-      <Panel title="Units">
+      <Panel title="Replicas">
         <Empty>
-          No unit is known. A process appears here once it runs under <code>countersign exec</code>{' '}
-          or the file agent, or reports through the library.
+          No replica is known. A process appears here once it runs under{' '}
+          <code>countersign exec</code> or the file agent, or reports through the library.
         </Empty>
       </Panel>
     )
   }
   const search = (
     <SearchField
-      label="Search units"
-      placeholder="Name of a unit"
+      label="Search replicas"
+      placeholder="Name of a replica"
       text={unit}
       linkFor={(text) => serviceLink(name, { unit: text })}
     />
@@ -41,12 +41,12 @@ export function UnitList({
   // A unit that has restarted may be listed twice under one name.
   const rows = units.map((one, at) => ({ ...one, at }))
   return (
-    <Panel title="Units" count={unitsTotal} class="service-units" actions={search}>
-      <div role="status">{unitsTotal === 0 && <Empty>No unit matches.</Empty>}</div>
+    <Panel title="Replicas" count={unitsTotal} class="service-units" actions={search}>
+      <div role="status">{unitsTotal === 0 && <Empty>No replica matches.</Empty>}</div>
       <Paged rows={rows} page={page} linkFor={(to) => serviceLink(name, { unit, page: to })}>
         {(shown) => (
           <Table<(typeof rows)[number]>
-            label="Units"
+            label="Replicas"
             columns={columns}
             rows={shown}
             keyOf={({ at }) => String(at)}
@@ -55,7 +55,7 @@ export function UnitList({
       </Paged>
       {unitsTotal > units.length && (
         <p class="quiet small">
-          {units.length} units are listed, those in trouble first. Search by name for the others.
+          {units.length} replicas are listed, those in trouble first. Search by name for the others.
         </p>
       )}
     </Panel>
@@ -64,7 +64,7 @@ export function UnitList({
 
 const columns: readonly Column<ServiceUnit>[] = [
   {
-    title: 'Unit',
+    title: 'Replica',
     of: ({ unit, via }) => (
       <>
         <UserText of={unit} />{' '}
@@ -90,6 +90,6 @@ const columns: readonly Column<ServiceUnit>[] = [
       </>
     ),
   },
-  { title: 'Runs', of: ({ runs }) => runs !== undefined && <Runs of={runs} /> },
+  { title: 'Values', of: (unit) => unit.runs && <Sentence of={unitValuesPhrase(unit)} /> },
   { title: 'Since', of: ({ since }) => since > 0 && <Age ms={since} /> },
 ]

@@ -47,10 +47,26 @@ const state = word<UnitState>(
   'unreporting',
 )
 const change = { changeId: text, title: text }
+const updateFields = { ...change, of: word('change', 'rollback', 'end') }
+const update = message(() => v1.ServiceUpdate, updateFields)
+const artifact = { name: text, digest: text }
+
+const deployment = message(() => v1.ServiceDeployment, {
+  target: text,
+  kind: word('artifact', 'release'),
+  ...artifact,
+  state: word('approved', 'revoked', 'rolled-back', 'ended'),
+  changeId: text,
+})
+
+const position = message(() => v1.SwitchPosition, {
+  path: text,
+  value: optional(text),
+  end: optional(end),
+})
 
 const configuration = message(() => v1.Configuration, {
-  ...change,
-  of: word('change', 'rollback', 'end'),
+  ...updateFields,
   without: texts,
   isLatest: flag,
   isDrifted: optional(flag),
@@ -68,6 +84,13 @@ const cell = message(() => v1.ServiceCell, {
   running: list(
     message(() => v1.RunningConfiguration, { configuration: spread(configuration), units: number }),
   ),
+  updates: optional(
+    list(
+      message(() => v1.UpdateProgress, { update: spread(update), units: number, readers: number }),
+    ),
+  ),
+  unread: optional(list(message(() => v1.UnreadPrefix, { prefix: text, units: number }))),
+  deployments: optional(list(deployment)),
   rollouts: list(message(() => v1.ServiceRollout, { ...change, rollout: spread(rolloutSummary) })),
   waiting: list(
     message(() => v1.ServiceWait, {
@@ -75,11 +98,20 @@ const cell = message(() => v1.ServiceCell, {
       state: word('OPEN', 'APPROVED'),
       notBefore: optional(uint64),
       after: optional(text),
+      afterEnvironment: optional(text),
+      deploys: optional(message(() => v1.WaitingArtifact, artifact)),
     }),
   ),
   temporary: list(message(() => v1.ServiceTemporary, { ...change, end })),
   switches: list(
-    message(() => v1.ServiceSwitch, { name: text, state: standingState, until: uint64, text }),
+    message(() => v1.ServiceSwitch, {
+      name: text,
+      state: standingState,
+      until: uint64,
+      text,
+      positions: optional(list(position)),
+      positionsTotal: optional(number),
+    }),
   ),
   counts: message(() => v1.ServiceCounts, {
     running: number,
@@ -87,6 +119,8 @@ const cell = message(() => v1.ServiceCell, {
     waiting: number,
     temporary: number,
     switches: number,
+    updates: optional(number),
+    deployments: optional(number),
   }),
   source: optional(
     message(() => v1.SourceComparison, {
@@ -108,6 +142,9 @@ const unit = message(() => v1.ServiceUnit, {
   since: uint64,
   why: optional(text),
   runs: optional(configuration),
+  lacks: optional(list(update)),
+  lacksTotal: optional(number),
+  unread: optional(texts),
 }) satisfies Converts<ServiceUnit>
 
 const difference = message(() => v1.SettingDifference, {

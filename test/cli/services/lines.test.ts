@@ -5,6 +5,7 @@ import { fitLines } from '../../../src/cli/layout/fit-lines.js'
 import { listLines, listNotes } from '../../../src/cli/services/list-lines.js'
 import {
   maskDifference,
+  maskPositions,
   serviceLines,
   serviceNotes,
 } from '../../../src/cli/services/service-lines.js'
@@ -16,7 +17,7 @@ const scene = new FleetScene()
 scene.describe('shop', '/prod/shop/**', '/staging/shop/**')
 scene.describe('search', '/prod/search/**')
 scene.write({ '/staging/shop/POOL': 5 })
-const first = shortId(scene.set({ 'shop/POOL': 10, 'search/a': 1 }))
+scene.set({ 'shop/POOL': 10, 'search/a': 1 }, { title: 'First' })
 scene.start('shop-1')
 const second = shortId(scene.set({ 'shop/POOL': 20 }, { title: 'A larger pool' }))
 scene.start('shop-2', {
@@ -26,12 +27,12 @@ scene.start('search-1', { reads: ['/prod/search/'] })
 
 await t.test('the table has trouble first, and fits the terminal', (t) => {
   t.strictSame(listLines(scene.list(), { style, columns: 120 }, 0), [
-    'SERVICE  STAGING   PROD',
-    'shop     no units  failing: 1 of 2 units died, 1 behind',
-    `                   1 on ${second}`,
-    `                   1 on ${first}`,
-    '                   1 differs from staging',
-    `search   -         healthy: 1 unit on ${first}`,
+    'SERVICE  STAGING      PROD',
+    'shop     no replicas  failing: 1 of 2 replicas died, 1 behind',
+    '                      1 of 2 replicas has "A larger pool"',
+    '                      1 differs from staging',
+    'search   -            healthy: 1 replica',
+    '                      1 replica has "First"',
   ])
   for (const columns of [50, 60, 80]) {
     const lines = fitLines(listLines(scene.list(), { style, columns }, 0), columns)
@@ -51,7 +52,7 @@ await t.test('one service has its differences, its units and the next commands',
     serviceLines(service, { style, detail: 'brief' }, 0),
     serviceNotes(service),
   ]).join('\n')
-  t.match(text, `1 on ${second} "A larger pool" (latest)`)
+  t.match(text, '1 of 2 replicas has "A larger pool"')
   t.match(text, 'POOL: 20 (staging: 5)')
   t.match(text, /shop-2 +prod +died.*\nshop-1 +prod +behind/)
   t.match(text, /^shop-2: "no.*pool"$/m)
@@ -70,6 +71,10 @@ await t.test('a password that was never sealed is masked', (t) => {
     ...difference,
     value: '"(secret)"',
   })
+  const positions = [{ path: difference.path, value: '"kT9vq2LmX4wz8Rb1"' }]
+  const switches = [{ name: 'db', state: 'in-force', until: 0, text: '', positions }] as const
+  const row = maskPositions({ ...scene.service(), cells: [{ ...scene.cell(), switches }] })
+  t.equal(row.cells[0]?.switches[0]?.positions?.[0]?.value, '"(secret)"')
   t.end()
 })
 

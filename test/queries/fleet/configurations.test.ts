@@ -55,6 +55,8 @@ await t.test('property: the groups are those that the watches of the units lead 
           counts.set(values, (counts.get(values) ?? 0) + 1)
           const isBehind = values !== valuesOf(scene, unit, Infinity)
           assert.equal(shown.get(unit.unit)?.state, isBehind ? 'behind' : 'healthy')
+          const { lacks, runs } = shown.get(unit.unit) ?? {}
+          assert.equal(lacks === undefined, runs?.isLatest)
         }
         const groups = scene.cell().running.map(({ units }) => units)
         assert.deepEqual(

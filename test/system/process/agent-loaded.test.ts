@@ -124,7 +124,7 @@ for (const { name, options, check, signal, template } of servers) {
       t.match(stderr, 'is written: files written on 1 of 1')
       const { json } = await countersign(`show ${second} --as=alice --json`)
       t.match(json.result['adoption'], { applied: 1, written: 1, isComplete: true })
-      t.match((await countersign('services --as=alice')).stdout, 'written files of')
+      t.match((await countersign('services --as=alice')).stdout, 'files are written, but')
     })
     await withAgent({}, () => reported(second, 'files written on 1 of 1'))
 
