@@ -48,7 +48,7 @@ async function showServices(page) {
     await page.goto(`${services.url}#/services`)
     for (const text of ['1 of 3 replicas refused', '1 of 3 replicas has', 'healthy 2 replicas'])
       await page.getByText(text).waitFor({ timeout: 120_000 })
-    await page.screenshot({ path: path.join(images, 'services.png'), fullPage: true })
+    await page.screenshot({ path: path.join(images, 'services.png') })
   } finally {
     await services.close()
   }

@@ -63,7 +63,11 @@ function cellLines(
   const facts = cellFacts({ cells }, cell, { isBrief: true, nowMs, time }).filter(
     ({ label }) => label !== 'settings' || cell.source?.differing !== 0,
   )
-  return [healthLine(cell, style), ...facts.flatMap((one) => factTexts(one, style))]
+  // The table has no labels, and the name of a switch does not say what it is.
+  const named = facts.map((one) =>
+    one.label === 'switches' ? { ...one, lines: one.lines.map((line) => ['switch ', line]) } : one,
+  )
+  return [healthLine(cell, style), ...named.flatMap((one) => factTexts(one, style))]
 }
 
 /** The top of a long table has scrolled away, so the trouble is named again below it. */

@@ -124,11 +124,12 @@ export function serviceNotes({ health, cells }: ServiceDetail): Lines {
   if (cell === undefined || cell.folder === '' || cell.health === 'restricted') return []
   const { folder, source, rollouts, running, updates = [] } = cell
   const mayBeChange = needsAttention(cell.health) && cell.health !== 'drifted' && !cell.unread
+  const waiting = cells.flatMap((one) => one.waiting)
   const changes: readonly NamedChange[] = [
     ...updates.filter(({ units, readers }) => units < readers),
     ...rollouts,
     ...running.filter(({ isLatest }) => mayBeChange && isLatest),
-    ...cells.flatMap(({ waiting }) => waiting),
+    ...waiting.filter(({ after }) => waiting.every(({ changeId }) => changeId !== after)),
   ]
   const titles = new Map(changes.map(({ changeId, title }) => [changeId, title]))
   const targets = new Set(cell.deployments?.map(({ target }) => target))

@@ -34,7 +34,7 @@ export interface CellFact {
     | 'settings'
     | 'switches'
     | 'restricted'
-  /** Each makes sense without the label. A mark `name` holds the name of a switch. */
+  /** A mark `name` holds the name of a switch. */
   readonly lines: readonly Phrase[]
   /** Counts what is left out, as in `and 2 more`. */
   readonly more?: string
@@ -67,10 +67,7 @@ export function cellFacts(
   const updates = updatesOf(cell).map((one) => updatePhrase(one, isBrief))
   const running = fact('running', updates, counts.updates)
   const versions = deployments.map((one) => deploymentPhrase(one, cell, isBrief))
-  const stages = rollouts.map((one) => {
-    const stage = serviceRolloutText(one)
-    return phrase`${titleOf(one, isBrief)} is ${one.state === 'running' ? stage : warning(stage)}`
-  })
+  const stages = rolloutPhrases(cell, isBrief)
   const waits = waitPhrases(cells, cell, manner)
   const ends = temporary.map((one) => phrase`${titleOf(one, isBrief)} ${endText(one.end, time)}`)
   const compared = source && [comparisonText(source), !isBrief && uncomparedText(source)]
@@ -135,6 +132,18 @@ function updatePhrase(update: UpdateProgress, isBrief: boolean): Phrase {
   const [share, title] = [shareText(units, readers), titleOf(update, isBrief)]
   if (of === 'change') return phrase`${share} ${have(units)} ${title}`
   return phrase`${title} ${of === 'end' ? 'has ended' : 'is rolled back'} on ${share}`
+}
+
+/** The title is not repeated if the only change in the lines above is the one that rolls out. */
+function rolloutPhrases(
+  { rollouts, updates = [] }: ServiceCell,
+  isBrief: boolean,
+): readonly Phrase[] {
+  return rollouts.map((one, at) => {
+    const isNamed = at === 0 && updates.length === 1 && updates[0]?.changeId === one.changeId
+    const stage = serviceRolloutText(one)
+    return phrase`${isNamed ? 'it' : titleOf(one, isBrief)} is ${one.state === 'running' ? stage : warning(stage)}`
+  })
 }
 
 /** Says why programs may run other values than their units have got. */
@@ -250,7 +259,7 @@ function switchPhrase(
     return phrase`${setting} is ${shown}${end ? ` (${endText(end, time)})` : ''}`
   })
   return [
-    phrase`switch ${{ as: 'name', text: escapeLine(name) }}`,
+    { as: 'name', text: escapeLine(name) },
     trouble.length > 0 ? [' ', warning(trouble.join(' and '))] : '',
     settings.length > 0 ? [': ', joinPhrases(settings)] : '',
     positionsTotal > settings.length ? ` and ${positionsTotal - settings.length} more` : '',

@@ -62,12 +62,7 @@ export function ChangeTable<Row extends ChangeRow>({
         columns={[
           {
             title: 'Change',
-            of: (row) =>
-              linkedTo(row).map((change, at, all) => (
-                <Named key={change.changeId} change={change} follows={all[at - 1]}>
-                  {marks?.(change)}
-                </Named>
-              )),
+            of: (row) => <Named linked={linkedTo(row)} marks={marks} />,
           },
           state,
           {
@@ -81,49 +76,59 @@ export function ChangeTable<Row extends ChangeRow>({
   )
 }
 
-function Named({
-  change,
-  follows,
-  children,
+function Named<Row extends ChangeRow>({
+  linked: [change, ...later],
+  marks,
 }: {
-  readonly change: ChangeRow
-  /** The linked change above it in the same row. */
-  readonly follows: ChangeRow | undefined
-  readonly children: ComponentChildren
+  readonly linked: readonly Row[]
+  readonly marks: ((change: Row) => ComponentChildren) | undefined
 }) {
-  const { changeId, kind, title, difference, author, paths, pathCount, risk, checks } = change
-  const { trials = [] } = change
-  const tried = trialSummaryText(trials)
-  const blocking = summariesBesideTrials(checks, trials).filter(({ state }) => state !== 'passed')
+  if (change === undefined) return null
+  const { changeId, difference, author, paths, pathCount } = change
   return (
     <>
       <span class="changes-title">
-        {follows && <span class="quiet">then</span>}
-        <TitleLink of={{ changeId, title }} />
-        {kind === 'emergency' && <span class="tag warn">emergency</span>}
-        {change.standing !== null && <span class="tag">standing approval</span>}
-        <EndTag end={change.end} />
-        {tried !== undefined && (
-          <span class={`tag tried ${trials.some(({ state }) => state === 'failed') ? 'bad' : ''}`}>
-            {tried}
-          </span>
-        )}
-        <RiskTag risk={risk} isOpen={isOpen(change)} />
-        {blocking.length > 0 && (
-          <span class={blocking.some(({ state }) => state === 'failed') ? 'tag bad' : 'tag'}>
-            check {checkSummaryText(blocking)}
-          </span>
-        )}
-        {children}
+        <TitleLink of={change} />
+        <Tags change={change} />
+        {marks?.(change)}
       </span>
-      {difference !== '' && difference !== follows?.difference && (
-        <code class="changes-difference">{withArrows(difference)}</code>
-      )}
+      {later.map((one) => (
+        <span key={one.changeId} class="changes-title changes-later">
+          <TitleLink of={{ changeId: one.changeId, title: `then ${linkedPlace(one)}` }} />
+          <Tags change={one} />
+          {marks?.(one)}
+        </span>
+      ))}
+      {difference !== '' && <code class="changes-difference">{withArrows(difference)}</code>}
       <span class="changes-facts">
         <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}
         <code class="changes-path">{escapeLine(paths[0] ?? '')}</code>
         {pathCount > 1 && <span> and {pathCount - 1} more</span>}
       </span>
+    </>
+  )
+}
+
+function Tags({ change }: { readonly change: ChangeRow }) {
+  const { kind, risk, checks, trials = [] } = change
+  const tried = trialSummaryText(trials)
+  const blocking = summariesBesideTrials(checks, trials).filter(({ state }) => state !== 'passed')
+  return (
+    <>
+      {kind === 'emergency' && <span class="tag warn">emergency</span>}
+      {change.standing !== null && <span class="tag">standing approval</span>}
+      <EndTag end={change.end} />
+      {tried !== undefined && (
+        <span class={`tag tried ${trials.some(({ state }) => state === 'failed') ? 'bad' : ''}`}>
+          {tried}
+        </span>
+      )}
+      <RiskTag risk={risk} isOpen={isOpen(change)} />
+      {blocking.length > 0 && (
+        <span class={blocking.some(({ state }) => state === 'failed') ? 'tag bad' : 'tag'}>
+          check {checkSummaryText(blocking)}
+        </span>
+      )}
     </>
   )
 }

@@ -66,7 +66,7 @@ function Card({ trouble, isFirst }: { readonly trouble: Trouble; readonly isFirs
       </summary>
       <div class="row">
         <Phrases of={symptoms} />
-        {service && <a href={serviceLink(service.name)}>See its units</a>}
+        {service && <a href={serviceLink(service.name)}>See its replicas</a>}
       </div>
       <div class="trouble-sections">
         {sections.map(({ kind, title, steps, lines }) => (

@@ -47,34 +47,29 @@ await t.test('a switch has its position, and the end of a temporary one', (t) =>
   const scene = new FleetScene()
   scene.describe('shop', '/prod/shop/**')
   scene.allowValue('shop/LOG', 'debug')
-  t.strictSame(scene.sentences(), [['switch prod: LOG is not set']])
+  t.strictSame(scene.sentences(), [['prod: LOG is not set']])
   scene.set({ 'shop/LOG': 'info' })
   scene.use({ 'shop/LOG': 'debug' }, { lasts: '2h', title: 'Debug' })
-  t.match(scene.sentences()[0]?.at(-1), /^switch prod: LOG is "debug" \(ends in \w+\)$/)
+  t.match(scene.sentences()[0]?.at(-1), /^prod: LOG is "debug" \(ends in \w+\)$/)
   scene.after(3 * hour)
   scene.start('a')
-  t.strictSame(scene.sentences(), [
-    ['"Debug" has ended on 1 replica', 'switch prod: LOG is "info"'],
-  ])
+  t.strictSame(scene.sentences(), [['"Debug" has ended on 1 replica', 'prod: LOG is "info"']])
   t.end()
 })
 
-await t.test(
-  'neither a position nor the title of a lacking change gets past a restriction',
-  (t) => {
-    const scene = new FleetScene()
-    scene.set({ 'shop/a': 1 })
-    scene.start('old')
-    scene.set({ 'shop/a': 2, 'shop/closed/mode': 'canary' }, { title: 'canary' })
-    scene.allowValue('shop/closed/mode', 'off')
-    scene.readers('shop/closed/**', 'alice', 'bob', 'carol', 'dev')
-    t.match(scene.sentences().join(), 'closed/mode is "canary"')
-    scene.reads = publicReads(scene.harness.machine.reads)
-    t.notMatch(JSON.stringify([scene.list(), scene.service()]), /canary|positions/)
-    t.strictSame(replicasOf(scene), ['old lacks "(restricted)"'])
-    t.end()
-  },
-)
+await t.test('neither a position nor a lacking change gets past a restriction', (t) => {
+  const scene = new FleetScene()
+  scene.set({ 'shop/a': 1 })
+  scene.start('old')
+  scene.set({ 'shop/closed/mode': 'canary' }, { title: 'canary' })
+  scene.allowValue('shop/closed/mode', 'off')
+  scene.readers('shop/closed/**', 'alice', 'bob', 'carol')
+  t.match(scene.sentences().join(), 'closed/mode is "canary"')
+  scene.reads = publicReads(scene.harness.machine.reads)
+  t.notMatch(JSON.stringify([scene.list(), scene.service()]), /canary|positions|lacks/)
+  t.strictSame(replicasOf(scene), ['old up to date'])
+  t.end()
+})
 
 await t.test(
   'a shared prefix is no service, and what happens there is shown at each reader',
@@ -95,7 +90,7 @@ await t.test(
     )
     for (const name of ['shop', 'mail'])
       t.strictSame(scene.sentences(name), [
-        ['"Port" needs approval', 'switch prod: /prod/mail/HOST is "a"'],
+        ['"Port" needs approval', 'prod: /prod/mail/HOST is "a"'],
       ])
     t.end()
   },
