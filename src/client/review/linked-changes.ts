@@ -48,7 +48,9 @@ export function groupWaiting<Row extends Waiting>(
     if (!isOpen(state) || partOf(changeId) !== undefined) return changeId
     const names = paths.map((path) => path.slice(path.lastIndexOf('/')))
     const isDeployment = paths.every((path) => path.startsWith(deploymentsPrefix))
-    return JSON.stringify([state, needs, isDeployment ? names[0] : [names, difference]])
+    // A release comes with the images that are new to its target, and those may differ.
+    const deployed = names.includes('/release') ? 'release' : names
+    return JSON.stringify([state, needs, isDeployment ? deployed : [names, difference]])
   }
   const groups = [...groupedBy(rows, keyOf).values()].flatMap(groupLinked)
   const groupOf = new Map(groups.flatMap((group) => group.map((row) => [row, group] as const)))

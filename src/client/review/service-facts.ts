@@ -54,7 +54,7 @@ export function cellFacts(
   cell: ServiceCell,
   manner: Manner,
 ): readonly CellFact[] {
-  const { deployments = [], rollouts, waiting, temporary, switches, counts, source } = cell
+  const { deployments = [], waiting, temporary, switches, counts, source } = cell
   const { isBrief, time } = manner
   const fact = (label: CellFact['label'], all: readonly Phrase[], total = all.length): CellFact => {
     const lines = isBrief ? all.slice(0, briefMax.lines) : all

@@ -164,7 +164,7 @@ class Members {
     const kind = parseReadMode(readModeTextIn(unit.labels ?? []))?.kind
     const isOrdered = kind === 'environment' || kind === 'library'
     const unshared = reads.filter((read) => !this.isShared(read))
-    const own = isOrdered ? reads.slice(0, 1) : unshared
+    const own = isOrdered ? unshared.slice(0, 1) : unshared
     return this.#ownFolder(givenNameOf(unit), own.length > 0 ? own : reads)
   }
 

@@ -74,7 +74,7 @@ await t.test('a password that was never sealed is masked', (t) => {
   const positions = [{ path: difference.path, value: '"kT9vq2LmX4wz8Rb1"' }]
   const switches = [{ name: 'db', state: 'in-force', until: 0, text: '', positions }] as const
   const row = maskPositions({ ...scene.service(), cells: [{ ...scene.cell(), switches }] })
-  t.equal(row.cells[0]?.switches[0]?.positions?.[0]?.value, '"(secret)"')
+  t.hasStrict(row.cells, [{ switches: [{ positions: [{ value: '"(secret)"' }] }] }])
   t.end()
 })
 
