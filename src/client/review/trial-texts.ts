@@ -9,8 +9,8 @@ import type { CheckSummary } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 import { shownTrials, type ShownTrial } from './trials.js'
 
-function servicesText(trials: readonly { readonly service: Id }[]): string {
-  return firstFew([...new Set(trials.map(({ service }) => service))], 3, escapeLine)
+function servicesText(trials: readonly { readonly service: Id }[], namedMax = 3): string {
+  return firstFew([...new Set(trials.map(({ service }) => service))], namedMax, escapeLine)
 }
 
 /** One trial, or several of which there is the same to say. */
@@ -22,7 +22,7 @@ export interface TrialRow extends Omit<ShownTrial, 'service'> {
 /** More would push the difference off an approver's screen. */
 export const trialsUnfoldedMax = 3
 
-/** Trials without a result share a row, and so do those after the first `unfoldedMax`. */
+/** Trials without a result share a row, and so do those after the first `unfoldedMax`. Every service is named. */
 export function foldTrials(
   trials: readonly ShownTrial[],
   unfoldedMax = Infinity,
@@ -34,7 +34,7 @@ export function foldTrials(
   return [...groups.values()].flatMap((group) =>
     group.slice(0, 1).map((first) => ({
       ...first,
-      head: headOf(first, servicesText(group)),
+      head: headOf(first, servicesText(group, Infinity)),
       results: unfolded.has(first) ? first.results : [],
     })),
   )
