@@ -68,5 +68,15 @@ function* servicesOf(reporters: Reporters): Steps<Reporters> {
   const services = yield* groupInSteps(readers, ({ unit }) =>
     byKey.get(serviceOf(unit))?.length === 1 ? roleOf(unit) : serviceOf(unit),
   )
-  return [...services].sort(([a], [b]) => compareCodeUnits(a, b)).map(([, units]) => units)
+  const sorted = [...services].sort(([a], [b]) => compareCodeUnits(a, b)).map(([, units]) => units)
+  // Keys take turns, so that one which invents services cannot use up the names.
+  const byPerson = yield* groupInSteps(sorted, (units) =>
+    units.every(({ unit }) => unit.person === units[0]?.unit.person)
+      ? units[0]?.unit.person
+      : units,
+  )
+  return [...byPerson.values()]
+    .flatMap((own) => own.map((units, turn) => ({ units, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ units }) => units)
 }

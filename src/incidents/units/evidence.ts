@@ -41,6 +41,8 @@ export interface Observation {
   readonly failed: readonly Standing[]
   /** The units of all services that are healthy with it. */
   readonly healthyAnywhere: number
+  /** True if another service that reads the change is running. */
+  readonly isShared: boolean
   readonly isLastStage: boolean
   /** True for a secret, a choice or an emergency. One that has run well needs no finding. */
   readonly isTrusted: boolean
@@ -58,6 +60,7 @@ export type Finding = 'sudden' | 'lasting' | 'early' | Doubt['kind']
 
 export function findingOf(seen: Observation): Finding {
   const { service, failed, isTrusted, nowMs } = seen
+  if (isNewcomer(seen)) return 'new'
   const harmedAt = firstHarmOf(failed)
   const isProven = hadRunWell(service, harmedAt)
   const found = whileItGoesOut(seen, isProven) ?? afterItRanWell(seen)
@@ -66,6 +69,21 @@ export function findingOf(seen: Observation): Finding {
   const mayBeShared =
     failed.every(({ unit }) => isDown(unit)) && (!isAtOnce || isProven || isTrusted)
   return mayBeShared && nowMs < harmedAt + reportedWithinMs ? 'early' : found
+}
+
+/**
+ * True for a service that shares values, and has never run without the change. It may lack its own values, or the key
+ * of an older secret. A rollback would not help it, and would take values from the services that run.
+ */
+function isNewcomer({ service, isShared, history }: Observation): boolean {
+  const hasSeveralPrefixes = ({ unit }: Standing): boolean =>
+    unit.reads.filter((read) => read.endsWith('/')).length > 1
+  const hasRunWithout = ({ at = Infinity, unit }: Standing): boolean => {
+    const trouble = troubleOf(unit)
+    if (trouble !== undefined) return trouble.earliestRevision > 0 && trouble.earliestRevision < at
+    return unit.revision > 0 && history.revisionAt(unit.startedAt) < at
+  }
+  return (isShared || service.every(hasSeveralPrefixes)) && !service.some(hasRunWithout)
 }
 
 /** Units with it fail or refuse it, and those without it are healthy. If there are none, a unit fails as it takes it. */

@@ -78,13 +78,15 @@ export function declaredServiceOf({ labels }: KnownUnit): Id | undefined {
 }
 
 /**
- * Returns what tells a unit's service from others with the same key: its name, or else its prefix. A name that only
- * stands in for the unit's says nothing, and a list of several paths may differ from host to host.
+ * Returns what tells a unit's service from others with the same key: its name, or else its prefixes. A name that only
+ * stands in for the unit's says nothing, and an agent's list of paths may differ from host to host.
  */
 export function roleOf(unit: KnownUnit): string {
   const name = declaredServiceOf(unit)
   if (name !== undefined && name !== unit.unit) return name
-  return unit.reads.length === 1 ? unit.reads.join() : ''
+  const isWhole =
+    unit.reads.length === 1 || /^(environment|library)\b/.test(readModeTextIn(unit.labels))
+  return isWhole ? unit.reads.join() : ''
 }
 
 /** Returns the same text for all replicas of a service, whichever relay reports them. */

@@ -11,6 +11,7 @@ import {
   firstHarmOf,
   hadRunWell,
   isLost,
+  isFailing,
   isHealthyWith,
   isOutweighed,
   recoveredWithinMs,
@@ -83,6 +84,9 @@ export class Doubts {
       return null
     }
     const { length: healthyAnywhere } = yield* filterInSteps(readers, isHealthyWith)
+    const running = yield* filterInSteps(services, ([, own]) =>
+      own.some(({ unit }) => unit.revision > 0 && !isFailing(unit)),
+    )
     for (const [key, failed] of failures) {
       const cause = failed[0] && outsideCauses.get(reportedServiceOf(failed[0].unit))
       const others = (cause?.changes ?? []).filter((one) => one !== reach)
@@ -94,6 +98,7 @@ export class Doubts {
         service,
         failed,
         healthyAnywhere,
+        isShared: running.some(([other]) => other !== key),
         isLastStage,
         isTrusted,
         otherCause,

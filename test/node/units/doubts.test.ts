@@ -20,6 +20,8 @@ import {
 } from '../../incidents/units/fleet.js'
 
 const cache = { person: 'cache', reads: ['/cache/'] }
+const sharing = { reads: ['/prod/', '/shared/'] }
+const neverRan = { hasTakenChange: false, wellRevision: 0, earliestRevision: 0 }
 const altered = (known: ReturnType<typeof trouble>, fields: Partial<Trouble>) => ({
   ...known,
   trouble: { ...known.trouble, ...fields },
@@ -44,6 +46,11 @@ const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
   'cart-is-well': { revision: 11, person: 'cart' },
   'fails-without': trouble('failing', 5, 20_000),
   'long-broken': trouble('failing', 5, 20_000, 6000),
+  'never-starts': { ...altered(trouble('failing', 11, 0), neverRan), revision: 0 },
+  'joins-and-fails': altered(trouble('failing', 11, 2000), { ...neverRan, earliestRevision: 11 }),
+  'joins-and-holds-back': { ...problem('refused', 11, 50_000), revision: 10, startedAt: 50_000 },
+  'shares-and-never-starts': { ...altered(trouble('failing', 11, 0), neverRan), ...sharing },
+  'shares-and-fails': { ...trouble('failing', 11, 0), ...sharing },
   cache,
   'cache-fails': { ...trouble('failing', 5, 20_000), ...cache },
 }
@@ -141,6 +148,15 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'fails-late cache', 'blamed', { ...later, others: justBefore, calls: 'mail' }],
   [everywhere, 'fails-late cache-fails', 'callee', { ...later, calls: 'cache' }],
   [everywhere, 'fails-late cache-fails', 'blamed', later],
+
+  [everywhere, 'never-starts cart-is-well', 'new'],
+  [everywhere, 'joins-and-fails cart-is-well', 'new'],
+  [everywhere, 'joins-and-holds-back cart-is-well', 'new'],
+  [everywhere, 'starts-refusing cart-is-well', 'new'],
+  [everywhere, 'shares-and-never-starts', 'new'],
+  [staged, 'shares-and-never-starts', 'new'],
+  [everywhere, 'shares-and-fails cart-is-well cart-is-well cart-is-well', 'blamed'],
+  [everywhere, 'refuses cart-is-well cart-is-well cart-is-well', 'blamed'],
 
   [secret, 'fails-at-once just-well', 'blamed'],
   [everywhere, 'fails-late cart-is-well cart-is-well', 'few', later],
