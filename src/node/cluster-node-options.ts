@@ -15,7 +15,7 @@ import type {
   SnapshotStore,
   StateStore,
 } from '../storage/index.js'
-import type { CheckOptions } from './analysis/services/check-services.js'
+import type { CheckOptions } from './analysis/services/check-input.js'
 import type { AuditKeys } from './membership/identity.js'
 import type { TimingBounds } from './health/elections.js'
 import type { UsualTripsOptions } from './health/usual-trips.js'

@@ -25,6 +25,7 @@ import {
   findSecurityFaults,
   findStructuralFaults,
   withoutImageApprovals,
+  withoutMoves,
   withoutRepeats,
   withReleaseFaults,
   withReleasesAsSettings,
@@ -33,7 +34,7 @@ import {
 /** Lists the checks (docs/findings.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
-    (subject) => checkExtent(withoutImageApprovals(subject)),
+    (subject) => checkExtent(withoutMoves(withoutImageApprovals(subject))),
     findApprovalGaps,
     findDeprecatedNames,
     findPlanRisks,
@@ -43,7 +44,7 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
     (subject) => recallEarlierChanges(withoutImageApprovals(subject)),
     (subject) =>
       withReleaseFaults(
-        compareValues(withoutImageApprovals(subject), secrets),
+        compareValues(withoutMoves(withoutImageApprovals(subject)), secrets),
         findReleaseFaults(subject),
       ),
     (subject) => findConflicts(subject),

@@ -2,9 +2,11 @@
 import {
   decodeBody,
   decodeDocuments,
+  effectiveRules,
   isOpen,
   isSystemPath,
   isTrialKey,
+  listRequiredApprovals,
   restrictionsAgainst,
   serviceRecordsOf,
   type Hex16,
@@ -20,6 +22,7 @@ import {
   overlay,
   partOf,
 } from '../../approval/index.js'
+import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { sha256Hex } from '../../signing/index.js'
@@ -81,6 +84,10 @@ export interface ChangeScene {
   pathsUnder(prefix: string, most: number): Steps<readonly Path[] | undefined>
   /** Gives the present content unless a revision is named. */
   contentAt(path: Path, revision?: number): EntryContent | undefined
+  /** Returns 0 for a path that is not set. */
+  revisionOf(path: Path): number
+  /** Returns what the strictest rule asks for a new value of low risk there, or undefined if no rule allows one. */
+  approvalsUnder(prefix: string): number | undefined
   pendingEnds(isWanted: (path: Path) => boolean): Steps<readonly PendingEnd[]>
 }
 
@@ -148,6 +155,15 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
       revision === undefined
         ? current().state.entries.get(path)?.content
         : contentAt(current().state, path, revision),
+    revisionOf: (path) => current().state.entries.get(path)?.modRevision ?? 0,
+    approvalsUnder(prefix) {
+      const rules = effectiveRules(current().state.governance, {
+        kind: 'config',
+        paths: [`${prefix}new`],
+      })
+      const counts = rules.map((rule) => listRequiredApprovals(rule, 'low').length)
+      return counts.length === 0 ? undefined : maxOf(counts)
+    },
     pendingEnds: (isWanted) => pendingEnds(current, isWanted),
   }
 }

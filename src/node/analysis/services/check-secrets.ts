@@ -21,7 +21,10 @@ export function checkSecret(
 ): Fault | undefined {
   const { mode } = reader
   const who = whoIs(reader, scene)
-  const closed = whyClosed(reader, path, sealed, scene.after)
+  const isStored = scene.after !== scene.before
+  // Nothing can be sealed for a service before it has joined, and none of its units runs yet.
+  if (isStored && reader.person !== null && !scene.before.person(reader.person)) return undefined
+  const closed = whyClosed(reader, path, sealed, scene.after, isStored)
   if (mode?.kind === 'library') {
     // The library opens only what the service asks for. A secret that was meant for it is probably among that.
     const old = closed && scene.contentAt(path)
@@ -64,6 +67,7 @@ function whyClosed(
   path: Path,
   { keyReference }: Sealed,
   { services }: ReaderRights,
+  isStored = false,
 ): Cause | undefined {
   if (mode?.hasIdentity === false) {
     const advice =
@@ -90,6 +94,8 @@ function whyClosed(
     advice:
       name === undefined
         ? 'Use a path that it does not read.'
-        : 'Name every service that reads the path with --for, or use a path that it does not read.',
+        : isStored
+          ? 'Seal it again with `countersign sealed reseal` before its units restart.'
+          : 'Name every service that reads the path with --for, or use a path that it does not read.',
   }
 }

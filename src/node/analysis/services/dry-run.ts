@@ -3,20 +3,21 @@ import {
   isAtOrBelow,
   isLayoutPath,
   isSealedJson,
+  listOfPart,
   type FileInput,
   type Path,
+  type Revision,
 } from '../../../approval/index.js'
 import type { Steps } from '../../../base/steps.js'
 import { textOf } from '../../../base/unknown-json.js'
 import { findUndeliverable } from '../../../formats/settings/deliver.js'
 import { fillGaps, gapsIn, settingsFormats } from '../../../formats/settings/without-parsers.js'
-import type { ReadFilter } from '../../../queries/index.js'
+import type { ChangeScene, ReadFilter } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
+import { checkClashes, type ChangedValues, type Values } from './clashes.js'
 import type { Cause } from './faults.js'
 import { flatWeightOf, type Contents } from './stored-values.js'
-
-type Values = ReadonlyMap<Path, Json>
 
 interface Demand {
   /** `as` may also be `environment`. */
@@ -25,19 +26,17 @@ interface Demand {
 }
 
 /** Plain data, because it may go to another thread. */
-export interface DryRun extends Demand {
-  /** The values that the change leaves alone, those that it replaces or deletes, and those that it writes. */
-  readonly kept: Values
-  readonly replaced: Values
-  readonly written: Values
-  readonly weight: number
-}
+export type DryRun = Demand & ChangedValues
 
 /** Returns the whole dry run, and a smaller one with only the written values. */
 export function* prepareDryRuns(
   demand: Demand,
   { before, after }: { readonly before: Contents; readonly after: Contents },
   filter: ReadFilter,
+  {
+    scene,
+    isComparable,
+  }: { readonly scene: ChangeScene; readonly isComparable: (path: Path) => boolean },
 ): Steps<readonly DryRun[]> {
   const parts = {
     kept: new Map<Path, Json>(),
@@ -45,12 +44,16 @@ export function* prepareDryRuns(
     written: new Map<Path, Json>(),
   }
   const weights = { kept: 0, replaced: 0, written: 0 }
+  const [secret, revisions] = [new Set<Path>(), new Map<Path, Revision>()]
+  const common = { ...demand, secret, revisions, isOfDocuments: scene.after !== scene.before }
   const add = (part: keyof typeof parts, path: Path, content: EntryContent): number => {
     const whole = filter.sees(path) ? standInFor(path, content, demand.input) : undefined
     const value = whole === undefined ? undefined : filter.value(path, whole)
     if (value === undefined) return 0
     const weight = flatWeightOf(value, path.length)
     parts[part].set(path, value)
+    if (content.kind === 'sealed' || !isComparable(path)) secret.add(listOfPart(path) ?? path)
+    if (demand.input.shared !== undefined) revisions.set(path, scene.revisionOf(path))
     weights[part] += weight
     return weight
   }
@@ -59,9 +62,9 @@ export function* prepareDryRuns(
   for (const [path, content] of before)
     if (content !== after.get(path)) yield add('replaced', path, content)
   return [
-    { ...demand, ...parts, weight: weights.kept + weights.replaced + weights.written },
+    { ...common, ...parts, weight: weights.kept + weights.replaced + weights.written },
     {
-      ...demand,
+      ...common,
       kept: new Map(),
       replaced: new Map(),
       written: parts.written,
@@ -85,6 +88,16 @@ const oldFaultsMax = 8
 const causesMax = 3
 
 export function* performDryRun(dryRun: DryRun): Steps<readonly Cause[]> {
+  if (dryRun.input.shared === undefined) return yield* findNewFaults(dryRun)
+  const { causes, clashing } = yield* checkClashes(dryRun)
+  const rest = (values: Values): Values =>
+    new Map([...values].filter(([path]) => !clashing.has(path)))
+  const { kept, replaced, written } = dryRun
+  const others = { ...dryRun, kept: rest(kept), replaced: rest(replaced), written: rest(written) }
+  return [...causes, ...(yield* findNewFaults(others))]
+}
+
+function* findNewFaults(dryRun: DryRun): Steps<readonly Cause[]> {
   const { kept, replaced, written, weight } = dryRun
   if (findFault(dryRun, new Map([...kept, ...written])) === undefined) return []
 
@@ -128,7 +141,7 @@ function findFault(
   { input, allowed }: Demand,
   values: Values,
 ): (Cause & { readonly paths: readonly string[] }) | undefined {
-  const { from } = input
+  const { from, shared } = input
   const value = values.get(from)
   if (value === undefined && !from.endsWith('/')) return undefined
   const isText = input.as.startsWith('text-or-') && typeof value === 'string'
@@ -141,7 +154,7 @@ function findFault(
     return { paths: [from], why, advice: 'Change the value, or first change the template.' }
   }
   const fault = findUndeliverable(
-    as === 'environment' ? { from, as, allowed } : { from, as },
+    as === 'environment' ? { from, shared, as, allowed } : { from, shared, as },
     withStandIns(values),
   )
   if (fault === null) return undefined

@@ -5,20 +5,25 @@ import { fitted, type Finding } from '../../../risk/index.js'
 import type { ChangeScene } from '../../../queries/index.js'
 import type { KnownReader } from './known-readers.js'
 
+/**
+ * `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads.
+ * `if-running`: the change waits to be activated, and its units are meant to stop before.
+ * `name`: it starts, but two of its prefixes have one name. `name-note`: the same, as a usual step of sharing a value.
+ */
+type Certainty = 'certain' | 'likely' | 'if-environment' | 'if-running' | 'name' | 'name-note'
+
 export interface Cause {
   readonly path?: Path | undefined
   /** A sentence that quotes no value. */
   readonly why: string
   readonly advice: string
+  /** Set if it does not depend on how the service reads. */
+  readonly certainty?: Certainty
 }
 
 export interface Fault extends Cause {
   readonly who: string
-  /**
-   * `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads.
-   * `if-running`: the change waits to be activated, and its units are meant to stop before.
-   */
-  readonly certainty: 'certain' | 'likely' | 'if-environment' | 'if-running'
+  readonly certainty: Certainty
   readonly isInPlan?: boolean
   /** Names the pending end after which it shows. */
   readonly when?: string | undefined
@@ -70,15 +75,18 @@ function findingOf(
 ): Finding {
   const subject = isInPlan === true ? "this change's rollback plan" : (choice ?? 'this')
   const what = when === undefined ? subject : `${subject} ${when}`
+  const twice = `For ${who}, ${what} concerns a name that two prefixes have`
   const head = {
     certain: `${who} could not start with ${what}`,
     likely: `${who} might not start with ${what}`,
     'if-environment': `No unit has said how ${who} reads. Under exec, it could not start with ${what}`,
     'if-running': `Units of ${who} still run, and must stop before this is activated`,
+    name: twice,
+    'name-note': twice,
   }[certainty]
   return {
-    ruleId: 'service.cannot-start',
-    severity: certainty === 'certain' || certainty === 'likely' ? 'high' : 'low',
+    ruleId: certainty.startsWith('name') ? 'service.shared-name' : 'service.cannot-start',
+    severity: ['certain', 'likely', 'name'].includes(certainty) ? 'high' : 'low',
     ...(path !== undefined && { path }),
     message: fitted(isUnused ? `${who} would not get this secret: ${why}` : `${head}: ${why}`),
     advice: fitted(advice, adviceLengthMax),

@@ -9,6 +9,7 @@ import {
   type ReadMode,
   type ReportBody,
 } from '../../../approval/index.js'
+import { maxOf } from '../../../base/lists.js'
 import { silenceMsOf } from '../../../incidents/index.js'
 import {
   readModeKeptMs,
@@ -29,6 +30,10 @@ export interface KnownReader {
   readonly mode: ReadMode | undefined
   /** True if one of them still reports. */
   readonly isRunning?: boolean
+  /** Set if `reads` are the default prefixes of a service. It has those that the change adds. */
+  readonly gained?: readonly string[]
+  /** True for folders of a scope whose service is known to read others. */
+  readonly isGuess?: boolean
 }
 
 interface Heard extends KnownReader {
@@ -37,6 +42,8 @@ interface Heard extends KnownReader {
   readonly serial: number
   /** When its last unit left, or will count as silent. */
   untilMs: Ms
+  /** The same for the units that reported last, so that one which leaves does not speak for the rest. */
+  readonly units: Map<string, Ms>
 }
 
 /** A service may run both `exec` and an agent, so a way of another kind replaces one only after this long. */
@@ -44,6 +51,7 @@ const otherKindMs = 15 * 60 * 1000
 /** A relay repeats each of its units well within this time. */
 const relayedMs = 30_000
 const sweepEveryMs = 60_000
+const unitsKeptMax = 16
 
 export const overlap = (a: string, b: string): boolean => isAtOrBelow(a, b) || isAtOrBelow(b, a)
 
@@ -67,7 +75,7 @@ export class KnownReaders {
     if (Math.abs(now - this.#sweptAtMs) > sweepEveryMs) this.list(now)
     const { person: signer, relays, everyMs } = report
     const keyId = relays === undefined ? report.keyId : undefined
-    for (const { person: named = signer, reads, labels, presence, problem } of report.units) {
+    for (const { unit, person: named = signer, reads, labels, presence, problem } of report.units) {
       if (presence === 'unreporting' || problem?.kind === 'silent') continue
       // A relay reports the units that have shown it no token under its own name.
       const person = relays !== undefined && named === signer ? null : named
@@ -76,9 +84,7 @@ export class KnownReaders {
       const known = this.#services.get(service)?.get(key)
       const lastsMs = keyId === undefined ? relayedMs : silenceMsOf(everyMs)
       const untilMs = presence === 'left' ? now : now + lastsMs
-      // A relay goes on repeating a unit that has left.
-      if (known !== undefined)
-        known.untilMs = presence === 'left' ? Math.min(known.untilMs, now) : untilMs
+      if (known !== undefined) noteUnit(known, unit, untilMs, presence === 'left')
       else if (this.#hasRoom(service, signer)) {
         const heard = {
           person,
@@ -87,6 +93,7 @@ export class KnownReaders {
           reads,
           mode: parseReadMode(text),
           untilMs,
+          units: new Map([[unit, untilMs]]),
           serial: ++this.#serial,
         }
         this.#services.set(
@@ -128,6 +135,16 @@ export class KnownReaders {
     this.#counts.set(signer, (this.#counts.get(signer) ?? 0) + added)
     this.#size += added
   }
+}
+
+function noteUnit(heard: Heard, unit: string, untilMs: Ms, hasLeft: boolean): void {
+  const { units } = heard
+  units.delete(unit)
+  if (!hasLeft) units.set(unit, untilMs)
+  const [oldest = ''] = units.keys()
+  if (units.size > unitsKeptMax) units.delete(oldest)
+  // A relay goes on repeating a unit that has left.
+  heard.untilMs = Math.max(Math.min(heard.untilMs, untilMs), maxOf(units.values()))
 }
 
 function isOutdated(

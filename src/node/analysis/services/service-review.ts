@@ -4,17 +4,19 @@
  */
 import type { Logger } from 'pino'
 import { isWithin, parseReadMode, type Hex16, type ReportBody } from '../../../approval/index.js'
-import { groupedBy } from '../../../base/grouped-by.js'
 import { paced } from '../../../base/pacing.js'
+import { prefixesIn } from '../../../base/prefixes.js'
 import type { Turns } from '../../../base/turns.js'
 import type { ChangeScene, Machine } from '../../../queries/index.js'
 import { startWarningOf, type Finding } from '../../../risk/index.js'
 import { sha256Hex } from '../../../signing/index.js'
 import type { Command } from '../../../state-machine/index.js'
 import type { Clock, ServiceReviewPort, WatchMode } from '../../ports/index.js'
-import { checkServices, type CheckOptions } from './check-services.js'
+import type { CheckOptions } from './check-input.js'
+import { checkServices } from './check-services.js'
+import { withExpectedReaders } from './expected-readers.js'
 import { findingsOf } from './faults.js'
-import { KnownReaders, overlap, type KnownReader } from './known-readers.js'
+import { KnownReaders, type KnownReader } from './known-readers.js'
 import { checkChoiceFiles } from './check-choice-files.js'
 
 interface ServiceReviewOptions {
@@ -92,7 +94,12 @@ export class ServiceReview implements ServiceReviewPort {
   async #sceneOf(of: Hex16 | Command): Promise<ChangeScene | undefined> {
     const { machine, turns, watchModes } = this.#options
     const scene = await turns.run(paced(() => machine.reads.scene(of)))
-    if (scene === undefined || scene.hasRestrictions || scene.before.services.size > 0) return scene
+    if (
+      scene === undefined ||
+      scene.hasRestrictions ||
+      scene.before.services.size + scene.after.services.size > 0
+    )
+      return scene
     if (scene.choices !== undefined) return scene
     return this.#readers.isEmpty && watchModes().length === 0 ? undefined : scene
   }
@@ -111,16 +118,15 @@ export class ServiceReview implements ServiceReviewPort {
     const watching = isTrusted ? [] : watchModes()
     if (!isTrusted && heard.length + watching.length === 0) return Promise.resolve(nothing)
     const key = `${whose} ${scene.digest}`
-    const running = scene.part && heard.map(({ isRunning }) => isRunning)
+    const running = heard.map(({ isRunning }) => isRunning)
     const mark = hashOf([scene.stateMark, heard.map(({ serial }) => serial), watching, running])
     const kept = this.#kept.get(key)
     if (kept?.mark === mark) return kept.review
     if (this.#running[whose] >= runningMax && !isNeeded) return Promise.resolve(unfinished)
 
-    const readers = [
-      ...heard,
-      ...(isTrusted ? unheardScopes(heard, scene) : watching.map(readerOf)),
-    ]
+    const readers = isTrusted
+      ? withExpectedReaders(heard, scene)
+      : [...heard, ...watching.map(readerOf)]
     const runAside = isTrusted && !scene.isUrgent ? performDryRun : undefined
     this.#running[whose] += 1
     const review = checkServices({ scene, readers, isTrusted, turns, runAside })
@@ -156,9 +162,9 @@ export class ServiceReview implements ServiceReviewPort {
 
 const hashOf = (parts: readonly unknown[]): string => sha256Hex(Buffer.from(JSON.stringify(parts)))
 
-const readerOf = ({ prefix, readMode }: WatchMode): KnownReader => ({
+const readerOf = ({ readMode, ...range }: WatchMode): KnownReader => ({
   person: null,
-  reads: [prefix],
+  reads: prefixesIn(range),
   mode: parseReadMode(readMode),
 })
 
@@ -178,30 +184,4 @@ function isStillAllowed(
     (keyId === undefined || before.activeKeysOf(signer).includes(keyId)) &&
     (scope.length === 0 || reads.every((place) => isWithin(scope, place)))
   )
-}
-
-/** Returns a reader for the folders in the scope of each service of which no unit has told. */
-function unheardScopes(
-  heard: readonly KnownReader[],
-  { before, after }: ChangeScene,
-): readonly KnownReader[] {
-  const ofPerson = groupedBy(heard, ({ person }) => person)
-  return [...before.services.values()].flatMap(({ name, status, prefixes }): KnownReader[] => {
-    if (status !== 'active') return []
-    const own = ofPerson.get(name) ?? []
-    const next = after.services.get(name)?.prefixes ?? []
-    const added = next.filter((prefix) => !isWithin(prefixes, prefix))
-    const unread = next.filter(
-      (prefix) =>
-        !added.includes(prefix) &&
-        !own.some(({ reads }) => reads.some((at) => overlap(at, prefix))),
-    )
-    // `exec` takes its prefix from the record, so a new replica reads a folder that replaces the old one.
-    const mode =
-      next.length === 1 ? own.find((one) => one.mode?.kind === 'environment')?.mode : undefined
-    return [
-      ...(unread.length > 0 ? [{ person: name, reads: unread, mode: undefined }] : []),
-      ...(added.length > 0 ? [{ person: name, reads: added, mode }] : []),
-    ]
-  })
 }
