@@ -187,7 +187,7 @@ export class HeldConfig implements Config, FreshnessEvents {
         .filter(([path]) => path.startsWith(all) && !isLayoutPath(path))
         .map(([path, value]) => [path.slice(all.length), copyJson(value)] as const),
     )
-    return new Map(found)
+    return new Map(withoutFilledMappings(found))
   }
 
   tree(name = ''): Json {

@@ -6,10 +6,10 @@ import { flattenPath, isLayoutPath, limits, pathOfName } from '../../approval/in
 import { badInput } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { isObject } from '../../base/unknown-json.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import { isRawMap, type RawMap, type RawValue } from './raw-value.js'
 import { setMember, spellingOf } from './spelling.js'
-import { isEmptyMapping, treeOf, withPartsJoined } from './tree.js'
+import { isEmptyMapping, treeOf, withoutFilledMappings, withPartsJoined } from './tree.js'
 import { Undeliverable } from './undeliverable.js'
 
 type Values = ReadonlyMap<string, Json>
@@ -49,14 +49,17 @@ export function checkPrefixes(prefixes: readonly string[]): void {
 export function* findClashes(prefixes: readonly string[], values: Values): Generator<Clash> {
   if (prefixes.length < 2) return
   const settings = settingsUnder(prefixes, values)
-  const byName = groupedBy(settings, ({ name }) => name)
-  const byFlatName = new Map<string, Map<string, Setting>>()
+  // Another prefix may fill an empty mapping, but must not put a value in its place.
+  const byName = groupedBy(settings.filter(({ value }) => !isEmptyMapping(value)), ({ name }) => name)
+  const byFlatName = new Map<string, Map<string, Setting[]>>()
   for (const one of settings) {
     const others = new Set(foldersAbove(one.name).flatMap((folder) => byName.get(folder) ?? []))
     for (const flat of flatNamesOf(one.name, one.value)) {
-      const byPrefix = byFlatName.get(flat) ?? new Map<string, Setting>()
-      for (const other of byPrefix.values()) others.add(other)
-      byFlatName.set(flat, byPrefix.set(one.prefix, one))
+      const byPrefix = byFlatName.get(flat) ?? new Map<string, Setting[]>()
+      const own = byPrefix.get(one.prefix) ?? []
+      for (const its of byPrefix.values()) for (const other of its === own ? [] : its) others.add(other)
+      own.push(one)
+      byFlatName.set(flat, byPrefix.set(one.prefix, own))
     }
     for (const { prefix, path, name, value } of others) {
       if (prefix === one.prefix) continue
@@ -74,7 +77,7 @@ export function refuseClashes(prefixes: readonly string[], values: Values): void
   for (const clash of findClashes(prefixes, values)) {
     if (clash.isCopy) continue
     const why = badInput(clashText(clash), 'Rename or delete one of the two.')
-    throw new Undeliverable(why, { paths: clash.paths, whole: prefixes[0] })
+    throw new Undeliverable(why, { paths: clash.paths, whole: prefixes[0], isClash: true })
   }
 }
 
@@ -96,12 +99,15 @@ function join(first: RawMap, second: RawMap): RawMap {
   return tree
 }
 
+/** They are sorted, so that all replicas meet the same clash first. */
 function settingsUnder(prefixes: readonly string[], values: Values): readonly Setting[] {
-  return [...withPartsJoined(values, '/')].flatMap(([path, value]) => {
-    const prefix = prefixes.find((one) => path.startsWith(one))
-    if (prefix === undefined || isLayoutPath(path) || isEmptyMapping(value)) return []
-    return [{ prefix, path, name: path.slice(prefix.length - 1), value }]
-  })
+  const all = withoutFilledMappings(withPartsJoined(values, '/'))
+  return prefixes.flatMap((prefix) =>
+    all
+      .filter(([path]) => path.startsWith(prefix) && !isLayoutPath(path))
+      .sort(([a], [b]) => compareCodeUnits(a, b))
+      .map(([path, value]) => ({ prefix, path, name: path.slice(prefix.length - 1), value })),
+  )
 }
 
 const foldersAbove = (name: string): readonly string[] =>

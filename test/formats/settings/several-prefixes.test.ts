@@ -52,6 +52,8 @@ const clashing: readonly (readonly [string, Names, Names])[] = [
   ['a number and its text', { PORT: 25 }, { PORT: '25' }],
   ['a value and a folder', { mail: 'a' }, { 'mail/host': 'b' }],
   ['a mapping and a further member', { mail: { host: 'a' } }, { 'mail/relay': 'b' }],
+  ['a value and an empty mapping', { tls: true }, { tls: {} }],
+  ['a value and an empty mapping below it', { tls: true }, { 'tls/ca': {} }],
   ['two mappings', { mail: { host: 'a' } }, { mail: { relay: 'b' } }],
   ['a member and its variable', { mail: { host: 'a' } }, { MAIL_HOST: 'b' }],
 ]
@@ -75,6 +77,14 @@ void t.test('an exact copy is found, and is delivered once', (t) => {
     [{ paths: [`${own}HOSTS`, `${shared}HOSTS`], isCopy: true }],
   )
   t.strictSame([...deliver({ ...reading, as: 'environment' }, values)], [['HOSTS', '["a"]']])
+  t.end()
+})
+
+void t.test('a copy hides no clash, in whatever order the values have come', (t) => {
+  const values = [...valuesOf({ HOST: 'a', host: 'b' }, { host: 'b' })]
+  const [one, other] = [values, values.toReversed()].map((some) => [...findClashes([own, shared], new Map(some))])
+  t.strictSame(one?.map(({ isCopy }) => isCopy), [false, true])
+  t.strictSame(one, other)
   t.end()
 })
 
