@@ -38,6 +38,7 @@ export class Inquiry {
     before: (write) => this.#lookUp((past) => past.before(write)),
     beforeRepeats: (write) => this.#lookUp((past) => past.beforeRepeats(write)),
     wasSet: (path, before) => this.#lookUp((past) => past.wasSet(path, before)),
+    setSince: (write) => this.#lookUp((past) => past.setSince(write)),
     recentPaths: (prefix) => this.#lookUp((past) => past.recentPaths(prefix)),
   }
 

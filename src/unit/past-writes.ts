@@ -4,7 +4,7 @@ import type { Delivered, Found, PastWrite } from './decision/questions.js'
 import type { Selection } from './decision/types.js'
 import { isSame, type VersionedValue } from './decision/values.js'
 import type { ClaimedWrite, Ledger } from './ledger.js'
-import { missedWritesMax } from './limits.js'
+import { heldChangesMax, missedWritesMax } from './limits.js'
 
 /** Finding the deletion before a write takes a call. In a larger change, only a path that is missed gets one. */
 const searchedWritesMax = 32
@@ -95,6 +95,16 @@ export class PastWrites {
 
   async wasSet(path: string, before: number): Promise<boolean> {
     return (await this.#history(path, before, 1)).length > 0
+  }
+
+  async setSince(write: PastWrite): Promise<number> {
+    let oldest: ClaimedWrite = write
+    for (const one of await this.#history(write.path, write.revision, heldChangesMax)) {
+      // A deletion that its own change has undone is no break.
+      if (one.value === null && one.changeId !== oldest.changeId) break
+      oldest = one
+    }
+    return oldest.revision
   }
 
   async recentPaths(prefix: string): Promise<readonly string[]> {

@@ -1,7 +1,9 @@
 /** The test's node ignores the `within` of a watch, as release 0.4 does. The edge below it honours that field. */
 import t, { type Test } from 'tap'
 import type { Config, ConfigOptions } from '../../src/library/index.js'
+import { encodeCanonical } from '../../src/signing/index.js'
 import { edgeBelow } from '../daemons/edge/upstream.js'
+import { json } from '../support/state-machine/harness.js'
 import { shopCluster, until, valuesOf } from '../unit/units.js'
 
 const prefix = ['/prod/shop/', '/prod/shared/']
@@ -130,4 +132,36 @@ await t.test('a list pages through several prefixes', async (t) => {
   t.equal(all.length, 1203)
   t.strictSame((await client.list('/prod/', { within: prefix })).value, all)
   await t.rejects(client.list('/staging/', { within: prefix }), /within/)
+})
+
+await t.test('an own value is not deleted while the shared one is held back', async (t) => {
+  const cluster = await open(t, 'an edge')
+  const unit = await cluster.start()
+  cluster.write({ '/prod/shared/POOL': 99, '/prod/shared/mail/host': 'mx' })
+  cluster.write({ 'mail/host': undefined })
+  t.strictSame(await cluster.valuesAfterAll(unit), first)
+  t.strictSame(valuesOf(await cluster.start()), first)
+  cluster.write({ POOL: undefined })
+  t.strictSame(await cluster.valuesAfterAll(unit), { ...first, POOL: 99 })
+  t.equal(unit.config.pathOf('mail/host'), '/prod/shared/mail/host')
+})
+
+await t.test('an empty mapping gives way to the folder of another prefix', async (t) => {
+  const cluster = await open(t, 'an older node')
+  cluster.write({ '/prod/shared/mail': {} })
+  t.strictSame(valuesOf(await cluster.start()), first)
+})
+
+await t.test('after a restore, a name stays with the path that had it first', async (t) => {
+  const cluster = await shopCluster(t)
+  cluster.write({ PORT: 80 })
+  cluster.write({ POOL: 10 })
+  cluster.write({ '/prod/shared/POOL': 99 })
+  cluster.write({ POOL: 11 })
+  const { harness } = cluster
+  harness.restore()
+  harness.certify()
+  const trust = { genesis: encodeCanonical(json(harness.genesis)), restores: harness.restores }
+  const unit = await cluster.start({ prefix, trust, validate: () => undefined })
+  t.strictSame(valuesOf(unit), { PORT: 80, POOL: 11 })
 })

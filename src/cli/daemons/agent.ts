@@ -75,7 +75,8 @@ export function define(command: Command, open: OpenSession): void {
       const isUsual = plan.memory === `${session.resolve(file)}.memory`
       const memory =
         joined && isUsual ? await findMemoryFile(session, joined.id, plan.memory) : plan.memory
-      const placed = { ...plan, memory, scope: joined?.prefixes }
+      const scope = joined && [...new Set([...(joined.defaultPrefixes ?? []), ...joined.prefixes])]
+      const placed = { ...plan, memory, scope }
       const live = async (): Promise<void> => {
         const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
         const opened = await withIdentity(placed, joined)

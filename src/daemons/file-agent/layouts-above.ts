@@ -34,7 +34,10 @@ function separatePrefixesOf(
   const prefixes = withoutCovered(
     reads.map((read) => known.find((one) => read.startsWith(one)) ?? folderOf(read)),
   )
-  return prefixes.length > 1 && prefixes.length <= limits.reportReadsMax ? prefixes : undefined
+  if (prefixes.length < 2 || prefixes.length > limits.reportReadsMax) return undefined
+  // A unit takes the first for its own.
+  const own = joined[0]?.from ?? scope[0] ?? ''
+  return prefixes.toSorted((a, b) => Number(own.startsWith(b)) - Number(own.startsWith(a)))
 }
 
 /** Returns the range, widened so that one list and one watch also deliver the layouts that apply. */

@@ -54,7 +54,7 @@ export interface Plan {
   readonly memory: string
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
-  /** The scope of the service, if it has joined. */
+  /** The scope of the service, if it has joined. Its default prefixes come first. */
   readonly scope?: readonly string[] | undefined
 }
 

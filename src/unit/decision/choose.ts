@@ -2,7 +2,7 @@
 import { isAtOrBelow } from '../../approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { heldChangesMax } from '../limits.js'
-import { checkOf } from './faults.js'
+import { checkOf, gapAfter } from './faults.js'
 import { holdBack } from './hold-back.js'
 import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import type { Asking } from './questions.js'
@@ -71,7 +71,8 @@ function* advance(
   let taken = isUndone ? undoing : []
   for (const delivery of isDivisible ? lacked.slice(-heldChangesMax) : []) {
     const writes = [...taken, ...delivery.writes]
-    const its = yield* check(withWrites(running, missed, writes).values)
+    const { values } = withWrites(running, missed, writes)
+    const its = (yield* check(values)) ?? gapAfter(situation, delivery.writes, values)
     if (its === null) taken = writes
     const paths = new Set(delivery.writes.map(({ path }) => path))
     refused = refused.filter((one) => !one.writes.every(({ path }) => paths.has(path)))

@@ -1,9 +1,10 @@
 /** Says whether a program can take some values, by the record and by its own check. */
 import { CountersignError } from '../../base/errors.js'
+import { isUndoing, type Delivery } from './missed.js'
 import { ask, type Asking } from './questions.js'
 import { covers, failedCheckIn, isInForce } from './record.js'
 import type { Fault, Refusal, Situation } from './types.js'
-import { isSame, type Values } from './values.js'
+import { isSame, twinsOf, type Values } from './values.js'
 
 export type Check = (values: Values) => Asking<Fault | null>
 
@@ -23,6 +24,21 @@ export function checkOf(situation: Situation, isLenient = false): Check {
     const paths = [...failedCheckIn(record, values), ...unchecked]
     return paths.length === 0 ? null : { error: fault.error, paths }
   }
+}
+
+/** A delivery that is taken out of order must not delete a value whose move to another prefix the unit still lacks. */
+export function gapAfter({ snapshot, traits }: Situation, writes: Delivery['writes'], values: Values): Fault | null {
+  for (const { path } of writes.filter((one) => one.value === null && !isUndoing(one))) {
+    const twins = twinsOf(traits, path)
+    const moved = twins.find((one) => snapshot?.get(one) !== undefined)
+    if (moved !== undefined && twins.every((one) => values.get(one) === undefined)) return faultOfGap(path, moved)
+  }
+  return null
+}
+
+export function faultOfGap(deleted: string, moved: string): Fault {
+  const why = `The deletion of ${deleted} waits for ${moved}, which is held back.`
+  return { error: new CountersignError('VALUES_REFUSED', why), paths: [deleted] }
 }
 
 export function faultOfRefusal({ kind, why, paths }: Refusal): Fault {

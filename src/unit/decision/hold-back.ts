@@ -6,10 +6,10 @@
 import { isAtOrBelow, isLayoutPath } from '../../approval/index.js'
 import { prefixesIn } from '../../base/prefixes.js'
 import { heldChangesMax } from '../limits.js'
-import type { Check } from './faults.js'
+import { faultOfGap, type Check } from './faults.js'
 import { ask, hasEnded, type Asking, type PastWrite } from './questions.js'
 import type { Choice, Fault, Selection, Situation } from './types.js'
-import { isReadBy, isSame, isUnset, type Values } from './values.js'
+import { isReadBy, isSame, isUnset, twinsOf, type Values } from './values.js'
 
 interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs' | 'hasGivenUp'> {
   readonly newest: Selection
@@ -21,6 +21,8 @@ interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs' | 'hasGiv
 interface Suspect {
   readonly write: PastWrite
   readonly fault: Fault
+  /** True if it passes the check, but would leave a moved value missing. */
+  readonly isWaiting?: boolean
 }
 
 interface Attempt {
@@ -36,9 +38,17 @@ interface Attempt {
 
 /** Returns undefined if leaving changes out does not help. */
 export function* holdBack(search: Search, first: Fault): Asking<Choice | undefined> {
-  let attempt: Attempt = { held: [], values: search.newest.values, unproven: [] }
+  const { values } = search.newest
   // A service whose values were all deleted was retired, and must not start again with its last ones.
-  if (first.isVague === true && isUnset(attempt.values)) return undefined
+  if (first.isVague === true && isUnset(values)) return undefined
+  const found = yield* holdMore(search, { held: [], values, unproven: [] }, first)
+  if (found === undefined) return undefined
+  const attempt = yield* withoutGaps(search, found)
+  return { target: selectionAfter(search, attempt), standInEndsAt: attempt.standInEndsAt }
+}
+
+function* holdMore(search: Search, start: Attempt, first: Fault | null): Asking<Attempt | undefined> {
+  let attempt = start
   for (
     let fault: Fault | null = first;
     fault !== null;
@@ -47,12 +57,45 @@ export function* holdBack(search: Search, first: Fault): Asking<Choice | undefin
     // A unit that was started with the wrong identity must fail, and not run without its secrets.
     if (fault.mayLackIdentity === true && !(yield* canRunOn(search))) return undefined
     const write = yield* newestSuspect(search, fault, attempt)
-    if (write === undefined || attempt.held.length === heldChangesMax) return undefined
+    if (write === undefined || attempt.held.length >= heldChangesMax) return undefined
     attempt = yield* without(search, [...attempt.held, { write, fault }])
   }
   attempt = yield* withoutHarmless(search, attempt)
   for (const one of attempt.held) if (yield* isFirst(search, one, attempt)) return undefined
-  return { target: selectionAfter(search, attempt), standInEndsAt: attempt.standInEndsAt }
+  return attempt
+}
+
+/** A value may move to another prefix in two changes. While the first is held back, the deletion must wait too. */
+function* withoutGaps(search: Search, attempt: Attempt): Asking<Attempt> {
+  for (const copy of attempt.held.flatMap(({ write }) => write.group)) {
+    const write = yield* deletionAfter(search, attempt, copy)
+    if (write === undefined) continue
+    const waiting = { write, fault: faultOfGap(write.path, copy.path), isWaiting: true }
+    const more = yield* without(search, [...attempt.held, waiting])
+    const next = yield* holdMore(search, more, yield* search.check(more.values))
+    if (next !== undefined) return yield* withoutGaps(search, next)
+  }
+  return attempt
+}
+
+/** Returns the deletion under another prefix through which the name of a held-back write is missing. */
+function* deletionAfter(
+  { traits, newest, nowMs }: Search,
+  { held, values, standIns }: Attempt,
+  copy: PastWrite,
+): Asking<PastWrite | undefined> {
+  const paths = [copy.path, ...twinsOf(traits, copy.path)]
+  const hasName = (some: Values): boolean => paths.some((path) => some.get(path) !== undefined)
+  if (paths.length === 1 || copy.value === null || hasName(values) || !hasName(newest.values)) return undefined
+  let last = copy
+  for (const path of paths) {
+    const write = standIns?.get(path) ?? (newest.values.get(path) ? 'unset' : yield* ask('originOf', path, undefined))
+    if (typeof write === 'string' || held.some((one) => one.write.group === write.group)) continue
+    // A temporary move ends as a whole, also if the unit's clock says so before the cluster does.
+    if (path !== copy.path && hasEnded(write, nowMs)) return write
+    if (write.revision > last.revision) last = write
+  }
+  return last.path === copy.path || last.undoes !== undefined ? undefined : last
 }
 
 function selectionAfter({ newest, record }: Search, attempt: Attempt): Selection {
@@ -77,6 +120,7 @@ function selectionAfter({ newest, record }: Search, attempt: Attempt): Selection
 function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
   let attempt = all
   for (const one of all.held.length > 1 ? all.held : []) {
+    if (one.isWaiting === true) continue
     const others = attempt.held.filter(({ write }) => write !== one.write)
     const fewer = yield* without(search, others)
     const isPutOff = search.hasGivenUp && isSecondGuess(search, attempt, fewer)
@@ -121,13 +165,22 @@ function* newestSuspect(
   const suspects = yield* blamedPaths(search, fault, values)
   const latestOf = (path: string): number => values.get(path)?.revision ?? Number.MAX_VALUE
   let newest: PastWrite | undefined
+  let newestAt = 0
   for (const path of suspects.toSorted((a, b) => latestOf(b) - latestOf(a))) {
-    if (latestOf(path) <= (newest?.revision ?? 0)) break
+    if (latestOf(path) <= newestAt) break
     const write = standIns?.get(path) ?? (yield* ask('originOf', path, values.get(path)))
     if (typeof write === 'string' || held.some((one) => one.write.group === write.group)) continue
-    if (write.revision > (newest?.revision ?? 0)) newest = write
+    const at = fault.isClash === true ? yield* dateInClash(search, write) : write.revision
+    if (at > newestAt) [newest, newestAt] = [write, at]
   }
   return newest
+}
+
+/** A path whose earlier values have ended, or have no receipt, must not lose its name to one that came after those. */
+function* dateInClash(search: Search, write: PastWrite): Asking<number> {
+  const earlier = yield* standInFor(search, write, new Set(), 'before')
+  const hasEarlier = earlier !== 'unknown' && 'group' in earlier && earlier.value !== null
+  return hasEarlier ? write.revision : yield* ask('setSince', write)
 }
 
 function* blamedPaths(search: Search, fault: Fault, values: Values): Asking<readonly string[]> {
@@ -201,15 +254,13 @@ function* standInFor(
 
 /** Without its first values, a service would start with only those few that were changed since. */
 function* isFirst(search: Search, { write, fault }: Suspect, attempt: Attempt): Asking<boolean> {
-  const { whole } = fault
-  if (whole === undefined) return false
-  const { within = [] } = search.traits
-  // A service may have nothing but shared values.
-  const hasOnlyShared =
-    within.includes(whole) &&
-    isUnset([...search.newest.values].filter(([path]) => path.startsWith(whole)))
+  if (fault.whole === undefined) return false
+  const { prefix, within = [] } = search.traits
+  // Older shared values do not make up for a service's own. For a change to shared ones, all values count.
+  const whole = fault.whole === prefix ? (within[0] ?? prefix) : fault.whole
+  const isShared = within.includes(whole) && !write.group.some(({ path }) => path.startsWith(whole))
   const isOwn = ([path]: readonly [string, unknown]): boolean =>
-    (hasOnlyShared || path.startsWith(whole)) && !isLayoutPath(path)
+    (isShared || path.startsWith(whole)) && !isLayoutPath(path)
   const left = [...attempt.values].filter(isOwn)
   if (left.some(([, { revision }]) => revision < write.revision)) return false
   // The change has replaced an earlier value, even if no node can prove that one.

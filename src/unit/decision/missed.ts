@@ -59,7 +59,9 @@ export function* missedBy(
     groupedBy(writes, ({ deliveredAt }) => deliveredAt),
     ([revision, its]) => ({ revision, writes: its }),
   ).sort((a, b) => a.revision - b.revision)
-  return { deliveries, undoing: writes.filter(isUndoing), isDivisible, ends }
+  // A path that is still unset after the rollback of its deletion has a value that is held back, and none that is over.
+  const undoing = writes.filter((one) => isUndoing(one) && (one.deliveredAt > own.upTo || own.values.get(one.path) !== undefined))
+  return { deliveries, undoing, isDivisible, ends }
 }
 
 /** Leaves out what was undone, with what undid it. A rollback or an end remains only if it has undone the unit's value. */

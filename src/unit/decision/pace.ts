@@ -2,7 +2,7 @@
 import { unwrittenEnd } from '../../approval/index.js'
 import { passingMax } from '../limits.js'
 import { acceptable } from './choose.js'
-import { checkOf } from './faults.js'
+import { checkOf, gapAfter } from './faults.js'
 import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
 import type { Action, Apply, Selection, Situation } from './types.js'
@@ -95,6 +95,7 @@ function* offersOf(
     // A temporary change ends as a whole, also if only some of its paths were overwritten.
     const isEnd = writes.some(({ kind }) => kind === 'end')
     const target = withWrites(isEnd ? current : running, missed, writes)
+    if (gapAfter(situation, writes, target.values) !== null) continue
     if ((yield* checkOf(situation, true)(target.values)) !== null) continue
     for (const { path } of writes) written.add(path)
     if (target.values.equals(running.values)) continue

@@ -51,6 +51,8 @@ export interface Questions {
   beforeRepeats(write: PastWrite): Found
   /** Was the path written before this revision? */
   wasSet(path: string, before: number): boolean
+  /** Since which revision had the path been set without a break at this write? That is a node's word. */
+  setSince(write: PastWrite): number
   /** Which paths have the latest changes under the prefix written? A snapshot does not show the deleted ones. */
   recentPaths(prefix: string): readonly string[]
 }

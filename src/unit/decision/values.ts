@@ -30,6 +30,13 @@ export function isUnset(values: Iterable<readonly [path: string, value: unknown]
 export const isReadBy = (range: Range, path: string): boolean =>
   prefixesIn(range).some((prefix) => isAtOrBelow(path, prefix))
 
+/** Returns the paths that have the same name under the other prefixes. */
+export function twinsOf({ within = [] }: Range, path: string): readonly string[] {
+  const own = within.find((prefix) => path.startsWith(prefix))
+  if (own === undefined || isLayoutPath(path)) return []
+  return within.filter((one) => one !== own).map((prefix) => prefix + path.slice(own.length))
+}
+
 /** They never change. An edit gives new ones. */
 export class Values {
   /** The latest delivery that they include. */
