@@ -7,6 +7,7 @@ interface UnitMutant extends Mutant {
   readonly source: Property
   /** The history that is tried first. An outdated one only costs a search. */
   readonly seed: number
+  readonly isSharing?: true
 }
 
 export const unitMutants: readonly UnitMutant[] = [
@@ -69,5 +70,25 @@ export const unitMutants: readonly UnitMutant[] = [
     file: 'src/unit/decision/record.ts',
     find: '(ranWell && !isOver)',
     replace: '!isOver',
+  },
+  {
+    name: 'deletion-before-its-copy',
+    breaks: 'A unit gives up its own value while the shared one is held back.',
+    source: 'a move leaves no gap',
+    seed: 36,
+    isSharing: true,
+    file: 'src/unit/decision/hold-back.ts',
+    find: 'yield* withoutGaps(search, found)',
+    replace: 'found',
+  },
+  {
+    name: 'name-passes-with-an-end',
+    breaks: 'A path loses its name to a younger one when a temporary value beneath its own ends.',
+    source: 'a name stays',
+    seed: 119,
+    isSharing: true,
+    file: 'src/unit/decision/hold-back.ts',
+    find: "yield* ask('setSince', write)",
+    replace: 'write.revision',
   },
 ]

@@ -1,7 +1,7 @@
 // @slow
 /** Tests the simulator of units: it must find each planted fault, in a history that passes without it. */
 import t from 'tap'
-import { scenarioOf } from '../../simulation/units/scenario.js'
+import { scenarioOf, withSharing } from '../../simulation/units/scenario.js'
 import { simulateUnits } from '../../simulation/units/simulate-units.js'
 import { Sandbox } from '../sandbox.js'
 import { unitMutants } from './index.js'
@@ -24,11 +24,12 @@ t.teardown(() => {
 for (const mutant of unitMutants) {
   await t.test(`the simulator finds ${mutant.name}`, async (t) => {
     sandbox.plant(mutant)
-    const args = [mutant.source, String(mutant.seed), ...seeds]
+    const args = [mutant.source, mutant.isSharing ? '2' : '1', String(mutant.seed), ...seeds]
     const { stdout, stderr } = await sandbox.run(`${own}/histories.js`, args, hangMs)
     sandbox.restore(mutant)
     if (!t.match(stdout, /^\d+\n$/, `a history breaks "${mutant.source}"`, { stderr })) return
-    const { broken } = (await simulateUnits(scenarioOf(Number(stdout)))).findings
+    const plain = scenarioOf(Number(stdout))
+    const { broken } = (await simulateUnits(mutant.isSharing ? withSharing(plain) : plain)).findings
     t.strictSame([...broken], [], `history ${stdout.trim()} passes without it`)
   })
 }

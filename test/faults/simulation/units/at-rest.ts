@@ -20,6 +20,8 @@ export interface AtRest {
   /** It may lack these paths, or have them without the rest of their change, because a restriction hides a receipt. */
   readonly unprovable: readonly string[]
   readonly canTake: (settings: Settings) => boolean
+  /** The path that has the same name under its other prefix. */
+  readonly twinOf?: (path: string) => string
   readonly bug?: string | undefined
   readonly isDown?: boolean
   /** Set if it waits behind stopped turns. */
@@ -82,6 +84,7 @@ function objectionToHolding(
     const unproven = [...settingsAfter([{ writes: settings }, { writes: one.all }])].filter(
       ([path]) => unprovable.includes(path),
     )
+    if (losesMovedValue(replica, proven, more)) return false
     return !areSame(more, proven) && (at < blameless || canTake(new Map([...more, ...unproven])))
   })
   if (lacked !== undefined)
@@ -91,6 +94,12 @@ function objectionToHolding(
     ]
   const isSilent = !has(settings, 'harmful') && complaint === undefined
   return isSilent ? ['never down', `${runs}, and does not say why`] : undefined
+}
+
+/** A deletion must wait while the name is due from the other prefix, and has not arrived. */
+function losesMovedValue({ due, twinOf }: AtRest, before: Settings, after: Settings): boolean {
+  const newest = settingsAfter(due)
+  return twinOf !== undefined && [...before.keys()].some((path) => !after.has(path) && !after.has(twinOf(path)) && (newest.has(path) || newest.has(twinOf(path))) && due.some(({ writes }) => writes.get(twinOf(path))))
 }
 
 /** A later clash is not the fault of the changes that could all be taken, unless an older value has come back since. */
@@ -111,7 +120,8 @@ function changesIn(settings: Settings, due: readonly Standing[]): readonly Stand
 }
 
 /** True for a missing emergency or choice that is the last word on its paths, and that works with these settings. */
-function mustPass(change: Standing, { due, canTake }: AtRest, settings: Settings): boolean {
+function mustPass(change: Standing, replica: AtRest, settings: Settings): boolean {
+  const { due, canTake } = replica
   const isLast = [...change.writes.keys()].every(
     (path) => due.findLast(({ writes }) => writes.has(path)) === change,
   )
@@ -121,6 +131,7 @@ function mustPass(change: Standing, { due, canTake }: AtRest, settings: Settings
     isLast &&
     !areSame(more, settings) &&
     canTake(more) &&
+    !losesMovedValue(replica, settings, more) &&
     !has(more, 'harmful')
   )
 }

@@ -1,8 +1,8 @@
 /** What people do in a generated history. It knows which values are awkward, and no order of steps that does harm. */
 import { groupedBy } from '../../../../src/base/grouped-by.js'
 import type { SeededRandom } from '../../../support/random.js'
-import { paths, type Nature } from './natures.js'
-import { awkwardNames, firstName, folderOf, isLayout, usualNames } from './real/readers.js'
+import { paths, twinOf, type Nature } from './natures.js'
+import { awkwardNames, firstName, folderOf, isLayout, sharedFolder, usualNames } from './real/readers.js'
 import type { Scenario } from './scenario.js'
 import { settingsAfter, type Standing } from './sim-log.js'
 import type { Action, Edit } from './vocabulary.js'
@@ -34,6 +34,7 @@ export function* actionsOf(word: Edit, draw: Draw): Iterable<Action> {
   else if (word === 'wait' || word === 'upgrade') yield { word }
   else if (word === 'restriction') yield* changeAccess(restriction(draw), draw)
   else if (word === 'scope') yield* changeAccess(scope(draw), draw)
+  else if (word === 'move' || word === 'copy' || word === 'clash') yield* share(word, draw)
   else if (word === 'last stage')
     yield { word, paths: past.standing.flatMap(({ writes }) => [...writes.keys()]) }
   else if (word === 'rollback' || word === 'inverse' || word === 'early end') {
@@ -63,10 +64,17 @@ function* write(word: Edit, draw: Draw): Iterable<Action> {
   const isReal = scenario.level === 'real'
   const kind = word === 'emergency' || word === 'choice' ? word : 'change'
   const count = kind === 'choice' && !isReal ? 1 : dice.pick([1, 1, 1, 2, 3])
-  const chosen = isReal ? pathsOfServices(count, draw) : dice.sample(paths, count)
+  const now = settingsAfter(past.standing)
+  const own = isReal ? pathsOfServices(count, draw) : dice.sample(paths, count)
+  const chosen = own.map((path) => {
+    if (scenario.isSharing !== true || !mayBeShared(path)) return path
+    const shared = sharedPathOf(path)
+    // People mostly write a name where it is.
+    const chance = now.has(shared) === now.has(path) ? 0.4 : now.has(shared) ? 0.9 : 0.1
+    return dice.chance(chance) ? shared : path
+  })
   // Only an emergency may write over a change that is in its stages.
   if (kind !== 'emergency') yield { word: 'last stage', paths: chosen }
-  const now = settingsAfter(past.standing)
   const valueAt = (path: string): string | null => {
     if (isLayout(path)) return dice.shuffled([firstName, 'limit', 'vault']).join()
     // A switch comes back to a value that it has had.
@@ -88,6 +96,39 @@ function* write(word: Edit, draw: Draw): Iterable<Action> {
   }
 }
 
+const mayBeShared = (path: string): boolean => !path.endsWith(firstName) && !isLayout(path)
+const sharedPathOf = (path: string): string =>
+  paths.includes(path) ? twinOf(path) : path.replace(/^\/prod\/\w+\//, sharedFolder)
+
+/** Takes names from one prefix to the other, in either direction. */
+function* share(word: 'move' | 'copy' | 'clash', { scenario, past, dice }: Draw): Iterable<Action> {
+  const { level, services } = scenario
+  const now = settingsAfter(past.standing)
+  const folder = folderOf(dice.pick(services))
+  const own = level === 'real' ? usualNames.map((name) => folder + name) : paths
+  const pairs = dice.sample(own.slice(1), dice.int(1, 2)).map((path) => [path, sharedPathOf(path)])
+  const writes = new Map<string, string | null>()
+  for (const pair of pairs) {
+    const from = dice.shuffled(pair).find((path) => now.has(path))
+    const to = pair.find((path) => path !== from)
+    if (from === undefined || to === undefined) continue
+    // At the real level, what is stored names its path, so no value has an exact copy.
+    const value = word === 'clash' || level === 'real' ? undefined : now.get(from)
+    if (word === 'move') writes.set(from, null)
+    if (word !== 'move' || !now.has(to)) writes.set(to, value ?? `fine-${past.proposals}`)
+  }
+  if (writes.size === 0 || past.awaitsUpgrade === true) return
+  const how = dice.pick(['plain', 'plain', 'plain', 'staged', 'temporary', 'emergency'])
+  yield { word: 'last stage', paths: pairs.flat() }
+  yield {
+    word: 'write',
+    kind: how === 'emergency' ? how : 'change',
+    writes,
+    isStaged: how === 'staged',
+    lastsMs: how === 'temporary' ? dice.pick(durationsMs[level]) : 0,
+  }
+}
+
 function pathsOfServices(count: number, { scenario, past, dice }: Draw): readonly string[] {
   const mayBeAwkward = scenario.hasAwkwardNames && past.awaitsUpgrade !== true
   return dice.sample(scenario.services, dice.pick([1, 1, 2])).flatMap((service) => {
@@ -105,6 +146,7 @@ function chanceOfDeleting(path: string): number {
 }
 
 function mayHave(path: string, nature: Nature, { scenario, past }: Draw): boolean {
+  if (path.startsWith(sharedFolder) && nature !== 'null') return false
   // A reader without an identity refuses to start beside a secret, because it may have been started wrongly.
   const lacksIdentity = scenario.readers.some(
     ({ service, prefix }) => service === undefined && path.startsWith(prefix),
@@ -120,10 +162,10 @@ function restriction({ scenario: { services }, dice }: Draw): Action {
   return { word: 'restriction', name: dice.pick(['a', 'a', 'b']), to }
 }
 
-/** A service keeps its own folder, and gains or loses another. */
+/** A service keeps its own folder and the shared one, and gains or loses another. */
 function scope({ scenario: { services }, dice }: Draw): Action {
   const service = dice.pick(services)
-  const names = new Set([service, dice.pick(services)])
+  const names = new Set([service, 'shared', dice.pick(services)])
   return { word: 'scope', service, to: [...names].map((name) => `${folderOf(name)}**`).sort() }
 }
 

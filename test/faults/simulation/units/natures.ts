@@ -1,4 +1,6 @@
 /** What values do to a program. Each begins with the name of its nature, as `harmful-7` does. */
+import { refuseClashes } from '../../../../src/formats/settings/several-prefixes.js'
+import { Undeliverable } from '../../../../src/formats/settings/undeliverable.js'
 import type { Settings, Writes } from './sim-log.js'
 import type { Level, Write } from './vocabulary.js'
 
@@ -18,13 +20,25 @@ export const prefix = '/shop/'
 const required = `${prefix}a`
 export const paths = [required, ...['b', 'c', 'd', 'e'].map((name) => prefix + name)]
 
+export const sharedPrefix = '/shared/'
+/** The path that has the same name under the other prefix. */
+export const twinOf = (path: string): string =>
+  path.startsWith(prefix) ? path.replace(prefix, sharedPrefix) : path.replace(sharedPrefix, prefix)
+const allPaths = [...paths, ...paths.map(twinOf)]
+
 const pathsWith = (writes: Writes, nature: Nature): readonly string[] =>
-  paths.filter((path) => writes.get(path)?.startsWith(nature) === true)
+  allPaths.filter((path) => writes.get(path)?.startsWith(nature) === true)
 
 export const has = (writes: Writes | undefined, ...some: Nature[]): boolean =>
   writes !== undefined && some.some((nature) => pathsWith(writes, nature).length > 0)
 
-export function refuses(settings: Settings): readonly string[] | null {
+export function refuses(settings: Settings): readonly string[] | Undeliverable | null {
+  try {
+    refuseClashes([prefix, sharedPrefix], settings)
+  } catch (thrown) {
+    if (thrown instanceof Undeliverable) return thrown
+    throw thrown
+  }
   if (!settings.has(required)) return [required]
   if (has(settings, 'named')) return pathsWith(settings, 'named').slice(0, 1)
   const clashing = pathsWith(settings, 'clashing')
@@ -37,7 +51,7 @@ export const canTake = (settings: Settings): boolean =>
   refuses(settings) === null && !has(settings, 'rejected', 'cutting')
 
 export const textOf = (writes: Writes | undefined): string =>
-  Array.from(writes ?? [], ([path, value]) => `${path.replace(/^\/\w+\//, '')}=${value ?? ''}`)
+  Array.from(writes ?? [], ([path, value]) => `${path.replace(/^\/(prod\/|shop\/)?/, '')}=${value ?? ''}`)
     .sort()
     .join(' ')
 

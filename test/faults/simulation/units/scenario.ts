@@ -4,7 +4,7 @@ import { SeededRandom } from '../../../support/random.js'
 import { natures, type Nature } from './natures.js'
 import { folderOf, readers, services, type Reader } from './real/readers.js'
 import { kinds, type Behaviour } from './sim-program.js'
-import { edits, faults, type Edit, type Fault, type Level } from './vocabulary.js'
+import { edits, faults, sharingEdits, type Edit, type Fault, type Level } from './vocabulary.js'
 
 /** Lower feature levels have no services with a scope. */
 const featureLevelMin = 15
@@ -41,6 +41,8 @@ interface Founding {
 export interface Scenario extends Hosts, Founding {
   readonly level: Level
   readonly seed: number
+  /** True if each reader also reads a shared prefix. */
+  readonly isSharing?: boolean
   readonly natures: readonly Nature[]
   readonly steps: readonly Step[]
 }
@@ -78,6 +80,16 @@ export function scenarioOf(seed: number, level: Level = 'virtual'): Scenario {
   if (level === 'real') return { ...scenario, steps: framed(scenario, random) }
   // A process that crashes on its values does not live long enough to find that they also cut it off.
   return scenario.natures.includes('cutting') ? { ...scenario, symptom: 'is unwell' } : scenario
+}
+
+/** The same history with a shared prefix, and with further steps among its own. */
+export function withSharing(scenario: Scenario): Scenario {
+  const random = new SeededRandom(scenario.seed).fork()
+  const steps = scenario.steps.flatMap((step) =>
+    random.chance(0.4) ? [step, { word: random.pick(sharingEdits), seed: random.int(0, 2 ** 30) }] : step,
+  )
+  const sharing = scenario.readers.map((one) => ({ ...one, isSharing: true }))
+  return { ...scenario, isSharing: true, steps, readers: sharing }
 }
 
 /** Most words of the real level write nothing, and its time passes only in a step. */

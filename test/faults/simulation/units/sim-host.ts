@@ -3,7 +3,7 @@ import { stoppedLabel } from '../../../../src/approval/index.js'
 import type { Turn, TurnQuestion } from '../../../../src/incidents/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { AtRest } from './at-rest.js'
-import { canTake, has, prefix, refuses, textOf } from './natures.js'
+import { canTake, has, prefix, refuses, sharedPrefix, textOf, twinOf } from './natures.js'
 import type { Scenario } from './scenario.js'
 import type { Settings } from './sim-log.js'
 import { everyMs, service, type SimNode } from './sim-node.js'
@@ -64,6 +64,7 @@ export class SimHost {
       undoneAt: Math.max(...changes.map(({ over }) => over?.index ?? 0)),
       unprovable: [],
       canTake,
+      twinOf,
       bug: process?.program.bugs[0]?.message,
       isDown: process?.program.health() !== 'healthy',
       ...(isBehindStop(this) && { stop: { hasCause } }),
@@ -149,12 +150,13 @@ export class SimHost {
   }
 
   #behaviour(): Behaviour {
-    const { kind, symptom } = this.#world.scenario
+    const { kind, symptom, isSharing } = this.#world.scenario
     const { witness } = this
     return {
       kind,
       symptom,
       prefix,
+      shared: isSharing ? [sharedPrefix] : [],
       failsAfterMs: 0,
       startMs: 1000,
       switchMs: 200,

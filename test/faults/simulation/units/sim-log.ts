@@ -1,4 +1,5 @@
 /** A plain model of what the cluster has written, and of what its watches, listings and receipts show to one unit. */
+import { covers, type Reads } from '../../../../src/base/prefixes.js'
 import type { PastWrite } from '../../../../src/unit/decision/questions.js'
 import type { ClaimedWrite } from '../../../../src/unit/ledger.js'
 
@@ -81,12 +82,12 @@ export class SimLog {
   }
 
   /** The oldest comes first. A rollback reaches everybody, and a stage leaves out what was overwritten meanwhile. */
-  deliveriesTo(unit: string, prefix: string): readonly Delivery[] {
+  deliveriesTo(unit: string, reads: Reads): readonly Delivery[] {
     const all = new Map<number, Delivery>()
     for (const entry of this.#entries) {
       const { change, path } = entry
       const revision = isUndoing(entry) ? entry.revision : change.deliveredAt(unit)
-      if (revision === undefined || !path.startsWith(prefix)) continue
+      if (revision === undefined || !covers(reads, path)) continue
       if (this.#entries.findLast((one) => one.path === path && one.revision <= revision) !== entry)
         continue
       all.set(revision, {

@@ -1,6 +1,7 @@
 /** One run of a replica: the real unit, mirror, reporter and stored record around a simulated program, in virtual time. */
 import type { UnitReport } from '../../../../src/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
+import { rangeOf } from '../../../../src/base/prefixes.js'
 import type { Turn, TurnQuestion } from '../../../../src/incidents/index.js'
 import type { Clock as Timers } from '../../../../src/node/ports/index.js'
 import {
@@ -59,6 +60,7 @@ export class SimProcess {
   lastReport: UnitReport | undefined
   readonly #around: Surroundings
   readonly #behaviour: Behaviour
+  readonly #prefixes: readonly string[]
   readonly #reporter: Reporter
   readonly #feed: SimFeed
   #ending: Ending | undefined
@@ -67,7 +69,8 @@ export class SimProcess {
 
   constructor(around: Surroundings, behaviour: Behaviour) {
     const { disk, turn, revertAfterMs: afterMs } = around
-    const { kind, prefix } = behaviour
+    const { kind, prefix, shared = [] } = behaviour
+    this.#prefixes = [prefix, ...shared]
     this.#around = around
     this.#behaviour = behaviour
     const stored = disk?.text === undefined ? undefined : (JSON.parse(disk.text) as StoredRecord)
@@ -75,7 +78,7 @@ export class SimProcess {
     const reporter = (this.#reporter = this.#newReporter())
     this.#feed = new SimFeed(record.running, disk?.seen ?? 0)
     this.unit = new Unit({
-      prefix,
+      ...rangeOf(this.#prefixes),
       record,
       reporter,
       keep: (changed) => {
@@ -113,7 +116,7 @@ export class SimProcess {
     this.#isFollowing = true
     for (let index = -1; index < log.index && this.#isConnected();) {
       index = log.index
-      const all = log.deliveriesTo(name, this.#behaviour.prefix)
+      const all = log.deliveriesTo(name, this.#prefixes)
       for (const snapshot of this.#feed.catchUp(all, index, around.isCompacted?.() === true)) {
         if (snapshot === undefined || this.#ending !== undefined) continue
         if (snapshot !== this.#snapshot) around.heard?.(index)
@@ -209,7 +212,7 @@ export class SimProcess {
         unit: name,
         labels: [{ name: 'countersign/reads', value: `environment service=${service}` }],
       },
-      reads: [this.#behaviour.prefix],
+      reads: this.#prefixes,
       key: undefined,
       everyMs,
       health: undefined,

@@ -25,13 +25,14 @@ export type Ending = 'leaves' | 'reports' | 'is silent'
 export interface Behaviour {
   readonly kind: (typeof kinds)[number]
   readonly prefix: string
+  readonly shared?: readonly string[]
   readonly symptom: (typeof symptoms)[number]
   readonly failsAfterMs: number
   readonly startMs: number
   /** How long `exec` takes to stop the program, and the agent to reload it. */
   readonly switchMs: number
-  /** Returns the paths that the check names, which may be none, or null if it passes. */
-  refuses?(settings: Settings): readonly string[] | null
+  /** Returns the paths that the check names, which may be none, or what it throws, or null if it passes. */
+  refuses?(settings: Settings): readonly string[] | Error | null
   rejects?(settings: Settings): boolean
   harms(settings: Settings): boolean
   /** It fails whatever its values are. */
@@ -90,11 +91,12 @@ export class SimProgram implements Program {
   }
 
   check(values: Values): Promise<Fault | null> {
-    const { prefix } = this.#behaviour
+    const { prefix, shared = [] } = this.#behaviour
     this.#process.survives()
     const paths = isUnset(values) ? [] : (this.#behaviour.refuses?.(settingsOf(values)) ?? null)
     if (paths === null) return Promise.resolve(null)
-    const vague = refusalBy(refused, values, prefix)
+    if (paths instanceof Error) return Promise.resolve(refusalBy(paths, values, [prefix, ...shared]))
+    const vague = refusalBy(refused, values, [prefix, ...shared])
     return Promise.resolve(
       paths.length === 0 ? vague : { error: vague.error, paths, whole: prefix },
     )

@@ -2,7 +2,7 @@
 import { SeededRandom } from '../../../support/random.js'
 import { differenceOf, hasOver, objectionTo, type Objection } from './at-rest.js'
 import { actionsOf } from './edits.js'
-import { has, paths } from './natures.js'
+import { has, paths, twinOf } from './natures.js'
 import type { Scenario } from './scenario.js'
 import { isBehindStop, SimHost, type World } from './sim-host.js'
 import { SimNode } from './sim-node.js'
@@ -19,7 +19,8 @@ export async function simulateUnits(scenario: Scenario): Promise<Outcome> {
   const { node, findings } = world
   const { size, frozen } = scenario
   const random = new SeededRandom(scenario.seed).fork()
-  const writes = new Map(paths.slice(0, -1).map((path) => [path, 'first']))
+  const first = paths.slice(0, -1).map((path, at) => (scenario.isSharing && at === 3 ? twinOf(path) : path))
+  const writes = new Map(first.map((path) => [path, 'first']))
   node.act({ word: 'write', kind: 'change', writes })
   // Even shares, so that no two random delays meet by chance.
   const hosts = Array.from(

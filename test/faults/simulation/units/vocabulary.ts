@@ -19,6 +19,8 @@ export const edits = {
   // The cluster refuses many rollbacks and restrictions, so they come twice.
   real: [...common, 'rollback', 'inverse', 'draft', 'restriction', 'restriction', 'scope', 'wait'],
 } as const
+/** Only for services with a shared prefix. A `move` also deletes one of two paths that have the same name. */
+export const sharingEdits = ['move', 'move', 'copy', 'clash'] as const
 export const faults = {
   virtual: [
     'crash',
@@ -33,7 +35,7 @@ export const faults = {
   real: ['crash'],
 } as const
 
-export type Edit = 'first values' | 'change' | 'upgrade' | (typeof edits)[Level][number]
+export type Edit = 'first values' | 'change' | 'upgrade' | (typeof edits)[Level][number] | (typeof sharingEdits)[number]
 export type Fault = (typeof faults)[Level][number]
 
 export const isFault = (word: Edit | Fault): word is Fault =>

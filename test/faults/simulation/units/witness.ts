@@ -3,6 +3,7 @@ import type { Turn } from '../../../../src/incidents/index.js'
 import type { Step } from '../../../../src/unit/index.js'
 import { has, refuses, textOf } from './natures.js'
 import type { Scenario } from './scenario.js'
+import { findDisplaced, findMissing, isHeldAnyway } from './shared-names.js'
 import type { Settings } from './sim-log.js'
 import type { SimNode } from './sim-node.js'
 import { areSame, type Load } from './sim-program.js'
@@ -13,6 +14,8 @@ export type Property =
   | 'nothing comes back'
   | 'a stop holds only its change'
   | 'never down'
+  | 'a move leaves no gap'
+  | 'a name stays'
   | 'turns'
 
 /** What the witnesses of one history share. */
@@ -102,6 +105,7 @@ export class Witness {
   given(settings: Settings, reason: Step['reason']): void {
     if (settings.size === 0 || refuses(settings) !== null)
       this.#fail('never down', `gets what its check refuses: ${textOf(settings)}`)
+    if (this.#parts.scenario.isSharing) this.#checkNames(settings)
     this.#isLeftWithRejected =
       has(settings, 'rejected') && this.#overIn(this.#ranWell ?? settings, Infinity).length > 0
     const known = this.#lacksHistory ? this.#digested : Math.max(this.#heard, this.#digested)
@@ -179,6 +183,16 @@ export class Witness {
     this.#isHealthy = !isBad
     if (!isBad) this.#ranWell = settings
     this.#parts.findings.restarting.delete(this.#name)
+  }
+
+  #checkNames(settings: Settings): void {
+    const deliveries = this.#parts.node.log.deliveriesTo(this.#name, '/')
+    const missing = findMissing(deliveries, settings)
+    if (missing !== undefined) this.#fail('a move leaves no gap', `lacks the name of ${missing} in ${textOf(settings)}`)
+    const displaced = this.#last && findDisplaced(deliveries, this.#last, settings)
+    if (displaced === undefined) return
+    if (isHeldAnyway(deliveries, displaced, settings)) this.#parts.findings.excused.add('name of a change that is held back anyway')
+    else this.#fail('a name stays', `gives up ${displaced} for ${textOf(settings)}`)
   }
 
   #whyNoTurn(): string | undefined {

@@ -19,7 +19,7 @@ import {
 } from '../../../../support/state-machine/harness.js'
 import { quorum, ReceiptHarness } from '../../../../support/state-machine/receipt-harness.js'
 import type { Writes } from '../sim-log.js'
-import { folderOf, isLayout, services, storedText } from './readers.js'
+import { firstScopeOf, folderOf, isLayout, services, storedText } from './readers.js'
 
 export const identities = new Map(
   await Promise.all(services.map(async (name) => [name, await generateIdentity()] as const)),
@@ -56,7 +56,7 @@ export class Cluster {
     harness.tickTo(Date.now() + 60 * minute)
     for (const name of services) {
       const key = { ...harness.newKey(name), uses: ['report'] }
-      const documents = serviceDocuments(name, [`${folderOf(name)}**`])
+      const documents = serviceDocuments(name, firstScopeOf(name))
       const set = { [`/sys/keys/${key.keyId}`]: json(key), ...documents }
       harness.carry({ by: 'alice', set }, quorum)
       harness.acknowledge(name)

@@ -117,3 +117,10 @@ await t.test(
     await check(t, [readers.shop], history)
   },
 )
+
+const sharing = { ...readers.shop, isSharing: true }
+
+await t.test('a bad shared change does not keep a later service from starting', async (t) => {
+  const history = [write('shared/limit=1'), write('shared/db/host=null'), write('shop/PORT=3')]
+  await check(t, [sharing], history)
+})

@@ -2,7 +2,7 @@
 import { matches } from '../../../approval-model/model/terms.js'
 import { settingsAfter, type Standing } from '../sim-log.js'
 import type { Restriction, Write } from '../vocabulary.js'
-import { canDeliver, folderOf, isLayout, services, type Reader } from './readers.js'
+import { canDeliver, firstScopeOf, isLayout, prefixesOf, services, type Reader } from './readers.js'
 
 export interface Proposal {
   readonly changeId: string
@@ -23,7 +23,7 @@ export class Notes {
   readonly changes: Noted[] = []
   readonly restrictions = new Map<string, Restriction>()
   readonly scopes = new Map<string, readonly string[]>(
-    services.map((name) => [name, [`${folderOf(name)}**`]]),
+    services.map((name) => [name, firstScopeOf(name)]),
   )
   undoneAt = 0
 
@@ -52,7 +52,7 @@ export class Notes {
 
   dueTo(reader: Reader): readonly Noted[] {
     const isRead = ([path]: readonly [string, unknown]): boolean =>
-      path.startsWith(reader.prefix) && this.mayRead(reader, path) && !isLayout(path)
+      prefixesOf(reader).some((prefix) => path.startsWith(prefix)) && this.mayRead(reader, path) && !isLayout(path)
     return this.changes
       .filter(({ isStaged }) => reader.isCanary === true || !isStaged)
       .map((one) => ({ ...one, writes: new Map([...one.writes].filter(isRead)) }))

@@ -7,10 +7,16 @@ export interface Reader {
   readonly prefix: string
   readonly way: 'exec' | 'env file' | 'json file' | 'library'
   readonly isCanary?: boolean
+  readonly isSharing?: boolean
 }
 
 export const services = ['shop', 'payments', 'mail', 'search']
 export const folderOf = (service: string): string => `/prod/${service}/`
+export const sharedFolder = folderOf('shared')
+export const firstScopeOf = (service: string): readonly string[] =>
+  [folderOf(service), sharedFolder].map((folder) => `${folder}**`).sort()
+export const prefixesOf = ({ prefix, isSharing }: Reader): readonly string[] =>
+  isSharing ? [prefix, sharedFolder] : [prefix]
 export const readers = {
   shop: { service: 'shop', prefix: folderOf('shop'), way: 'exec' },
   payments: { service: 'payments', prefix: folderOf('payments'), way: 'json file' },
@@ -35,8 +41,16 @@ export const storedText = (path: string, value: string): string => value + path
 
 const hasVariables = ({ way }: Reader): boolean => way === 'exec' || way === 'env file'
 
+const isShared = (path: string): boolean => path.startsWith(sharedFolder)
+const restOf = ({ prefix }: Reader, path: string): string =>
+  path.slice((isShared(path) ? sharedFolder : prefix).length)
+
+/** The path that has the same name under the reader's other prefix. */
+export const twinFor = (reader: Reader, path: string): string =>
+  (isShared(path) ? reader.prefix : sharedFolder) + restOf(reader, path)
+
 export function nameOf(reader: Reader, path: string): string {
-  const name = path.slice(reader.prefix.length)
+  const name = restOf(reader, path)
   return hasVariables(reader) ? name.replace(/[/.-]/g, '_') : name
 }
 
@@ -47,6 +61,11 @@ export function givenText(path: string, value: string): string {
 }
 
 export function canDeliver(reader: Reader, settings: Settings): boolean {
+  const flat = (path: string): string => nameOf({ ...reader, way: 'exec' }, path)
+  for (const a of settings.keys()) {
+    const others = [...settings.keys()].filter((b) => isShared(a) !== isShared(b))
+    if (others.some((b) => flat(a) === flat(b) || b.startsWith(`${twinFor(reader, a)}/`))) return false
+  }
   const clashes = (a: string): boolean =>
     [...settings.keys()].some(
       (b) => a !== b && (b.startsWith(`${a}/`) || nameOf(reader, a) === nameOf(reader, b)),

@@ -12,7 +12,7 @@ import { openMemory, readPlan, runAgent } from '../../../../../src/daemons/file-
 import { refusalBy } from '../../../../../src/unit/index.js'
 import { signerOf } from '../../../../support/state-machine/harness.js'
 import { identities, type Cluster } from './cluster.js'
-import { unopened, type Reader } from './readers.js'
+import { prefixesOf, unopened, type Reader } from './readers.js'
 
 export const canary = [{ name: 'canary', value: 'yes' }]
 
@@ -70,7 +70,7 @@ function readingOf(place: Place): ConfigOptions {
   return {
     cluster: { addresses: [cluster.address] },
     trust: { genesis: cluster.genesis },
-    prefix,
+    prefix: reader.isSharing ? prefixesOf(reader) : prefix,
     reader: unitOf(place),
     startWithinMs,
     ...(!isOnce && { cacheDir: folder }),
@@ -98,6 +98,7 @@ async function startExec(place: Place): Promise<Replica> {
   const { reader } = place
   const environments = new Environments({
     prefix: reader.prefix,
+    shared: prefixesOf(reader).slice(1),
     command: [],
     inherited: {},
     allowed: [],
@@ -115,7 +116,7 @@ async function startExec(place: Place): Promise<Replica> {
     check: (values) =>
       environments.of(values.plain()).then(
         () => null,
-        (thrown: unknown) => refusalBy(thrown, values, reader.prefix),
+        (thrown: unknown) => refusalBy(thrown, values, prefixesOf(reader)),
       ),
     async apply({ values }): Promise<'taken'> {
       settings = Object.fromEntries(await environments.of(values.plain()))
@@ -143,8 +144,9 @@ async function startAgent(place: Place): Promise<Replica> {
   const { clusterId } = cluster.harness
   const [planFile, to] = [path.join(folder, 'plan.json'), path.join(folder, 'settings')]
   const format = way === 'env file' ? 'env' : 'json'
+  const from = reader.isSharing ? prefixesOf(reader) : prefix
   await mkdir(folder, { recursive: true })
-  await writeFile(planFile, JSON.stringify({ service, files: [{ from: prefix, to, format }] }))
+  await writeFile(planFile, JSON.stringify({ service, files: [{ from, to, format }] }))
   const plan = { ...(await readPlan(planFile)), identities: identityOf(reader) ?? '' }
 
   let complaint: string | undefined
