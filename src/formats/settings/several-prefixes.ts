@@ -50,14 +50,18 @@ export function* findClashes(prefixes: readonly string[], values: Values): Gener
   if (prefixes.length < 2) return
   const settings = settingsUnder(prefixes, values)
   // Another prefix may fill an empty mapping, but must not put a value in its place.
-  const byName = groupedBy(settings.filter(({ value }) => !isEmptyMapping(value)), ({ name }) => name)
+  const byName = groupedBy(
+    settings.filter(({ value }) => !isEmptyMapping(value)),
+    ({ name }) => name,
+  )
   const byFlatName = new Map<string, Map<string, Setting[]>>()
   for (const one of settings) {
     const others = new Set(foldersAbove(one.name).flatMap((folder) => byName.get(folder) ?? []))
     for (const flat of flatNamesOf(one.name, one.value)) {
       const byPrefix = byFlatName.get(flat) ?? new Map<string, Setting[]>()
       const own = byPrefix.get(one.prefix) ?? []
-      for (const its of byPrefix.values()) for (const other of its === own ? [] : its) others.add(other)
+      for (const its of byPrefix.values())
+        for (const other of its === own ? [] : its) others.add(other)
       own.push(one)
       byFlatName.set(flat, byPrefix.set(one.prefix, own))
     }

@@ -27,11 +27,16 @@ export function checkOf(situation: Situation, isLenient = false): Check {
 }
 
 /** A delivery that is taken out of order must not delete a value whose move to another prefix the unit still lacks. */
-export function gapAfter({ snapshot, traits }: Situation, writes: Delivery['writes'], values: Values): Fault | null {
+export function gapAfter(
+  { snapshot, traits }: Situation,
+  writes: Delivery['writes'],
+  values: Values,
+): Fault | null {
   for (const { path } of writes.filter((one) => one.value === null && !isUndoing(one))) {
     const twins = twinsOf(traits, path)
     const moved = twins.find((one) => snapshot?.get(one) !== undefined)
-    if (moved !== undefined && twins.every((one) => values.get(one) === undefined)) return faultOfGap(path, moved)
+    if (moved !== undefined && twins.every((one) => values.get(one) === undefined))
+      return faultOfGap(path, moved)
   }
   return null
 }

@@ -47,7 +47,11 @@ export function* holdBack(search: Search, first: Fault): Asking<Choice | undefin
   return { target: selectionAfter(search, attempt), standInEndsAt: attempt.standInEndsAt }
 }
 
-function* holdMore(search: Search, start: Attempt, first: Fault | null): Asking<Attempt | undefined> {
+function* holdMore(
+  search: Search,
+  start: Attempt,
+  first: Fault | null,
+): Asking<Attempt | undefined> {
   let attempt = start
   for (
     let fault: Fault | null = first;
@@ -86,10 +90,13 @@ function* deletionAfter(
 ): Asking<PastWrite | undefined> {
   const paths = [copy.path, ...twinsOf(traits, copy.path)]
   const hasName = (some: Values): boolean => paths.some((path) => some.get(path) !== undefined)
-  if (paths.length === 1 || copy.value === null || hasName(values) || !hasName(newest.values)) return undefined
+  if (paths.length === 1 || copy.value === null || hasName(values) || !hasName(newest.values))
+    return undefined
   let last = copy
   for (const path of paths) {
-    const write = standIns?.get(path) ?? (newest.values.get(path) ? 'unset' : yield* ask('originOf', path, undefined))
+    const write =
+      standIns?.get(path) ??
+      (newest.values.get(path) ? 'unset' : yield* ask('originOf', path, undefined))
     if (typeof write === 'string' || held.some((one) => one.write.group === write.group)) continue
     // A temporary move ends as a whole, also if the unit's clock says so before the cluster does.
     if (path !== copy.path && hasEnded(write, nowMs)) return write

@@ -60,7 +60,10 @@ export function* missedBy(
     ([revision, its]) => ({ revision, writes: its }),
   ).sort((a, b) => a.revision - b.revision)
   // A path that is still unset after the rollback of its deletion has a value that is held back, and none that is over.
-  const undoing = writes.filter((one) => isUndoing(one) && (one.deliveredAt > own.upTo || own.values.get(one.path) !== undefined))
+  const undoing = writes.filter(
+    (one) =>
+      isUndoing(one) && (one.deliveredAt > own.upTo || own.values.get(one.path) !== undefined),
+  )
   return { deliveries, undoing, isDivisible, ends }
 }
 

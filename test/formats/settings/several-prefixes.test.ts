@@ -82,8 +82,13 @@ void t.test('an exact copy is found, and is delivered once', (t) => {
 
 void t.test('a copy hides no clash, in whatever order the values have come', (t) => {
   const values = [...valuesOf({ HOST: 'a', host: 'b' }, { host: 'b' })]
-  const [one, other] = [values, values.toReversed()].map((some) => [...findClashes([own, shared], new Map(some))])
-  t.strictSame(one?.map(({ isCopy }) => isCopy), [false, true])
+  const [one, other] = [values, values.toReversed()].map((some) => [
+    ...findClashes([own, shared], new Map(some)),
+  ])
+  t.strictSame(
+    one?.map(({ isCopy }) => isCopy),
+    [false, true],
+  )
   t.strictSame(one, other)
   t.end()
 })

@@ -99,7 +99,16 @@ function objectionToHolding(
 /** A deletion must wait while the name is due from the other prefix, and has not arrived. */
 function losesMovedValue({ due, twinOf }: AtRest, before: Settings, after: Settings): boolean {
   const newest = settingsAfter(due)
-  return twinOf !== undefined && [...before.keys()].some((path) => !after.has(path) && !after.has(twinOf(path)) && (newest.has(path) || newest.has(twinOf(path))) && due.some(({ writes }) => writes.get(twinOf(path))))
+  return (
+    twinOf !== undefined &&
+    [...before.keys()].some(
+      (path) =>
+        !after.has(path) &&
+        !after.has(twinOf(path)) &&
+        (newest.has(path) || newest.has(twinOf(path))) &&
+        due.some(({ writes }) => writes.get(twinOf(path))),
+    )
+  )
 }
 
 /** A later clash is not the fault of the changes that could all be taken, unless an older value has come back since. */

@@ -2,7 +2,14 @@
 import { groupedBy } from '../../../../src/base/grouped-by.js'
 import type { SeededRandom } from '../../../support/random.js'
 import { paths, twinOf, type Nature } from './natures.js'
-import { awkwardNames, firstName, folderOf, isLayout, sharedFolder, usualNames } from './real/readers.js'
+import {
+  awkwardNames,
+  firstName,
+  folderOf,
+  isLayout,
+  sharedFolder,
+  usualNames,
+} from './real/readers.js'
 import type { Scenario } from './scenario.js'
 import { settingsAfter, type Standing } from './sim-log.js'
 import type { Action, Edit } from './vocabulary.js'

@@ -51,7 +51,10 @@ export const canTake = (settings: Settings): boolean =>
   refuses(settings) === null && !has(settings, 'rejected', 'cutting')
 
 export const textOf = (writes: Writes | undefined): string =>
-  Array.from(writes ?? [], ([path, value]) => `${path.replace(/^\/(prod\/|shop\/)?/, '')}=${value ?? ''}`)
+  Array.from(
+    writes ?? [],
+    ([path, value]) => `${path.replace(/^\/(prod\/|shop\/)?/, '')}=${value ?? ''}`,
+  )
     .sort()
     .join(' ')
 

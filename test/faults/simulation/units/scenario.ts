@@ -86,7 +86,9 @@ export function scenarioOf(seed: number, level: Level = 'virtual'): Scenario {
 export function withSharing(scenario: Scenario): Scenario {
   const random = new SeededRandom(scenario.seed).fork()
   const steps = scenario.steps.flatMap((step) =>
-    random.chance(0.4) ? [step, { word: random.pick(sharingEdits), seed: random.int(0, 2 ** 30) }] : step,
+    random.chance(0.4)
+      ? [step, { word: random.pick(sharingEdits), seed: random.int(0, 2 ** 30) }]
+      : step,
   )
   const sharing = scenario.readers.map((one) => ({ ...one, isSharing: true }))
   return { ...scenario, isSharing: true, steps, readers: sharing }

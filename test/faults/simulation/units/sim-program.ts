@@ -95,7 +95,8 @@ export class SimProgram implements Program {
     this.#process.survives()
     const paths = isUnset(values) ? [] : (this.#behaviour.refuses?.(settingsOf(values)) ?? null)
     if (paths === null) return Promise.resolve(null)
-    if (paths instanceof Error) return Promise.resolve(refusalBy(paths, values, [prefix, ...shared]))
+    if (paths instanceof Error)
+      return Promise.resolve(refusalBy(paths, values, [prefix, ...shared]))
     const vague = refusalBy(refused, values, [prefix, ...shared])
     return Promise.resolve(
       paths.length === 0 ? vague : { error: vague.error, paths, whole: prefix },

@@ -19,7 +19,9 @@ export async function simulateUnits(scenario: Scenario): Promise<Outcome> {
   const { node, findings } = world
   const { size, frozen } = scenario
   const random = new SeededRandom(scenario.seed).fork()
-  const first = paths.slice(0, -1).map((path, at) => (scenario.isSharing && at === 3 ? twinOf(path) : path))
+  const first = paths
+    .slice(0, -1)
+    .map((path, at) => (scenario.isSharing && at === 3 ? twinOf(path) : path))
   const writes = new Map(first.map((path) => [path, 'first']))
   node.act({ word: 'write', kind: 'change', writes })
   // Even shares, so that no two random delays meet by chance.

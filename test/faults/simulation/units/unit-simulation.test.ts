@@ -16,7 +16,12 @@ const telling = [
 ]
 const tellingWithSharing = [118, 119, 140, 199, 285, 568]
 
-const { FLEET_SEED: replay, FLEET_SEEDS: count, FLEET_LEVEL: only, FLEET_PREFIXES: asked } = process.env
+const {
+  FLEET_SEED: replay,
+  FLEET_SEEDS: count,
+  FLEET_LEVEL: only,
+  FLEET_PREFIXES: asked,
+} = process.env
 const isUsualRun = replay === undefined && count === undefined
 const chosen = levels.filter((level) => level === (only ?? (isUsualRun ? level : 'virtual')))
 if (chosen.length === 0) throw new Error(`Set FLEET_LEVEL to ${levels.join(' or ')}.`)
@@ -30,37 +35,46 @@ const upTo = (length: number): number[] => Array.from({ length }, (_, at) => at 
 function seedsAt(level: Level, isSharing: boolean): ReadonlySet<number> {
   if (replay !== undefined) return new Set([Number(replay)])
   return new Set(
-    level === 'real' ? upTo(Number(count ?? (isSharing ? 4 : 12))) : [...upTo(Number(count ?? 60)), ...(isSharing ? tellingWithSharing : telling)],
+    level === 'real'
+      ? upTo(Number(count ?? (isSharing ? 4 : 12)))
+      : [...upTo(Number(count ?? 60)), ...(isSharing ? tellingWithSharing : telling)],
   )
 }
 
 for (const { level, prefixes } of runs) {
   const isSharing = prefixes === '2'
-  await t.test(`units with ${isSharing ? 'two prefixes' : 'one prefix'} keep their properties at the ${level} level`, async (t) => {
-    const seeds = seedsAt(level, isSharing)
-    const failed: number[] = []
-    const excuses = new Map<string, number>()
-    const missing = new Set<string>([...edits.real, 'rewrite', 'approval', 'upgrade', 'crash'])
-    // Every cancelled timer makes an error, whose stack takes long to collect.
-    const { stackTraceLimit } = Error
-    if (level === 'virtual') Error.stackTraceLimit = 0
-    t.teardown(() => void (Error.stackTraceLimit = stackTraceLimit))
-    for (const seed of seeds) {
-      const plain = scenarioOf(seed, level)
-      const scenario = isSharing ? withSharing(plain) : plain
-      const outcome = await play(scenario)
-      for (const line of outcome.story) missing.delete(/^#\d+ (.+?):/.exec(line)?.[1] ?? '')
-      for (const one of outcome.findings.excused) excuses.set(one, (excuses.get(one) ?? 0) + 1)
-      const [property] = outcome.findings.broken.keys()
-      if (property === undefined) continue
-      if (failed.length === 0) t.comment(await shortestStory(scenario, outcome, property))
-      failed.push(seed)
-    }
-    for (const [excuse, times] of excuses) t.comment(`${times} of ${seeds.size}: ${excuse}`)
-    t.strictSame(failed, [], `FLEET_LEVEL=${level} FLEET_PREFIXES=${prefixes} FLEET_SEED=n repeats one of these`)
-    if (level === 'real' && isUsualRun && !isSharing)
-      t.strictSame([...missing], [], 'the cluster has accepted every kind of action')
-  })
+  await t.test(
+    `units with ${isSharing ? 'two prefixes' : 'one prefix'} keep their properties at the ${level} level`,
+    async (t) => {
+      const seeds = seedsAt(level, isSharing)
+      const failed: number[] = []
+      const excuses = new Map<string, number>()
+      const missing = new Set<string>([...edits.real, 'rewrite', 'approval', 'upgrade', 'crash'])
+      // Every cancelled timer makes an error, whose stack takes long to collect.
+      const { stackTraceLimit } = Error
+      if (level === 'virtual') Error.stackTraceLimit = 0
+      t.teardown(() => void (Error.stackTraceLimit = stackTraceLimit))
+      for (const seed of seeds) {
+        const plain = scenarioOf(seed, level)
+        const scenario = isSharing ? withSharing(plain) : plain
+        const outcome = await play(scenario)
+        for (const line of outcome.story) missing.delete(/^#\d+ (.+?):/.exec(line)?.[1] ?? '')
+        for (const one of outcome.findings.excused) excuses.set(one, (excuses.get(one) ?? 0) + 1)
+        const [property] = outcome.findings.broken.keys()
+        if (property === undefined) continue
+        if (failed.length === 0) t.comment(await shortestStory(scenario, outcome, property))
+        failed.push(seed)
+      }
+      for (const [excuse, times] of excuses) t.comment(`${times} of ${seeds.size}: ${excuse}`)
+      t.strictSame(
+        failed,
+        [],
+        `FLEET_LEVEL=${level} FLEET_PREFIXES=${prefixes} FLEET_SEED=n repeats one of these`,
+      )
+      if (level === 'real' && isUsualRun && !isSharing)
+        t.strictSame([...missing], [], 'the cluster has accepted every kind of action')
+    },
+  )
 }
 
 await t.test('a seed gives the same history each time', async (t) => {

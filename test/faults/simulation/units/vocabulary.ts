@@ -35,7 +35,12 @@ export const faults = {
   real: ['crash'],
 } as const
 
-export type Edit = 'first values' | 'change' | 'upgrade' | (typeof edits)[Level][number] | (typeof sharingEdits)[number]
+export type Edit =
+  | 'first values'
+  | 'change'
+  | 'upgrade'
+  | (typeof edits)[Level][number]
+  | (typeof sharingEdits)[number]
 export type Fault = (typeof faults)[Level][number]
 
 export const isFault = (word: Edit | Fault): word is Fault =>

@@ -188,10 +188,12 @@ export class Witness {
   #checkNames(settings: Settings): void {
     const deliveries = this.#parts.node.log.deliveriesTo(this.#name, '/')
     const missing = findMissing(deliveries, settings)
-    if (missing !== undefined) this.#fail('a move leaves no gap', `lacks the name of ${missing} in ${textOf(settings)}`)
+    if (missing !== undefined)
+      this.#fail('a move leaves no gap', `lacks the name of ${missing} in ${textOf(settings)}`)
     const displaced = this.#last && findDisplaced(deliveries, this.#last, settings)
     if (displaced === undefined) return
-    if (isHeldAnyway(deliveries, displaced, settings)) this.#parts.findings.excused.add('name of a change that is held back anyway')
+    if (isHeldAnyway(deliveries, displaced, settings))
+      this.#parts.findings.excused.add('name of a change that is held back anyway')
     else this.#fail('a name stays', `gives up ${displaced} for ${textOf(settings)}`)
   }
 

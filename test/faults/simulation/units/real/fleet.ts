@@ -8,7 +8,16 @@ import type { Action } from '../vocabulary.js'
 import type { Findings } from '../witness.js'
 import type { Cluster } from './cluster.js'
 import type { Notes } from './notes.js'
-import { canDeliver, firstName, givenText, nameOf, prefixesOf, twinFor, usualNames, type Reader } from './readers.js'
+import {
+  canDeliver,
+  firstName,
+  givenText,
+  nameOf,
+  prefixesOf,
+  twinFor,
+  usualNames,
+  type Reader,
+} from './readers.js'
 import { startReplica, type Replica } from './replicas.js'
 
 interface FleetOptions {
@@ -37,7 +46,9 @@ export class Fleet {
   /** Starts the running replica once it has values. It starts again if access to its own paths has changed. */
   async deploy(): Promise<void> {
     const { notes, reader } = this.#options
-    const readable = prefixesOf(reader).flatMap((prefix) => usualNames.map((name) => prefix + name)).filter((at) => notes.mayRead(reader, at))
+    const readable = prefixesOf(reader)
+      .flatMap((prefix) => usualNames.map((name) => prefix + name))
+      .filter((at) => notes.mayRead(reader, at))
     // One that could not start before an upgrade is started again, as its supervisor would do.
     const hasFailed = (await this.#running?.delivered())?.settings === null
     if (hasFailed || readable.join() !== this.#readable) {

@@ -52,7 +52,9 @@ export class Notes {
 
   dueTo(reader: Reader): readonly Noted[] {
     const isRead = ([path]: readonly [string, unknown]): boolean =>
-      prefixesOf(reader).some((prefix) => path.startsWith(prefix)) && this.mayRead(reader, path) && !isLayout(path)
+      prefixesOf(reader).some((prefix) => path.startsWith(prefix)) &&
+      this.mayRead(reader, path) &&
+      !isLayout(path)
     return this.changes
       .filter(({ isStaged }) => reader.isCanary === true || !isStaged)
       .map((one) => ({ ...one, writes: new Map([...one.writes].filter(isRead)) }))

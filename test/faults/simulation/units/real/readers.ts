@@ -64,7 +64,8 @@ export function canDeliver(reader: Reader, settings: Settings): boolean {
   const flat = (path: string): string => nameOf({ ...reader, way: 'exec' }, path)
   for (const a of settings.keys()) {
     const others = [...settings.keys()].filter((b) => isShared(a) !== isShared(b))
-    if (others.some((b) => flat(a) === flat(b) || b.startsWith(`${twinFor(reader, a)}/`))) return false
+    if (others.some((b) => flat(a) === flat(b) || b.startsWith(`${twinFor(reader, a)}/`)))
+      return false
   }
   const clashes = (a: string): boolean =>
     [...settings.keys()].some(
