@@ -16,7 +16,7 @@ import {
 } from '../describe/index.js'
 import type { EntryView } from '../queries/index.js'
 import { withNamedMembers } from './named-members.js'
-import { entriesAt } from './raw.js'
+import { entriesAt } from './current-entries.js'
 import {
   deliveredEdits,
   planDiff,

@@ -8,7 +8,6 @@ export {
 } from './cluster-directory.js'
 export {
   diffRollbackPlan as diffWayBack,
-  kindOfPaths,
   nextRevisionOf,
   openCheckResult,
   openComment,
@@ -16,12 +15,10 @@ export {
   openReport,
   openRevision,
   openRisk,
-  readCurrent,
-  readLevel,
-  valueOf,
   type OpenedCheckResult,
   type OpenedRisk,
-} from './raw.js'
+} from './open-messages.js'
+export { kindOfPaths, readCurrent, readLevel, valueOf } from './current-entries.js'
 export { diffOps, type CurrentEntries, type OpenedRevision } from './signed-content.js'
 export {
   composeAck,

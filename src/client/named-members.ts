@@ -2,7 +2,7 @@
 import { isId, standingWrittenBy } from '../approval/index.js'
 import { ignoreFailure } from '../base/failures.js'
 import { listOf, membersOf } from '../base/unknown-json.js'
-import { entriesAt } from './raw.js'
+import { entriesAt } from './current-entries.js'
 import { claimOf, groupMembers, type ClaimedDiff, type ShownDiff } from './shown-diff.js'
 import type { CountersignClient } from './types.js'
 

@@ -15,7 +15,7 @@ import type {
   StandingView,
 } from '../queries/index.js'
 import { readPolicies } from './proposals/policies.js'
-import { entriesAt } from './raw.js'
+import { entriesAt } from './current-entries.js'
 import {
   cellsOf,
   explainTrouble,

@@ -22,7 +22,7 @@ import {
 import { CountersignError } from '../base/errors.js'
 import { canonicalText, fromBase64, toBase64, type Json } from '../signing/index.js'
 import { badInput, failure } from '../base/failures.js'
-import { entriesAt } from './raw.js'
+import { entriesAt } from './current-entries.js'
 import { claimOf, type ClaimedDiff, type ShownDiff } from './shown-diff.js'
 import type { CountersignClient } from './types.js'
 

@@ -11,7 +11,7 @@ import {
   type ServiceRecord,
 } from '../approval/index.js'
 import type { EntryView } from '../queries/index.js'
-import { valueOf } from './raw.js'
+import { valueOf } from './current-entries.js'
 import { recipientsOf, type SealTarget } from './sealing.js'
 import type { CountersignClient } from './types.js'
 

@@ -12,7 +12,7 @@ import {
 } from '../index.js'
 import { warnOfLeftOut } from '../proposals/left-out.js'
 import { previousVersions, type PreviousVersion } from '../proposals/previous-versions.js'
-import { diffRollbackPlan } from '../raw.js'
+import { diffRollbackPlan } from '../open-messages.js'
 import {
   compareWithCurrent,
   isDescribed,

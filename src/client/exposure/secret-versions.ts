@@ -4,7 +4,7 @@ import { ignoreFailure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { EntryView } from '../../queries/index.js'
-import { openRevision } from '../raw.js'
+import { openRevision } from '../open-messages.js'
 import type { CountersignClient } from '../types.js'
 
 export interface Version {

@@ -6,7 +6,7 @@ import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index
 import { sha256OfText } from '../../signing/index.js'
 import { pathHere } from '../../state-machine/index.js'
 import { lookUpDerivedId } from '../derived-id.js'
-import { openRevision } from '../raw.js'
+import { openRevision } from '../open-messages.js'
 import type { Followed, Route } from './followed.js'
 import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
 import { isWrittenAfter } from './write-order.js'

@@ -8,7 +8,7 @@
 import { isAddress, isId } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
 import type { ClusterNode } from '../cluster-directory.js'
-import { valueOf } from '../raw.js'
+import { valueOf } from '../current-entries.js'
 import type { ConnectOptions, CountersignClient, TrustOptions } from '../types.js'
 import { areSameNodes, type NamedMember } from './kept-nodes.js'
 

@@ -2,7 +2,7 @@
 import { hintsAtSecret } from '../../base/secret-names.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { Reasons } from '../proposals/reasons.js'
-import { entriesAt } from '../raw.js'
+import { entriesAt } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets } from './secrets.js'

@@ -1,7 +1,7 @@
 /** Applies the rule field `secrets` on the author's machine, before a value is sent even for a preview. */
 import type { Refusal } from '../../base/errors.js'
 import { checkSecrets, isSuspect, type PlainWrite } from '../../risk/index.js'
-import { readCurrent } from '../raw.js'
+import { readCurrent } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
 import type { ProposalRequest } from './request.js'

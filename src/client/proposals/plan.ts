@@ -16,7 +16,7 @@ import {
   type Inside,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readLevel } from '../raw.js'
+import { readLevel } from '../current-entries.js'
 import type { CurrentEntries } from '../signed-content.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'

@@ -19,7 +19,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { actionsText, choosersText } from '../../describe/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ProposedOp } from '../messages.js'
-import { entriesAt } from '../raw.js'
+import { entriesAt } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { titleOf, titleOfWrites, type ProposalRequest } from './request.js'
 

@@ -2,7 +2,7 @@
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type { ActionView, ChangeView, DecisionView, HistoryView } from '../../queries/index.js'
-import { openComment, openRevision } from '../raw.js'
+import { openComment, openRevision } from '../open-messages.js'
 
 export interface Objection {
   readonly kind: 'rejected' | 'withdrawn' | 'revoked'

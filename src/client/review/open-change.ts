@@ -5,7 +5,7 @@
 import { isOpen, replacedBy, type Hex16, type Hex32, type Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ChangeView, EntryView } from '../../queries/index.js'
-import { openReport, openRevision, openRisk, type OpenedRisk } from '../raw.js'
+import { openReport, openRevision, openRisk, type OpenedRisk } from '../open-messages.js'
 import { diffOps, type OpenedRevision } from '../signed-content.js'
 import type { ClaimedDiff } from '../shown-diff.js'
 import { shownChecks } from './checks.js'

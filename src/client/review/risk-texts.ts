@@ -16,7 +16,7 @@ import {
   type Unevaluated,
 } from '../../risk/index.js'
 import type { RiskReportView } from '../../queries/index.js'
-import { openReport } from '../raw.js'
+import { openReport } from '../open-messages.js'
 import { escapeLine } from './escape.js'
 
 type SignedReport = Pick<RiskReportView, 'envelope' | 'detached'>

@@ -5,7 +5,7 @@
 import type { ChangeState } from '../../../../../src/approval/index.js'
 import { CountersignError } from '../../../../../src/base/errors.js'
 import type { SignedMessage } from '../../../../../src/client/index.js'
-import { kindOfPaths } from '../../../../../src/client/raw.js'
+import { kindOfPaths } from '../../../../../src/client/current-entries.js'
 import type { ConfigReads } from '../../../../../src/node/ports/index.js'
 import {
   encodeCanonical,
