@@ -130,7 +130,6 @@ const inner = [
   'signing/ssh',
   'audit/receipt',
   'kubernetes/comparison',
-  'client/deployments',
   'client/review',
   'client/evidence',
   'client/follow',
@@ -211,7 +210,6 @@ const generatedLong = '^src/wire/generated/'
 const folders = Object.keys(layers)
 const pureFolders = [
   ...folders.filter((folder) => layers[folder].pure),
-  'client/deployments',
   'client/review',
   'unit/decision',
 ]

@@ -14,7 +14,6 @@ const pureFolders = [
   'risk',
   'incidents',
   'queries',
-  'client/deployments',
   'client/review',
   'unit/decision',
 ]

@@ -1,4 +1,7 @@
-/** The paths and values under `/deployments/`, which nodes and clients read alike (docs/deployment-reference.md). */
+/**
+ * Approved deployments: ordinary values under `/deployments/`, one for each target and digest (docs/deployment-reference.md).
+ * The code is pure, so nodes, the gate, the admission webhook and the page all reach the same verdict.
+ */
 export {
   deploymentAt,
   deploymentPath,
@@ -19,3 +22,14 @@ export {
 } from './document.js'
 export { deploymentLimits } from './limits.js'
 export { imagesOfRelease, releaseDigest } from './releases.js'
+export {
+  checkDeployment,
+  checkReceiptAt,
+  type Claim,
+  type DeploymentApproval,
+  type Entry,
+  type NotApproved,
+} from './verdict.js'
+export { checkRelease } from './release-verdict.js'
+export { approvedBy, recordOf, type RecordedDeployment } from './record.js'
+export { releaseRows, releasesOf, shortCommit, type TargetReleases } from './release-record.js'

@@ -1,6 +1,6 @@
 /** A small release, and edits of it. */
 import { objectKeyOf, objectNameOf, releasePath } from '../../src/kubernetes/index.js'
-import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
+import { deploymentPath, deploymentValue } from '../../src/deployments/index.js'
 import { sha256OfText, type Json, type JsonObject } from '../../src/signing/index.js'
 
 export const shopPath = releasePath('prod/shop')

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { partIds } from '../../src/approval/change-parts.js'
 import { linkedId } from '../../src/approval/linked-change.js'
-import { deploymentPath } from '../../src/client/deployments/index.js'
+import { deploymentPath } from '../../src/deployments/index.js'
 import { encodeDetached } from '../../src/signing/index.js'
 import { json, person, type ProposeFields } from '../support/state-machine/harness.js'
 import type { ReviewHarness } from './review-harness.js'

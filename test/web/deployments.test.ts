@@ -1,7 +1,7 @@
 /** Who deployed what, where, when and approved by whom: in a real browser, of a real state machine. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
+import { deploymentPath, deploymentValue } from '../../src/deployments/index.js'
 import { sha256Hex } from '../../src/signing/index.js'
 import { minute } from '../support/state-machine/harness.js'
 import { busyHarness } from './many-changes.js'

@@ -1,7 +1,7 @@
 /** A shop's configuration, and changes to it with reports from the real risk analyses. */
 import { atOnce } from '../../src/base/steps.js'
 import type { DecisionWord } from '../../src/approval/index.js'
-import { deploymentPath } from '../../src/client/deployments/index.js'
+import { deploymentPath } from '../../src/deployments/index.js'
 import { analysesWith } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'

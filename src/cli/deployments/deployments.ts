@@ -7,7 +7,7 @@ import {
   shortDigest,
   type RecordedDeployment,
   type TargetReleases,
-} from '../../client/deployments/index.js'
+} from '../../deployments/index.js'
 import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
 import { readTarget } from './artifact.js'

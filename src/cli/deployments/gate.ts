@@ -11,7 +11,7 @@ import {
   releaseDigest,
   shortDigest,
   type Deployment,
-} from '../../client/deployments/index.js'
+} from '../../deployments/index.js'
 import { readTrustPolicy } from '../audit/trust.js'
 import { trustInFolder } from '../../client/audit-log/index.js'
 import {

@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import { badInput, readFailure, usage } from '../../base/failures.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText } from '../../base/text.js'
-import { deploymentLimits } from '../../client/deployments/index.js'
+import { deploymentLimits } from '../../deployments/index.js'
 import {
   parseManifest,
   readPins,

@@ -2,7 +2,7 @@
 import { open } from 'node:fs/promises'
 import { badInput } from '../../base/failures.js'
 import { decodeText } from '../../base/text.js'
-import { readReference } from '../../client/deployments/index.js'
+import { readReference } from '../../deployments/index.js'
 import { readChecksums, type Checksum } from '../../formats/index.js'
 import { shellWord } from '../terminal-text.js'
 

@@ -4,7 +4,7 @@ import type { KeysFrom, ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { checkNamedFile } from '../audit-log/index.js'
-import { checkReceiptAt, type Claim, type DeploymentApproval } from '../deployments/index.js'
+import { checkReceiptAt, type Claim, type DeploymentApproval } from '../../deployments/index.js'
 
 export interface Trusted {
   readonly trust: Trust

@@ -12,7 +12,7 @@ import {
   type Claim,
   type Deployment,
   type Entry,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import { openRevision, type OpenedRevision } from '../index.js'
 import {
   isClosedAsTwin,

@@ -11,7 +11,7 @@ import {
   type Claim,
   type Deployment,
   type DeploymentKey,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 import { revocationIn, splitTag } from '../review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'

@@ -1,7 +1,7 @@
 /** Refuses two linked changes before either is proposed, if the nodes would not carry them through. */
 import { features, hasFeature } from '../../approval/index.js'
 import { badInput, failure } from '../../base/failures.js'
-import { deploymentPath, shortDigest } from '../deployments/index.js'
+import { deploymentPath, shortDigest } from '../../deployments/index.js'
 import { readCurrent, readLevel, type CountersignClient } from '../index.js'
 import type { Subject } from './subject.js'
 

@@ -14,7 +14,7 @@ import { messageOf } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { readManifest } from '../../formats/index.js'
 import { encodeCanonical, valueDepthMax, type JsonObject } from '../../signing/index.js'
-import { deploymentLimits, imagesOfRelease, readReference } from '../deployments/index.js'
+import { deploymentLimits, imagesOfRelease, readReference } from '../../deployments/index.js'
 import { pinned, type Pins } from './pins.js'
 
 export interface Manifest {

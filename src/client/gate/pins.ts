@@ -1,6 +1,6 @@
 /** Reads a file of digests, and finds the digest for an image that a manifest names by its tag. */
 import { badInput } from '../../base/failures.js'
-import { readReference, type Digest } from '../deployments/index.js'
+import { readReference, type Digest } from '../../deployments/index.js'
 import { fullImage } from '../../kubernetes/index.js'
 
 /** Digests by full image name, with its tag if the line has one. */

@@ -9,7 +9,7 @@ import {
   releasesOf,
   type RecordedDeployment,
   type TargetReleases,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import type { CountersignClient, ReadOptions } from '../index.js'
 
 interface Query {

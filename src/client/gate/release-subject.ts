@@ -12,7 +12,7 @@ import {
   shortDigest,
   type Claim,
   type Deployment,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
 import { isClosedAsTwin, revocationIn } from '../review/index.js'
 import type { Json } from '../../signing/index.js'

@@ -7,7 +7,7 @@ import {
   deploymentsPrefix,
   shortDigest,
   type Deployment,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 
 /** `digest` may be a prefix. */

@@ -6,7 +6,7 @@ import {
   deploymentPath,
   imagesOfRelease,
   type Deployment,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import { readCurrent, type CountersignClient } from '../index.js'
 import { escapeLine, type RollbackWrites } from '../review/index.js'
 

@@ -1,6 +1,6 @@
 /** What a gate is asked to have approved. The gate's flow is the same for each kind: a digest or a release. */
 import type { Hex16, Hex32, Id, Path, Revision } from '../../approval/index.js'
-import type { Claim, Deployment } from '../deployments/index.js'
+import type { Claim, Deployment } from '../../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 import type { Objection } from '../review/index.js'
 import type { Json } from '../../signing/index.js'

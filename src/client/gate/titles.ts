@@ -1,6 +1,6 @@
 /** The default titles of the changes that approve and revoke deployments. */
 import type { PlanSummary } from '../../approval/index.js'
-import { shortDigest, type Deployment } from '../deployments/index.js'
+import { shortDigest, type Deployment } from '../../deployments/index.js'
 
 /** Two names of this length, the short digest and the connecting words fit into the 200 bytes of a title. */
 const nameBytesMax = 76

@@ -16,7 +16,7 @@ import { decodeDetached, detachedDigest, type Json } from '../../signing/index.j
 import type { DiffView } from '../../queries/index.js'
 import { checkArgument } from '../arguments/check-argument.js'
 import * as forms from '../arguments/forms.js'
-import { deploymentAt } from '../deployments/index.js'
+import { deploymentAt } from '../../deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
 import { diffRollbackPlan } from '../open-messages.js'
 import { readCurrent, readLevel } from '../current-entries.js'

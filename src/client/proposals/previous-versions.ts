@@ -12,7 +12,7 @@ import {
   withoutVersion,
   type Deployment,
   type RecordedDeployment,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import { escapeLine, sourceFacts, type SourceFact } from '../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 

@@ -4,7 +4,7 @@
  */
 import { membersOf } from '../../base/unknown-json.js'
 import { decodePersonKey, shortCode, type Json, type KeyDescription } from '../../signing/index.js'
-import { deploymentAt, checkDeployment } from '../deployments/index.js'
+import { checkDeployment, deploymentAt } from '../../deployments/index.js'
 import type { WrittenContent } from './content.js'
 import { escapeLine } from './escape.js'
 

@@ -13,7 +13,7 @@ import {
   deploymentPath,
   deploymentValue,
   imagesOfRelease,
-} from '../deployments/index.js'
+} from '../../deployments/index.js'
 import { valueIn, writtenAt, type SignedRevision } from './content.js'
 import { groupLinked } from './linked-changes.js'
 

@@ -10,7 +10,7 @@ import type {
   ServiceWait,
   UpdateProgress,
 } from '../../queries/index.js'
-import { shortCommit, shortDigest } from '../deployments/index.js'
+import { shortCommit, shortDigest } from '../../deployments/index.js'
 import { escapeJson, escapeLine } from './escape.js'
 import { changeMark, joinPhrases, phrase, type Mark, type Phrase } from './phrase.js'
 import { quotedText } from './rollout-texts.js'

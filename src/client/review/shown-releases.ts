@@ -2,7 +2,7 @@
 import { readRelease, releaseTargetAt, type Release } from '../../kubernetes/index.js'
 import { counted } from '../../base/wording.js'
 import { canonicalText } from '../../signing/index.js'
-import { approvedBy, deploymentValue, imagesOfRelease } from '../deployments/index.js'
+import { approvedBy, deploymentValue, imagesOfRelease } from '../../deployments/index.js'
 import type { WrittenContent } from './content.js'
 import { escapeLine } from './escape.js'
 import { shownObjects, type ShownObject } from './release-objects.js'

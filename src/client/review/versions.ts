@@ -3,7 +3,7 @@ import type { Hex16, ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { approvedBy, readReference, type Deployment } from '../deployments/index.js'
+import { approvedBy, readReference, type Deployment } from '../../deployments/index.js'
 import { verifiedComment } from './objections.js'
 
 type Writes = Pick<ProposeBody, 'ops'>

@@ -7,7 +7,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
 import { commonFolderOf } from '../../base/prefixes.js'
-import { isTarget } from '../../client/deployments/index.js'
+import { isTarget } from '../../deployments/index.js'
 import { revertAfterMsMin, timerMsMax } from '../../unit/index.js'
 import {
   Fields,

@@ -8,7 +8,7 @@ import {
   releasesOf,
   type RecordedDeployment,
   type TargetReleases,
-} from '../../client/deployments/index.js'
+} from '../../deployments/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, HistoryView } from '../../queries/index.js'
 import { cursorOf } from './change-filters.js'

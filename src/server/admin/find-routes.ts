@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { Steps } from '../../base/steps.js'
-import { deploymentLimits, deploymentsPrefix } from '../../client/deployments/index.js'
+import { deploymentLimits, deploymentsPrefix } from '../../deployments/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, RolledBack } from '../../queries/index.js'

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Sentence } from '../../describe/index.js'
-import { deploymentAt } from '../../client/deployments/index.js'
+import { deploymentAt } from '../../deployments/index.js'
 import {
   approvedImages,
   compareContents,

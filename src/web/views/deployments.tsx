@@ -5,9 +5,9 @@ import {
   releaseRows,
   shortCommit,
   shortDigest,
+  type RecordedDeployment,
   type TargetReleases,
-} from '../../client/deployments/index.js'
-import type { RecordedDeployment } from '../../client/deployments/index.js'
+} from '../../deployments/index.js'
 import { escapeLine } from '../../client/review/index.js'
 import { releasePath } from '../../kubernetes/index.js'
 import type { DeploymentsAnswer } from '../../server/admin/index.js'

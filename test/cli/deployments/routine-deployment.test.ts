@@ -1,7 +1,7 @@
 // @integration
 /** `verify-artifact` with an approval under a standing approval, and with one that ends. */
 import t from 'tap'
-import { deploymentPath } from '../../../src/client/deployments/index.js'
+import { deploymentPath } from '../../../src/deployments/index.js'
 import { approving, byAgent, forms, pass } from '../../audit/receipt/standing-cases.js'
 import {
   exampleAgent,

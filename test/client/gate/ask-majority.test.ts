@@ -2,11 +2,7 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { askMajority, proveVoters } from '../../../src/client/gate/ask-majority.js'
-import {
-  checkDeployment,
-  deploymentPath,
-  type Entry,
-} from '../../../src/client/deployments/index.js'
+import { checkDeployment, deploymentPath, type Entry } from '../../../src/deployments/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../../src/client/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 

@@ -3,11 +3,7 @@ import t from 'tap'
 import { expandedObject, readRelease } from '../../../src/kubernetes/index.js'
 import { parseManifest } from '../../../src/client/gate/manifest.js'
 import { pinned, readPins } from '../../../src/client/gate/pins.js'
-import {
-  deploymentLimits,
-  imagesOfRelease,
-  releaseDigest,
-} from '../../../src/client/deployments/index.js'
+import { deploymentLimits, imagesOfRelease, releaseDigest } from '../../../src/deployments/index.js'
 import type { Json, JsonObject } from '../../../src/signing/index.js'
 
 const digest = (n: number) => `sha256:${n.toString(16).padStart(64, '0')}`

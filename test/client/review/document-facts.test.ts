@@ -1,6 +1,6 @@
 /** Facts replace the JSON of a document only where they leave nothing out. */
 import t from 'tap'
-import { deploymentPath } from '../../../src/client/deployments/index.js'
+import { deploymentPath } from '../../../src/deployments/index.js'
 import { deploymentFacts, newKeyCheck, type Fact } from '../../../src/client/review/index.js'
 import { shortCode } from '../../../src/signing/index.js'
 import { json, keyOf } from '../../support/state-machine/harness.js'

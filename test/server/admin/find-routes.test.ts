@@ -3,7 +3,7 @@
 import t, { type Test } from 'tap'
 import { windowEnd, type EffectiveRule, type Window } from '../../../src/approval/index.js'
 import { composeReadToken } from '../../../src/client/index.js'
-import { deploymentPath, deploymentValue } from '../../../src/client/deployments/index.js'
+import { deploymentPath, deploymentValue } from '../../../src/deployments/index.js'
 import type {
   ChangesView,
   DeploymentsAnswer,

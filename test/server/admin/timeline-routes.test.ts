@@ -2,7 +2,7 @@
 /** The timeline and the freezes over HTTP, of a real state machine. */
 import t, { type Test } from 'tap'
 import { composeReadToken } from '../../../src/client/index.js'
-import { deploymentPath, deploymentValue } from '../../../src/client/deployments/index.js'
+import { deploymentPath, deploymentValue } from '../../../src/deployments/index.js'
 import type { FreezesAnswer, TimelineAnswer } from '../../../src/server/admin/index.js'
 import { timelineEventsMax, timelineSeriesMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'

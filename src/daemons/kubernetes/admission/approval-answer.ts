@@ -10,7 +10,7 @@ import {
   isTarget,
   readReference,
   type DeploymentKey,
-} from '../../../client/deployments/index.js'
+} from '../../../deployments/index.js'
 import type { RouteRow } from '../../../server/http/index.js'
 import { copyAge, nameReader } from './check-image.js'
 import { usesTarget } from './policy.js'

@@ -16,7 +16,7 @@ import {
   type ImageFields,
 } from '../../../kubernetes/index.js'
 import type { Json } from '../../../signing/index.js'
-import { isTarget } from '../../../client/deployments/index.js'
+import { isTarget } from '../../../deployments/index.js'
 import { isNamedIn } from '../../../kubernetes/comparison/index.js'
 import {
   policySchema,

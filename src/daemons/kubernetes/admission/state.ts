@@ -2,11 +2,11 @@
 import type { Id, Path, Reader } from '../../../approval/index.js'
 import { releasePath } from '../../../kubernetes/index.js'
 import {
-  deploymentPath,
   checkDeployment,
+  deploymentPath,
   type DeploymentKey,
   type NotApproved,
-} from '../../../client/deployments/index.js'
+} from '../../../deployments/index.js'
 import type { Copy } from '../../edge/index.js'
 import { isActivePerson } from '../../../server/access/index.js'
 import { admissionLimits } from './limits.js'

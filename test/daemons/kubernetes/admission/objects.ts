@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { text } from 'node:stream/consumers'
 import { objectKeyOf, objectNameOf } from '../../../../src/kubernetes/index.js'
-import { deploymentPath, deploymentValue } from '../../../../src/client/deployments/index.js'
+import { deploymentPath, deploymentValue } from '../../../../src/deployments/index.js'
 import type { Json, JsonObject } from '../../../../src/signing/index.js'
 
 export const digestOf = (n: number): string => `sha256:${n.toString(16).padStart(64, 'a')}`

@@ -1,6 +1,7 @@
 /** Decides whether a value or a receipt approves a release. */
-import { releaseDigest, shortDigest, type DeploymentKey } from '../../deployments/index.js'
-import { readRelease, releasePath } from '../../kubernetes/index.js'
+import { releaseDigest } from './releases.js'
+import { shortDigest, type DeploymentKey } from './names.js'
+import { readRelease, releasePath } from '../kubernetes/index.js'
 import type { Entry, EntryVerdict } from './verdict.js'
 
 /** As `checkDeployment`, for the release with this {@link releaseDigest}. */

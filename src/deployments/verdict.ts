@@ -6,17 +6,12 @@ import {
   type Ms,
   type Path,
   type PlanSummary,
-} from '../../approval/index.js'
-import type { FileReport, ProvenChange } from '../../audit/receipt/index.js'
-import { canonicalText } from '../../signing/index.js'
-import type { HistoryView } from '../../queries/index.js'
-import {
-  deploymentAt,
-  readDeploymentValue,
-  shortDigest,
-  type Deployment,
-  type DeploymentKey,
-} from '../../deployments/index.js'
+} from '../approval/index.js'
+import type { FileReport, ProvenChange } from '../audit/receipt/index.js'
+import { canonicalText } from '../signing/index.js'
+import type { RecordedWrite } from './recorded-write.js'
+import { deploymentAt, shortDigest, type DeploymentKey } from './names.js'
+import { readDeploymentValue, type Deployment } from './document.js'
 
 export interface NotApproved {
   /**
@@ -33,7 +28,7 @@ export type EntryVerdict =
 
 export interface Entry {
   readonly path: Path
-  readonly content: HistoryView['content']
+  readonly content: RecordedWrite['content']
 }
 
 /**

@@ -1,8 +1,10 @@
 /** The audit record of a target's releases: the current one, and the one before it. */
-import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
-import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
-import type { HistoryView } from '../../queries/index.js'
-import { releaseDigest, type DeploymentSource, type Digest } from '../../deployments/index.js'
+import type { Hex16, Id, Ms, Revision } from '../approval/index.js'
+import { readRelease, releaseTargetAt } from '../kubernetes/index.js'
+import type { RecordedWrite } from './recorded-write.js'
+import { releaseDigest } from './releases.js'
+import type { DeploymentSource } from './document.js'
+import type { Digest } from './names.js'
 
 export interface RecordedRelease {
   readonly digest: Digest
@@ -23,7 +25,7 @@ export interface TargetReleases {
 }
 
 /** Takes the two latest writes of a path, newest first. Returns null if the latest is not a release. */
-export function releasesOf([latest, earlier]: readonly HistoryView[]): TargetReleases | null {
+export function releasesOf([latest, earlier]: readonly RecordedWrite[]): TargetReleases | null {
   if (latest === undefined) return null
   const target = releaseTargetAt(latest.path)
   if (target === null) return null
@@ -35,7 +37,7 @@ export function releasesOf([latest, earlier]: readonly HistoryView[]): TargetRel
 }
 
 function recorded(
-  { content, changeId, modRevision: revision, at, author, approvers }: HistoryView,
+  { content, changeId, modRevision: revision, at, author, approvers }: RecordedWrite,
   target: string,
   state: RecordedRelease['state'],
 ): RecordedRelease | null {

@@ -1,7 +1,8 @@
 /** The audit record of a deployment: its author, its approvers and the state of the approval. */
-import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
-import type { HistoryView } from '../../queries/index.js'
-import { deploymentAt, type Deployment } from '../../deployments/index.js'
+import type { Hex16, Id, Ms, Path, Revision } from '../approval/index.js'
+import type { RecordedWrite } from './recorded-write.js'
+import { deploymentAt } from './names.js'
+import type { Deployment } from './document.js'
 import { readApproval } from './verdict.js'
 
 export interface RecordedDeployment extends Required<Omit<Deployment, 'plan'>> {
@@ -21,8 +22,8 @@ export interface RecordedDeployment extends Required<Omit<Deployment, 'plan'>> {
  * Builds the record of a write, where `next` is the following write of the path. Returns null if it approves nothing.
  */
 export function recordOf(
-  write: HistoryView,
-  next: HistoryView | undefined,
+  write: RecordedWrite,
+  next: RecordedWrite | undefined,
 ): RecordedDeployment | null {
   const deployment = approvedBy(write)
   if (deployment === null) return null
@@ -44,12 +45,12 @@ export function recordOf(
 }
 
 /** Returns the deployment that an entry approves, if its value matches its path. */
-export function approvedBy(entry: Pick<HistoryView, 'path' | 'content'>): Deployment | null {
+export function approvedBy(entry: Pick<RecordedWrite, 'path' | 'content'>): Deployment | null {
   const key = deploymentAt(entry.path)
   const checked = key && readApproval(entry, key)
   return checked?.kind === 'approved' ? checked.deployment : null
 }
 
-function endOf({ changeId, at, author, approvers }: HistoryView): RecordedDeployment['ended'] {
+function endOf({ changeId, at, author, approvers }: RecordedWrite): RecordedDeployment['ended'] {
   return { changeId, at, by: author === '' ? approvers : [author, ...approvers] }
 }

@@ -1,21 +1,21 @@
 /** The form of an approved deployment, and what counts as its approval. */
 import fc from 'fast-check'
 import t from 'tap'
-import { isPath } from '../../../src/approval/index.js'
-import type { ProvenChange } from '../../../src/audit/receipt/index.js'
+import { isPath } from '../../src/approval/index.js'
+import type { ProvenChange } from '../../src/audit/receipt/index.js'
 import {
+  checkDeployment,
+  checkReceiptAt,
   deploymentAt,
   deploymentLimits,
   deploymentPath,
   deploymentValue,
   isTarget,
-  checkDeployment,
-  checkReceiptAt,
   readDeploymentValue,
   readReference,
-} from '../../../src/client/deployments/index.js'
-import { digestClaim } from '../../../src/client/gate/index.js'
-import type { Json } from '../../../src/signing/index.js'
+} from '../../src/deployments/index.js'
+import { digestClaim } from '../../src/client/gate/index.js'
+import type { Json } from '../../src/signing/index.js'
 
 const hex = 'ab'.repeat(32)
 const digest = `sha256:${hex}`
