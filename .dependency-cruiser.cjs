@@ -53,9 +53,10 @@ const layers = {
     npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'],
     node: ['fs', 'path', 'zlib'],
   },
+  review: { pure: true, types: ['raft', 'state-machine', 'queries', 'storage'], npm: ['diff'] },
   client: {
     types: ['raft', 'state-machine', 'queries', 'storage'],
-    npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption', 'diff'],
+    npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption'],
     node: 'any',
   },
   unit: { types: ['raft', 'state-machine', 'queries', 'storage'], node: ['crypto', 'timers'] },
@@ -64,6 +65,11 @@ const layers = {
     npm: ['@openfeature/server-sdk'],
     node: 'any',
   },
+  changes: { node: 'any' },
+  auditing: { node: 'any' },
+  sync: { node: 'any' },
+  gate: { node: 'any' },
+  workflows: { node: 'any' },
   node: {
     types: ['storage', 'client', 'unit', 'library'],
     npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'],
@@ -101,21 +107,15 @@ const core = [
 /** The folders of the core, and the two that explain and read its data. */
 const coreAndViews = '^src/(signing|approval|audit|state-machine|describe|queries)/'
 
-/** The parts of client/ for operators' tools. They may run the state machine and read files of any format. */
-const clientTools = [
-  'client/audit-log',
-  'client/changes',
-  'client/exposure',
-  'client/federation',
-  'client/forge',
-  'client/gate',
-  'client/import',
-]
-const inClientTools = `^src/(${clientTools.join('|')})/`
+/** The folders of the operators' tools. They may run the state machine and read files of any format. */
+const tools = '^src/(changes|auditing|sync|gate|workflows)/'
 
 /** Subfolders that are entered through their own index.ts. */
 const inner = [
-  ...clientTools,
+  'auditing/evidence',
+  'workflows/exposure',
+  'workflows/federation',
+  'workflows/pull-requests/forge',
   'provisioning/launcher',
   'daemons/edge',
   'daemons/file-agent',
@@ -130,8 +130,6 @@ const inner = [
   'signing/ssh',
   'audit/receipt',
   'kubernetes/comparison',
-  'client/review',
-  'client/evidence',
   'client/follow',
   'client/invitations',
   'node/config',
@@ -158,11 +156,11 @@ const innerDoors = [
   // `exec` needs more of the library than the package exports through the index.
   '^src/library/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
-  '^src/client/changes/drill\\.ts$',
+  '^src/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
-  '^src/client/changes/adoption-if-known\\.ts$',
+  '^src/changes/adoption-if-known\\.ts$',
   // And for `deployments` and `rollback`, which run no gate.
-  '^src/client/gate/(read-record|revoked-images)\\.ts$',
+  '^src/gate/(read-record|revoked-images)\\.ts$',
   '^src/formats/settings/formats\\.ts$',
   // `exec` loads the YAML parser only for a file that needs it.
   '^src/formats/documents/read-document\\.ts$',
@@ -172,6 +170,8 @@ const innerDoors = [
 /** These nest and write paths but load no parser, so the library, the page and a node may import them too. */
 const settingsTree =
   '^src/formats/settings/(tree|deliver|sealed-parts|several-prefixes|undeliverable|without-parsers)\\.ts$'
+/** The page makes and verifies evidence too. */
+const evidence = '^src/auditing/evidence/index\\.ts$'
 const doors = [
   settingsTree,
   '^src/[^/]+/index\\.ts$',
@@ -181,7 +181,7 @@ const doors = [
   '^src/risk/rules\\.ts$',
   '^src/signing/key-file\\.ts$',
   '^src/storage/lock-holder\\.ts$',
-  '^src/client/in-browser\\.ts$',
+  '^src/client/(in-browser|internal)\\.ts$',
   '^src/(risk|incidents)/models/index\\.ts$',
   ...innerDoors,
 ]
@@ -208,11 +208,7 @@ const packaged = ['^src/library/']
 const generatedLong = '^src/wire/generated/'
 
 const folders = Object.keys(layers)
-const pureFolders = [
-  ...folders.filter((folder) => layers[folder].pure),
-  'client/review',
-  'unit/decision',
-]
+const pureFolders = [...folders.filter((folder) => layers[folder].pure), 'unit/decision']
 const packagesOf = (names) => names.map((name) => `node_modules/(@types/)?${name}(/|$)`)
 const builtinsOf = (names) => names.map((name) => `^(node:)?${name}(/|$)`)
 
@@ -239,7 +235,7 @@ function rulesOf(folder, { types = [], npm = [], node = [] }) {
     rules.push({
       name: `${folder}-types-only`,
       comment: `${folder}/ may only \`import type\` from this folder: its code is handed in.`,
-      from: { ...from, pathNot: [generatedLong, inClientTools] },
+      from,
       to: { path: `^src/(${types.join('|')})/`, dependencyTypesNot: ['type-only'] },
     })
   }
@@ -319,8 +315,8 @@ const rulesForAll = [
   {
     name: 'library-stays-small',
     comment: "The library that services install must not depend on the operators' tools.",
-    from: { path: '^src/(client|unit|library|web|node|server)/', pathNot: inClientTools },
-    to: { path: [inClientTools, '^src/formats/'], pathNot: settingsTree },
+    from: { path: '^src/(review|client|unit|library|web|node|server)/' },
+    to: { path: [tools, '^src/formats/'], pathNot: [settingsTree, evidence] },
   },
   {
     name: 'cli-installs-nothing',

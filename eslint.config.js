@@ -14,7 +14,7 @@ const pureFolders = [
   'risk',
   'incidents',
   'queries',
-  'client/review',
+  'review',
   'unit/decision',
 ]
 const pureFiles = [

@@ -45,6 +45,22 @@ export function selectFiles(files, { words, set = words.length > 0 ? 'all' : 'qu
 /** These tests use virtual time or none, so they may run at a low priority. */
 const computing = { cores: 1, isBackground: true }
 
+const clientFolders = [
+  'client',
+  'review',
+  'changes',
+  'auditing',
+  'sync',
+  'gate',
+  'deployments',
+  'workflows',
+  'unit',
+  'library',
+  'daemons',
+  'provisioning',
+  'formats',
+]
+
 /**
  * Loading tap and the product costs more than most files do, so many files share a process. A row's files are dealt out
  * to `parts` processes. Each keeps `cores` busy: less than one if its tests wait for timers and for other processes.
@@ -54,7 +70,7 @@ const rows = [
   { folders: ['cli'], parts: 2, cores: 0.7 },
   { folders: ['node'], parts: 2, cores: 0.5 },
   { folders: ['system/process'], parts: 6, cores: 0.6, fileSeconds: 14 },
-  { folders: ['client', 'unit', 'library', 'daemons', 'provisioning', 'formats'], cores: 0.5 },
+  { folders: clientFolders, cores: 0.5 },
   { folders: ['server', 'wire', 'base'], cores: 0.6 },
   { folders: ['storage'], cores: 0.6 },
   { folders: ['system/cluster'], cores: 0.6 },

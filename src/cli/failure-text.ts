@@ -1,6 +1,6 @@
 import { errorTable } from '../base/error-table.js'
 import type { CountersignError } from '../base/errors.js'
-import { plainWords } from '../client/review/index.js'
+import { plainWords } from '../review/index.js'
 import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
 import { timeText } from '../base/time-text.js'
 import { adviceOnGroup } from './people/group-refusal.js'

@@ -21,7 +21,7 @@ import { Route } from './route.js'
 import { lengthText, parseTime } from '../base/time-text.js'
 import type { SharedOptions, TextOptions } from './shared-options.js'
 import type { CliEnvironment } from './environment.js'
-import type { Author } from '../client/changes/index.js'
+import type { Author } from '../changes/index.js'
 
 export interface Session {
   /** Its `connect` follows `route`. */
@@ -165,7 +165,7 @@ export function createSession(
       // Read the cluster folder first, so that its absence is reported before a missing key.
       const known = await session.cluster()
       const { person, signer } = await (await ownKey()).signatory()
-      const { signerFor } = await import('../client/changes/drill.js')
+      const { signerFor } = await import('../changes/drill.js')
       return { person, signer: signerFor(known, signer) }
     },
     async author() {

@@ -14,7 +14,7 @@ import type { EntryView } from '../queries/index.js'
 import type { Json } from '../signing/index.js'
 import type { WrittenPath } from '../state-machine/index.js'
 import { holdSealed } from './held-sealed.js'
-import type { CurrentEntries } from './signed-content.js'
+import type { CurrentEntries } from '../review/index.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 
 /**

@@ -18,15 +18,16 @@ import type { EntryView } from '../queries/index.js'
 import { withNamedMembers } from './named-members.js'
 import { entriesAt } from './current-entries.js'
 import {
+  claimOf,
   deliveredEdits,
   planDiff,
   withDoubt,
   withEffects,
   withSurroundings,
   type ClaimedDiff,
+  type Neighbour,
   type ShownDiff,
-} from './review/index.js'
-import { claimOf, type Neighbour } from './shown-diff.js'
+} from '../review/index.js'
 import type { CountersignClient } from './types.js'
 import { groupedBy } from '../base/grouped-by.js'
 

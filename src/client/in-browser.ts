@@ -28,9 +28,14 @@ export {
   type RecipientChoice,
 } from './secret-recipients.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
-export { diffRollbackPlan, nextRevisionOf, openComment, openRevision } from './open-messages.js'
+export {
+  diffRollbackPlan,
+  nextRevisionOf,
+  openComment,
+  openRevision,
+  type OpenedRevision,
+} from '../review/index.js'
 export { readCurrent } from './current-entries.js'
-export type { OpenedRevision } from './signed-content.js'
 export { Reasons } from './proposals/reasons.js'
 export { rebaseLayouts } from './proposals/rebase-layouts.js'
 export {

@@ -7,6 +7,7 @@ export {
   type ClusterNode,
 } from './cluster-directory.js'
 export {
+  diffOps,
   diffRollbackPlan as diffWayBack,
   nextRevisionOf,
   openCheckResult,
@@ -15,11 +16,12 @@ export {
   openReport,
   openRevision,
   openRisk,
+  type CurrentEntries,
   type OpenedCheckResult,
+  type OpenedRevision,
   type OpenedRisk,
-} from './open-messages.js'
+} from '../review/index.js'
 export { kindOfPaths, readCurrent, readLevel, valueOf } from './current-entries.js'
-export { diffOps, type CurrentEntries, type OpenedRevision } from './signed-content.js'
 export {
   composeAck,
   composeAction,

@@ -59,8 +59,7 @@ import {
 import { checkArgument } from './arguments/check-argument.js'
 import * as forms from './arguments/forms.js'
 import { kindOfPaths } from './current-entries.js'
-import { openRevision, openRisk } from './open-messages.js'
-import type { OpenedRevision } from './signed-content.js'
+import { openRevision, openRisk, type OpenedRevision } from '../review/index.js'
 import { messageLifeMs } from './signing-time.js'
 import type { SignedMessage } from './types.js'
 

@@ -3,7 +3,7 @@ import { isId, standingWrittenBy } from '../approval/index.js'
 import { ignoreFailure } from '../base/failures.js'
 import { listOf, membersOf } from '../base/unknown-json.js'
 import { entriesAt } from './current-entries.js'
-import { claimOf, groupMembers, type ClaimedDiff, type ShownDiff } from './shown-diff.js'
+import { claimOf, groupMembers, type ClaimedDiff, type ShownDiff } from '../review/index.js'
 import type { CountersignClient } from './types.js'
 
 const groupsPrefix = '/sys/groups/'

@@ -6,7 +6,7 @@ import type { Path } from '../approval/index.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../queries/index.js'
-import type { ClaimedDiff, ShownDiff } from './review/index.js'
+import type { ClaimedDiff, ShownDiff } from '../review/index.js'
 import type { CountersignClient } from './types.js'
 import { groupedBy } from '../base/grouped-by.js'
 

@@ -29,7 +29,7 @@ import {
   type RecentEvent,
   type Trouble,
   type TroubleFacts,
-} from './review/index.js'
+} from '../review/index.js'
 import type { CountersignClient } from './types.js'
 
 /** The terminal reads over gRPC, and the page over HTTP. */

@@ -23,7 +23,7 @@ import { CountersignError } from '../base/errors.js'
 import { canonicalText, fromBase64, toBase64, type Json } from '../signing/index.js'
 import { badInput, failure } from '../base/failures.js'
 import { entriesAt } from './current-entries.js'
-import { claimOf, type ClaimedDiff, type ShownDiff } from './shown-diff.js'
+import { claimOf, type ClaimedDiff, type ShownDiff } from '../review/index.js'
 import type { CountersignClient } from './types.js'
 
 export interface SealedContent {

@@ -11,4 +11,6 @@ export interface RecordedWrite {
   readonly author: Id | ''
   readonly approvers: readonly Id[]
   readonly content: EntryContent | { readonly kind: 'deleted' }
+  /** Set while the write is not fully rolled out. */
+  readonly rollout?: object
 }

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { hintsAtAccess, isCertainSecretName, isSecretName } from '../../src/base/secret-names.js'
-import { maskSecrets, pathsWithSecrets } from '../../src/client/import/index.js'
+import { maskSecrets, pathsWithSecrets } from '../../src/sync/index.js'
 import { credentialKindOf, wordsOf } from '../../src/daemons/made-up/index.js'
 import { inheritedStandIns } from '../../src/daemons/trial/stand-ins/index.js'
 import type { DiffView } from '../../src/queries/index.js'

@@ -8,7 +8,7 @@ import {
   splitIntoFiles,
   withoutProof,
   type ShownDiff,
-} from '../../src/client/review/index.js'
+} from '../../src/review/index.js'
 import { comparedValuesMax } from '../../src/describe/index.js'
 import type { EntryView } from '../../src/queries/index.js'
 import type { Json } from '../../src/signing/index.js'

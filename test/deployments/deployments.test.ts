@@ -14,7 +14,7 @@ import {
   readDeploymentValue,
   readReference,
 } from '../../src/deployments/index.js'
-import { digestClaim } from '../../src/client/gate/index.js'
+import { digestClaim } from '../../src/gate/index.js'
 import type { Json } from '../../src/signing/index.js'
 
 const hex = 'ab'.repeat(32)

@@ -28,9 +28,15 @@ const layers = [
   'wire',
   'storage',
   'formats',
+  'review',
   'client',
   'unit',
   'library',
+  'changes',
+  'auditing',
+  'sync',
+  'gate',
+  'workflows',
   'node',
   'server',
   'provisioning',
@@ -49,6 +55,7 @@ const typeRules: Readonly<Record<string, string>> = {
   wire: 'raft',
   storage: 'raft',
   formats: 'storage',
+  review: 'state-machine',
   client: 'state-machine',
   unit: 'state-machine',
   library: 'state-machine',
@@ -58,6 +65,12 @@ const typeRules: Readonly<Record<string, string>> = {
 
 const packageRules: Readonly<Record<string, string>> = {
   base: 'pino',
+  review: 'pino',
+  changes: 'pino',
+  auditing: 'pino',
+  sync: 'pino',
+  gate: 'pino',
+  workflows: 'pino',
   raft: 'pino',
   signing: 'level',
   approval: 'ajv',
@@ -85,6 +98,7 @@ const packageRules: Readonly<Record<string, string>> = {
 
 /** Folders whose row names built-ins one by one, or none. */
 const builtinRules: Readonly<Record<string, string>> = {
+  review: 'node:fs',
   base: 'node:child_process',
   raft: 'node:crypto',
   signing: 'node:http',
@@ -154,12 +168,12 @@ const rulesForAll: readonly Violation[] = [
   {
     rule: 'library-stays-small',
     file: 'src/client/follow/large.ts',
-    content: value('../import/index.js'),
+    content: value('../../sync/index.js'),
   },
   {
     rule: 'library-stays-small',
     file: 'src/client/follow/gated.ts',
-    content: value('../gate/index.js'),
+    content: value('../../gate/index.js'),
   },
   {
     rule: 'library-stays-small',
@@ -233,8 +247,6 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/risk/models/index.ts': 'export const used = 1\n',
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
-  'src/client/gate/index.ts': 'export const used = 1\n',
-  'src/client/import/index.ts': 'export const used = 1\n',
   'src/daemons/edge/replica.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',
   'test/helper.ts': 'export const used = 1\n',

@@ -2,7 +2,7 @@
 import { readsOfDefaultPrefixes } from '../../src/approval/index.js'
 import { atOnce } from '../../src/base/steps.js'
 import { distanceText } from '../../src/base/time-text.js'
-import { cellFacts, plainText } from '../../src/client/review/index.js'
+import { cellFacts, plainText } from '../../src/review/index.js'
 import type { KnownUnit } from '../../src/incidents/index.js'
 import type { ConfigReads } from '../../src/node/ports/index.js'
 import type {

@@ -6,18 +6,13 @@ import { head } from '../../src/approval/bodies/propose.js'
 import { object } from '../../src/approval/forms/shape.js'
 import { shortCode } from '../../src/signing/index.js'
 import { unseen } from '../support/field-edits.js'
-import {
-  decisionHarness,
-  notShown,
-  withRollbacks,
-  type Sent,
-} from '../client/review/decision-harness.js'
+import { decisionHarness, notShown, withRollbacks, type Sent } from '../review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
   harness as proposals,
-} from '../client/review/proposal-edits.js'
+} from '../review/proposal-edits.js'
 import {
   json,
   keyOf,

@@ -1,6 +1,6 @@
 /** The function that signs in the page, without a browser: what was shown goes to the node, or nothing does. */
 import t from 'tap'
-import type { Consequence, ChangeAction } from '../../src/client/review/index.js'
+import type { Consequence, ChangeAction } from '../../src/review/index.js'
 import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer.js'
 import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'

@@ -7,8 +7,8 @@ import {
   exportedLeaves,
   ExportFile,
   openLogSource,
-} from '../../client/audit-log/index.js'
-import type { ScopeTexts } from '../../client/evidence/index.js'
+} from '../../auditing/index.js'
+import type { ScopeTexts } from '../../auditing/evidence/index.js'
 import { exportEvidence } from './evidence.js'
 import { logAccessOf, newestLogUrl } from './trust.js'
 import type { OpenSession } from '../command-module.js'

@@ -9,7 +9,7 @@ import {
   cosignatureLine,
   findingLine,
   openMirror,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 

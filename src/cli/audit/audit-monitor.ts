@@ -12,7 +12,7 @@ import {
   logAddress,
   LogClient,
   type Round,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import { progressLine } from './progress.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'

@@ -15,7 +15,7 @@ import {
   openMirror,
   proveState,
   type Mirror,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, outputFailure, usage } from '../../base/failures.js'

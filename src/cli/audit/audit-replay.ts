@@ -5,12 +5,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { LogReplay } from '../../queries/index.js'
 import { toHex } from '../../signing/index.js'
 import { logAccessOf, resolveGenesis, newestLogUrl } from './trust.js'
-import {
-  openLogSource,
-  replayLog,
-  restoreNames,
-  type LogSource,
-} from '../../client/audit-log/index.js'
+import { openLogSource, replayLog, restoreNames, type LogSource } from '../../auditing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { restoreOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'

@@ -13,7 +13,7 @@ import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audit/receipt/index.js'
 import { toHex } from '../../signing/index.js'
-import { plainReason } from '../../client/review/index.js'
+import { plainReason } from '../../review/index.js'
 import {
   checkDivergence,
   checkNamedFile,
@@ -25,8 +25,8 @@ import {
   looksLikeStateProof,
   provenStateLine,
   reasonOf,
-} from '../../client/audit-log/index.js'
-import type { ScopeTexts } from '../../client/evidence/index.js'
+} from '../../auditing/index.js'
+import type { ScopeTexts } from '../../auditing/evidence/index.js'
 import { evidenceFolderAt, verifyEvidenceFolder } from './evidence.js'
 import { resolveGenesis, resolveTrust, resolveTrustPolicy, type TrustFlags } from './trust.js'
 import type { OpenSession } from '../command-module.js'

@@ -14,7 +14,7 @@ import {
   trustInFolder,
   verifyEvidence,
   writeEvidence,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import {
   buildName,
   cautionsOf,
@@ -35,12 +35,12 @@ import {
   type EvidenceCheck,
   type EvidenceSource,
   type ScopeTexts,
-} from '../../client/evidence/index.js'
+} from '../../auditing/evidence/index.js'
 import type { JsonObject } from '../../signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { logAccessOf, newestLogUrl, resolveTrust, type TrustFlags } from './trust.js'
-import { readRestrictions } from '../../client/changes/index.js'
+import { readRestrictions } from '../../changes/index.js'
 import { standingPrefix } from '../../approval/index.js'
 
 export async function exportEvidence(

@@ -1,5 +1,5 @@
 import type { Session } from '../session.js'
-import { progressMs } from '../../client/audit-log/index.js'
+import { progressMs } from '../../auditing/index.js'
 
 interface Fetched {
   readonly entries: string

@@ -18,7 +18,7 @@ import {
   withRestores,
   tunnelledLog,
   type LogAccess,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

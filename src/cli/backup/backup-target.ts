@@ -8,7 +8,7 @@ import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
 import type { CountersignClient } from '../../client/index.js'
-import { checkpointIn } from '../../client/audit-log/index.js'
+import { checkpointIn } from '../../auditing/index.js'
 import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
 import type { Session } from '../session.js'
 

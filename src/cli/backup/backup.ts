@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { decodeLeaf } from '../../audit/index.js'
 import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
-import { logAddress } from '../../client/audit-log/index.js'
+import { logAddress } from '../../auditing/index.js'
 import { logAccessOf, readTrustPolicy, type TrustedLog } from '../audit/trust.js'
 import {
   checkBackup,

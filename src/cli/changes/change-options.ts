@@ -10,7 +10,7 @@ import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
 import { endOf, splitFor } from './lasts-option.js'
 import { withPromoted, type PromoteOptions } from './promote.js'
-import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
+import { mergeRequests, type ChangeRequest, type Deployment } from '../../changes/index.js'
 import {
   Fields,
   inFormat,
@@ -36,7 +36,7 @@ import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { pasteFaultInJson } from '../../base/pasted-text.js'
 import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
-import { maskedValue } from '../../client/import/index.js'
+import { maskedValue } from '../../sync/index.js'
 import { fitToCluster } from '../policies/schema-level.js'
 import { remarkOnSchema } from '../policies/schema-remarks.js'
 import type { Session } from '../session.js'

@@ -8,7 +8,7 @@ import {
   linkedTitle,
   shownState,
   summariesBesideTrials,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines, unfinishedLines } from '../present/change-rows.js'

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import { prepareComment } from '../../client/changes/index.js'
+import { prepareComment } from '../../changes/index.js'
 import { signAsync } from '../../client/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'

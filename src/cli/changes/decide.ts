@@ -35,9 +35,9 @@ import {
   type RollbackWrites,
   type ShownDiff,
   type Signatory,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
-import { withRevokedImages } from '../../client/gate/revoked-images.js'
+import { withRevokedImages } from '../../gate/revoked-images.js'
 import {
   findChangeIds,
   isDrillFolder,
@@ -50,7 +50,7 @@ import {
   awaitTrials,
   type Author,
   type OpenChange,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { createLog } from '../output.js'

@@ -6,8 +6,8 @@ import {
   environmentsOf,
   readChange,
   readPolicies,
-} from '../../client/changes/index.js'
-import { maskSecrets } from '../../client/import/index.js'
+} from '../../changes/index.js'
+import { maskSecrets } from '../../sync/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeLines, diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'

@@ -2,7 +2,7 @@
 import { checkAuthorByRules, effectiveRules, isSystemPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
-import type { ChangeRequest } from '../../client/changes/index.js'
+import type { ChangeRequest } from '../../changes/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { readGovernance } from '../governed-documents.js'
 import type { Session } from '../session.js'

@@ -7,12 +7,7 @@ import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { addCommand, asksText, type JoinRequestRow } from '../../client/invitations/index.js'
-import {
-  groupLinked,
-  linkedTitle,
-  rolloutAdvice,
-  rolloutCommand,
-} from '../../client/review/index.js'
+import { groupLinked, linkedTitle, rolloutAdvice, rolloutCommand } from '../../review/index.js'
 import type { RolloutNeed, WaitingListed } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines } from '../present/change-rows.js'

@@ -2,7 +2,7 @@
 import type { Path } from '../../approval/index.js'
 import { badInput, cancelled } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { leftOutTexts, type LeftOut } from '../../client/changes/index.js'
+import { leftOutTexts, type LeftOut } from '../../changes/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { lengthText, timeText } from '../../base/time-text.js'
-import { awaitTrials, type OpenChange } from '../../client/changes/index.js'
+import { awaitTrials, type OpenChange } from '../../changes/index.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import {
   blockedUndoAdvice,
@@ -15,7 +15,7 @@ import {
   isRollbackFrozen,
   undoAdvice,
   type Skipped,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'
 import { failureJson } from '../output.js'

@@ -8,7 +8,7 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { needText, plainWords, timelyResult, whyRulesApply } from '../../client/review/index.js'
+import { needText, plainWords, timelyResult, whyRulesApply } from '../../review/index.js'
 import { useLines } from '../present/use.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
@@ -21,14 +21,14 @@ import {
   signedReason,
   tierIn,
   verifiedSheet,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { codeLines, joinSections, reviewLines } from '../present/review.js'
 import { pathsInFiles } from '../present/file.js'
 import { previewLines, shownFindings } from '../present/risk.js'
 import { rollbackLines, nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
-import { maskSecrets, pathsWithSecrets, withoutMaskFindings } from '../../client/import/index.js'
+import { maskSecrets, pathsWithSecrets, withoutMaskFindings } from '../../sync/index.js'
 import { falseAlarmsIn, withoutPlainSecrets } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 

@@ -15,9 +15,9 @@ import {
   type Candidate,
   type ChangeRequest,
   type Promotable,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { readCurrent, readLevel, type OpenedRevision, type ProposedOp } from '../../client/index.js'
-import { isSameWritten } from '../../client/review/index.js'
+import { isSameWritten } from '../../review/index.js'
 import { gapsIn } from '../../formats/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'

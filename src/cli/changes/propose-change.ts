@@ -14,7 +14,7 @@ import {
   type OpenedRevision,
   type Preview,
 } from '../../client/index.js'
-import { compareRevisions, differenceText } from '../../client/review/index.js'
+import { compareRevisions, differenceText } from '../../review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import {
   composeChange,
@@ -29,7 +29,7 @@ import {
   type ComposedChange,
   type Reviewed,
   adoptionIfKnown,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import type { Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
 import { namesOf } from '../present/diff.js'

@@ -18,10 +18,10 @@ import {
   previewMessage,
   type ChangeRequest,
   type ComposedChange,
-} from '../../client/changes/index.js'
-import { requireLinks, Versions, type Version } from '../../client/gate/index.js'
+} from '../../changes/index.js'
+import { requireLinks, Versions, type Version } from '../../gate/index.js'
 import { readCurrent, requestOf, titleOf, valueOf, type ProposedOp } from '../../client/index.js'
-import { replacementOf } from '../../client/review/index.js'
+import { replacementOf } from '../../review/index.js'
 import { canonicalText, shortCode, type Json } from '../../signing/index.js'
 import { commitLinesOfTags } from '../deployments/commit-list.js'
 import { withdrawOutdated } from '../deployments/withdraw-outdated.js'

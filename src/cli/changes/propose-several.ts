@@ -19,8 +19,8 @@ import {
   readReadership,
   type ChangeRequest,
   type ComposedChange,
-} from '../../client/changes/index.js'
-import { lostLines, planRewrite, splitLayout } from '../../client/import/index.js'
+} from '../../changes/index.js'
+import { lostLines, planRewrite, splitLayout } from '../../sync/index.js'
 import { readLevel, titleOf, type CountersignClient, type ProposedOp } from '../../client/index.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
@@ -31,7 +31,7 @@ import { askToLeaveOut } from './leave-out.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
 import type { Awaited } from './wait.js'
-import { isSameWritten } from '../../client/review/index.js'
+import { isSameWritten } from '../../review/index.js'
 
 export async function proposeRewrite(
   session: Session,

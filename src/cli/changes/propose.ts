@@ -17,7 +17,7 @@ import {
   requestOfExtension,
   type ChangeRequest,
   type ComposedChange,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { linkedLines, throwWithRuleAdvice } from '../deployments/hotfix-advice.js'
 import { throwWithEmergencyHint } from './emergency-hint.js'
 import { proposeChange } from './propose-change.js'
@@ -27,13 +27,7 @@ import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  endText,
-  escapeLine,
-  isRolledBack,
-  objectionIn,
-  withReason,
-} from '../../client/review/index.js'
+import { endText, escapeLine, isRolledBack, objectionIn, withReason } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'

@@ -1,5 +1,5 @@
 import type { ProposeBody } from '../../approval/index.js'
-import { previewMessage, tierIn, type Author } from '../../client/changes/index.js'
+import { previewMessage, tierIn, type Author } from '../../changes/index.js'
 import type { Composed, Preview } from '../../client/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Session } from '../session.js'

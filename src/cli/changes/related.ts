@@ -3,8 +3,8 @@ import { openStates, partOf, type Hex16 } from '../../approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
-import { readChange, type OpenChange } from '../../client/changes/index.js'
-import { groupLinked, groupSameEdits } from '../../client/review/index.js'
+import { readChange, type OpenChange } from '../../changes/index.js'
+import { groupLinked, groupSameEdits } from '../../review/index.js'
 import type { Session } from '../session.js'
 
 /** A node limits the concurrent requests of one caller. */

@@ -9,9 +9,9 @@ import {
   readChange,
   refuseProductionChange,
   readReadership,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { composeCheck, signAsync } from '../../client/index.js'
-import { refuseUnrequired } from '../../client/review/index.js'
+import { refuseUnrequired } from '../../review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { fact, signatoryLines } from '../present/review.js'
 import { countOption, gather } from '../shared-options.js'

@@ -5,7 +5,7 @@
 import { features, hasFeature, isAccount, limits, findAccountOwners } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { readGovernance } from '../governed-documents.js'
 import { usage, withAdvice } from '../../base/failures.js'

@@ -10,7 +10,7 @@ import {
   mergeRequests,
   readChange,
   type ComposedChange,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { failure } from '../../base/failures.js'

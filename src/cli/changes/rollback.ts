@@ -14,10 +14,10 @@ import {
   requestOfUndoneRollback,
   readChange,
   type ComposedChange,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
-import { nextStepTexts } from '../../client/review/index.js'
+import { nextStepTexts } from '../../review/index.js'
 import { afterFirstVerdict } from './first-verdict.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'

@@ -2,7 +2,7 @@
 import { partOf, type Hex16, type Id } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
-import type { OpenChange } from '../../client/changes/index.js'
+import type { OpenChange } from '../../changes/index.js'
 import {
   groupLinked,
   groupSameEdits,
@@ -11,7 +11,7 @@ import {
   possibleActions,
   whyStranded,
   type Skipped,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { DecisionWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
 import type { Session } from '../session.js'

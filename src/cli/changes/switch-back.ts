@@ -6,8 +6,8 @@ import {
   standingIfKnown,
   type ComposedChange,
   type OpenChange,
-} from '../../client/changes/index.js'
-import { setOption, switchBackText, type ShownDiff } from '../../client/review/index.js'
+} from '../../changes/index.js'
+import { setOption, switchBackText, type ShownDiff } from '../../review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -6,7 +6,7 @@ import { CountersignError } from '../../base/errors.js'
 import { cancelled, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'
-import { adoptionIfKnown } from '../../client/changes/index.js'
+import { adoptionIfKnown } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import {
   steeringAdvice,
@@ -18,7 +18,7 @@ import {
   waitsFor,
   waitsForText,
   shownState,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { explain } from '../failure-text.js'
 import { createLog, type Output } from '../output.js'

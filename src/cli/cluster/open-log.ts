@@ -1,5 +1,5 @@
 /** The warning of `countersign status` about nodes whose audit log gives restricted values to everybody. */
-import { LogClient, type LogAccess } from '../../client/audit-log/index.js'
+import { LogClient, type LogAccess } from '../../auditing/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 
 /** A node that does not answer is left out, because the status of the others is still wanted. */

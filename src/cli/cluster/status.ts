@@ -11,7 +11,7 @@ import {
   lastBackupText,
   ongoingIncidentsIn,
   shownCounts,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
 import { table } from '../columns.js'
@@ -29,7 +29,7 @@ import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
 import { standingListLines } from '../present/standing-state.js'
-import { standingIfKnown } from '../../client/changes/index.js'
+import { standingIfKnown } from '../../changes/index.js'
 import { hasFeature } from '../../approval/index.js'
 
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const

@@ -1,7 +1,7 @@
 /** The part of `status` that is about services: those in trouble, and one line on all of them. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { firstFew } from '../../base/wording.js'
-import { readTrouble, type TroubleQuery, type TroubleSource } from '../../client/changes/index.js'
+import { readTrouble, type TroubleQuery, type TroubleSource } from '../../changes/index.js'
 import type { CountersignClient, ReadOptions } from '../../client/index.js'
 import {
   cellName,
@@ -10,7 +10,7 @@ import {
   plainText,
   serviceHealthText,
   type Trouble,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ServiceList } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, type Lines } from '../terminal-text.js'

@@ -3,7 +3,7 @@ import type { PolicyDocument } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { findChangeId } from '../../client/changes/index.js'
+import { findChangeId } from '../../changes/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import {
   readsChange,

@@ -4,7 +4,7 @@ import { exists } from '../../base/durable-files.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { findChangeId } from '../../client/changes/index.js'
+import { findChangeId } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { coveringPaths } from '../../daemons/file-agent/index.js'
 import {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { hasFeature } from '../../approval/index.js'
-import { findApproval, onlyAdded, titleFor } from '../../client/gate/index.js'
+import { findApproval, onlyAdded, titleFor } from '../../gate/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'

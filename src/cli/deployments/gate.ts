@@ -13,7 +13,7 @@ import {
   type Deployment,
 } from '../../deployments/index.js'
 import { readTrustPolicy } from '../audit/trust.js'
-import { trustInFolder } from '../../client/audit-log/index.js'
+import { trustInFolder } from '../../auditing/index.js'
 import {
   digestSubject,
   Gate,
@@ -21,7 +21,7 @@ import {
   type GateRequest,
   type Manifest,
   type Subject,
-} from '../../client/gate/index.js'
+} from '../../gate/index.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
 import { explain } from '../failure-text.js'

@@ -12,7 +12,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { groupLinked } from '../../client/review/index.js'
+import { groupLinked } from '../../review/index.js'
 import { hotfixPolicy, hotfixPolicyName } from '../../provisioning/index.js'
 import type { ChangeSummary } from '../../queries/index.js'
 import { readGovernance } from '../governed-documents.js'

@@ -11,7 +11,7 @@ import {
   splitAdvice,
   type Manifest,
   type TextFile,
-} from '../../client/gate/index.js'
+} from '../../gate/index.js'
 import type { Session } from '../session.js'
 
 export interface ManifestOptions {

@@ -8,8 +8,8 @@ import {
   previewMessage,
   refuseUntimely,
   verifiedSheet,
-} from '../../client/changes/index.js'
-import { composeDeployment, sendDeployment, type Proposal } from '../../client/gate/index.js'
+} from '../../changes/index.js'
+import { composeDeployment, sendDeployment, type Proposal } from '../../gate/index.js'
 import {
   nextRevisionOf,
   openRevision,
@@ -18,7 +18,7 @@ import {
   valueOf,
   type CountersignClient,
 } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { falseAlarmsIn, findApplyFaults, isSuspect } from '../../risk/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'

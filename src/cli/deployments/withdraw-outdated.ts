@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { composeAction, signAsync, type CountersignClient } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { createLog } from '../output.js'
 import { decisionQuestion } from '../present/review.js'

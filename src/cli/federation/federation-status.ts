@@ -13,7 +13,7 @@ import {
   survey,
   type Route,
   type Surveyed,
-} from '../../client/federation/index.js'
+} from '../../workflows/federation/index.js'
 import { failureJson } from '../output.js'
 import { stateText } from '../present/state.js'
 import { distanceText } from '../../base/time-text.js'

@@ -10,7 +10,7 @@ import {
   plainWords,
   recoveredText,
   triggerText,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import {
   sparkline,
   type Adoption,

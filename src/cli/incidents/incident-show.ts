@@ -9,7 +9,7 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { adoptionIfKnown, findChangeId } from '../../client/changes/index.js'
+import { adoptionIfKnown, findChangeId } from '../../changes/index.js'
 import { incidentLines, incidentPage } from './incident-report.js'
 import { plainJson } from '../present/plain-json.js'
 

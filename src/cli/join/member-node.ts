@@ -13,7 +13,7 @@ import {
   type PublicFiles,
 } from '../../client/index.js'
 import { signRequest, type MemberInvitation } from '../../client/invitations/index.js'
-import { nodeCode } from '../../client/review/index.js'
+import { nodeCode } from '../../review/index.js'
 import { readDocument } from '../../formats/index.js'
 import {
   decodeNodeRequest,

@@ -12,7 +12,7 @@ import {
   signRequest,
   type MemberInvitation,
 } from '../../client/invitations/index.js'
-import { recipientCode } from '../../client/review/index.js'
+import { recipientCode } from '../../review/index.js'
 import { readTextFile } from '../../formats/index.js'
 import { shortCode } from '../../signing/index.js'
 import { readService } from '../sealing/read-service.js'

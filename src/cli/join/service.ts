@@ -21,7 +21,7 @@ import {
   type RequestContent,
   type Terms,
 } from '../../client/invitations/index.js'
-import { recipientCode } from '../../client/review/index.js'
+import { recipientCode } from '../../review/index.js'
 import { readTextFile } from '../../formats/index.js'
 import { makeKeyRequest } from '../../provisioning/index.js'
 import { shortCode, type AsyncSigner } from '../../signing/index.js'

@@ -8,7 +8,7 @@ import {
 } from '../../approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
 import { decodeLeniently } from '../../base/text.js'
-import { nodeCode } from '../../client/review/index.js'
+import { nodeCode } from '../../review/index.js'
 import { shortCode } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
 import { initialiseDataDirectory, noteFeatureLevel } from '../../storage/index.js'

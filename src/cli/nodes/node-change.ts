@@ -11,7 +11,7 @@ import {
   type ClusterNode,
   type ProposedOp,
 } from '../../client/index.js'
-import { nodeCode } from '../../client/review/index.js'
+import { nodeCode } from '../../review/index.js'
 import { shortCode } from '../../signing/index.js'
 import { nodePath, openChangeOf, putDocument, readNodes } from '../governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'

@@ -8,7 +8,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { standingIfKnown } from '../../client/changes/index.js'
+import { standingIfKnown } from '../../changes/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { asDue, isValid, type Due } from '../standing/due.js'

@@ -9,7 +9,7 @@ import {
   type ServiceRecord,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { whoHasSeen, type Exposure } from '../../client/exposure/index.js'
+import { whoHasSeen, type Exposure } from '../../workflows/exposure/index.js'
 import type { SealedContent } from '../../client/index.js'
 import { documentsIn, governedAfter } from '../governed-documents.js'
 import { valuesOf } from '../services/lifecycle/documents.js'

@@ -3,7 +3,7 @@ import { openStates, type Governed, type PersonKey } from '../../approval/index.
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import type { Terms } from '../../client/invitations/index.js'
-import type { WhatIf } from '../../client/changes/index.js'
+import type { WhatIf } from '../../changes/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

@@ -27,7 +27,7 @@ import {
 } from '../../approval/index.js'
 import { failure, unlessRefused } from '../../base/failures.js'
 import { readLevel, type ProposedOp } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import { findApprovalGaps } from '../../describe/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'

@@ -10,7 +10,7 @@ import {
 } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { splitList } from '../../base/text.js'
-import { readPolicies } from '../../client/changes/index.js'
+import { readPolicies } from '../../changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { ticketOption, type TextOptions } from '../shared-options.js'
 import type { OpenSession } from '../command-module.js'

@@ -24,7 +24,7 @@ import { rolloutRemarks, type PolicyRemark } from './rollout-remarks.js'
 import { ignoring, unlessRefused, usage, withAdvice } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
-import { isSameWritten } from '../../client/review/index.js'
+import { isSameWritten } from '../../review/index.js'
 import { adviceOnGroupOfRule } from '../people/missing-group.js'
 import { warnOfOrigin } from './printed-policy.js'
 

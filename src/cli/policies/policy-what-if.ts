@@ -9,7 +9,7 @@ import {
 } from '../../approval/index.js'
 import { counted } from '../../base/wording.js'
 import { readLevel } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'

@@ -1,6 +1,6 @@
 /** Who runs a change, for the terminal. */
 import { timeText } from '../../base/time-text.js'
-import { adoptionText, livenessOf } from '../../client/review/index.js'
+import { adoptionText, livenessOf } from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { Style } from '../terminal-text.js'
 

@@ -22,9 +22,9 @@ import {
   isRolledBack,
   shownState,
   findingsOfTrials,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../queries/index.js'
-import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
+import type { OpenChange, UnitsOfChange } from '../../changes/index.js'
 import { openReport } from '../../client/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'

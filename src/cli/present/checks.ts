@@ -9,7 +9,7 @@ import {
   type CheckFinding,
   type ShownCheck,
   type ShownResult,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 

@@ -1,7 +1,7 @@
 /** Renders values as text. Values are untrusted, so everything is escaped. */
 import { epochStartIndex } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { contentLine, valueLines } from '../../client/review/index.js'
+import { contentLine, valueLines } from '../../review/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import type { Detail } from '../output.js'

@@ -1,6 +1,6 @@
 /** The comments on a change. Each line of a text is quoted, so that a comment cannot pose as the sheet around it. */
 import { timeText } from '../../base/time-text.js'
-import { verifiedComment } from '../../client/review/index.js'
+import { verifiedComment } from '../../review/index.js'
 import type { ChangeView, CommentView } from '../../queries/index.js'
 import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
 

@@ -5,7 +5,7 @@ import {
   placeFindings,
   type ContentDifference,
   type DiffLine,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Sentence } from '../../describe/index.js'
 import type { Finding } from '../../risk/index.js'
 import stringWidth from '../string-width.cjs'

@@ -21,7 +21,7 @@ import {
   type RevisionDifference,
   type ShownDiff,
   type WrittenContent,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, type Content } from './content.js'
 import { differenceLines, sentenceLines } from './diff-rows.js'

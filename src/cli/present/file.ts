@@ -7,7 +7,7 @@ import {
   summarizeFile,
   type ShownDiff,
   type ShownFile,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { checkNote } from './checks.js'

@@ -1,7 +1,7 @@
 /** Renders every part of a genesis file that has an effect, since founders agree to all of it by comparing one code. */
 import type { Genesis, Person, PersonKey } from '../../approval/index.js'
 import { keyKindText } from '../../describe/index.js'
-import { needText, nodeCode, valueLines } from '../../client/review/index.js'
+import { needText, nodeCode, valueLines } from '../../review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'

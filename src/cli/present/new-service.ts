@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isFolderGlob, isId, type KeyUse } from '../../approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { invitedPerson, servicePath, withRecipient } from '../../client/invitations/index.js'
-import { newKeyCheck, recipientCode, type ShownDiff } from '../../client/review/index.js'
+import { newKeyCheck, recipientCode, type ShownDiff } from '../../review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 /** Returns undefined for any other diff. The documents are rebuilt from what is shown, so no field can hide. */

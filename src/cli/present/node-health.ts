@@ -3,7 +3,7 @@ import {
   isProgressKnown,
   roleWord,
   type ClusterVerdict,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { PeerStatusView, StatusView } from '../../client/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 

@@ -13,12 +13,12 @@ import {
   type questions,
   type ShownSignatory,
   type Term,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { startWarningGist } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
-import type { Deployment, Reviewed } from '../../client/changes/index.js'
+import type { Deployment, Reviewed } from '../../changes/index.js'
 import { momentText } from '../../formats/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, escapeLines, flatLines, type Style } from '../terminal-text.js'

@@ -2,7 +2,7 @@ import { isOpen } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { timeText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
-import type { Reviewed } from '../../client/changes/index.js'
+import type { Reviewed } from '../../changes/index.js'
 import { openReport } from '../../client/index.js'
 import {
   basisFacts,
@@ -15,7 +15,7 @@ import {
   signedRating,
   unevaluatedTexts,
   verdictText,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import {
   readReport,

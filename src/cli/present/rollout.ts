@@ -15,7 +15,7 @@ import {
   ungrantedPlanText,
   waiverNeedsText,
   type Phrase,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { isTrueCopyText } from '../../describe/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type {

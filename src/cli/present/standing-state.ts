@@ -3,7 +3,7 @@ import { pathsOfStanding } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
-import { endText, keptText, standingStateText, standingWarning } from '../../client/review/index.js'
+import { endText, keptText, standingStateText, standingWarning } from '../../review/index.js'
 import type { ChangeView, EndView, StandingList, StandingView } from '../../queries/index.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 

@@ -21,7 +21,7 @@ import {
   checksBesideTrials,
   hasFailedTrial,
   trialAdvice,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../queries/index.js'
 import type { Detail } from '../output.js'

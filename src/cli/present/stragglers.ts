@@ -1,5 +1,5 @@
 import { timeText } from '../../base/time-text.js'
-import { stragglerStateText } from '../../client/review/index.js'
+import { stragglerStateText } from '../../review/index.js'
 import type { Straggler } from '../../incidents/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'

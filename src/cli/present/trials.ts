@@ -7,7 +7,7 @@ import {
   writeFinding,
   type ShownTrial,
   type TrialRow,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeSummary, ChangeView } from '../../queries/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'

@@ -1,7 +1,7 @@
 /** Says what it means that a proposal uses a standing approval. */
 import type { ProposeBody } from '../../approval/index.js'
-import { isChoice, type NamedStanding } from '../../client/changes/index.js'
-import { stageText, type ShownDiff, arrivalTexts } from '../../client/review/index.js'
+import { isChoice, type NamedStanding } from '../../changes/index.js'
+import { stageText, type ShownDiff, arrivalTexts } from '../../review/index.js'
 import type { PreviewView } from '../../queries/index.js'
 import type { Style } from '../terminal-text.js'
 import { contentLine } from './content.js'

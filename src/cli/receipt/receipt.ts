@@ -3,10 +3,10 @@ import type { Command } from 'commander'
 import type { ReceiptLevel } from '../../audit/receipt/index.js'
 import { shortId } from '../../base/short-id.js'
 import { outputFailure } from '../../base/failures.js'
-import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
+import { checkNamedFile, trustInFolder } from '../../auditing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { findChangeId } from '../../client/changes/index.js'
+import { findChangeId } from '../../changes/index.js'
 import { levelOption } from '../shared-options.js'
 
 interface Options {

@@ -10,13 +10,13 @@ import { CountersignError } from '../../base/errors.js'
 import { guardProcess } from '../../base/process-signals.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
-import { escapeLines } from '../../client/review/index.js'
+import { escapeLines } from '../../review/index.js'
 import {
   checkNamedFile,
   trustInGenesis,
   trustInPolicy,
   withRestores,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import { StandardStreams } from '../../base/standard-streams.js'
 
 const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)

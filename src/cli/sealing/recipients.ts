@@ -1,7 +1,7 @@
 /** Finds the services that get a secret, and their keys. No single node may choose them, so a majority is asked. */
 import type { ServiceRecord } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readByMajority, verifiedDiff } from '../../client/changes/index.js'
+import { readByMajority, verifiedDiff } from '../../changes/index.js'
 import {
   chooseRecipients,
   recordsAmong,

@@ -6,7 +6,7 @@ import { readBytes } from '../../formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { secretBytesMax } from '../../client/import/index.js'
+import { secretBytesMax } from '../../sync/index.js'
 import { readRecipients } from './recipients.js'
 
 export interface SealOptions {

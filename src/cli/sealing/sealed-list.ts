@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { timeText } from '../../base/time-text.js'
-import { whoHasSeen, type Exposure } from '../../client/exposure/index.js'
+import { whoHasSeen, type Exposure } from '../../workflows/exposure/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, shellWord } from '../terminal-text.js'

@@ -4,11 +4,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
-import {
-  composeChange,
-  type ChangeRequest,
-  type ComposedChange,
-} from '../../client/changes/index.js'
+import { composeChange, type ChangeRequest, type ComposedChange } from '../../changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { proposeEach } from '../changes/propose-several.js'
 import { ratingAuthor } from '../changes/rating-author.js'

@@ -2,7 +2,7 @@
 import { maxOf } from '../../base/lists.js'
 import { distanceText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import { cellFacts, environmentText, needsAttention } from '../../client/review/index.js'
+import { cellFacts, environmentText, needsAttention } from '../../review/index.js'
 import type { ServiceCell, ServiceList } from '../../queries/index.js'
 import { table } from '../columns.js'
 import { wrap } from '../layout/wrap.js'

@@ -4,7 +4,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import { maskSecrets } from '../../client/import/index.js'
+import { maskSecrets } from '../../sync/index.js'
 import {
   cellFacts,
   environmentText,
@@ -16,7 +16,7 @@ import {
   unitStateTones,
   unitValuesPhrase,
   wordText,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type {
   NamedChange,
   ServiceCell,

@@ -5,7 +5,7 @@ import {
   serviceHealthTones,
   type CellFact,
   type ServiceTone,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ServiceCell } from '../../queries/index.js'
 import type { Style } from '../terminal-text.js'
 

@@ -12,8 +12,8 @@ import {
   type Side,
   type SpellingDoubt,
   type Traced,
-} from '../../client/import/index.js'
-import { writerName } from '../../client/review/index.js'
+} from '../../sync/index.js'
+import { writerName } from '../../review/index.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { mayAsk, type Session } from '../session.js'
 import { gather } from '../shared-options.js'

@@ -17,8 +17,8 @@ import {
   type FileComparison,
   readLayoutRules,
   temporaryLines,
-} from '../../client/import/index.js'
-import { deliveredEdits, withEffects, withSurroundings } from '../../client/review/index.js'
+} from '../../sync/index.js'
+import { deliveredEdits, withEffects, withSurroundings } from '../../review/index.js'
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
 import {
   addPlacingOptions,

@@ -1,14 +1,14 @@
 /** What an import prints: the plan before the question, and the result after it. */
 import { shortId } from '../../base/short-id.js'
 import { counted } from '../../base/wording.js'
-import { deliveredDiff, verifiedDiff } from '../../client/changes/index.js'
+import { deliveredDiff, verifiedDiff } from '../../changes/index.js'
 import {
   maskSecrets,
   secretLines,
   type EarlierChange,
   type ImportPlan,
   type ImportRequest,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import type { Detail, Output } from '../output.js'
 import { limitRemarks } from '../present/content.js'
 import { diffLines, namesOf } from '../present/diff.js'
@@ -20,7 +20,7 @@ import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
 import { quotaLines } from './import-quota.js'
 import type { PreparedImport } from './prepare-import.js'
-import { findingsOfMarks, overwriteMarks, type ShownTrial } from '../../client/review/index.js'
+import { findingsOfMarks, overwriteMarks, type ShownTrial } from '../../review/index.js'
 import { leftOutText } from './placing-options.js'
 import { writerLines } from './choose-side.js'
 

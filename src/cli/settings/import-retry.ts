@@ -1,7 +1,7 @@
 /** `--retry`: a value that was rolled back is proposed again only on purpose, and approvers are told. */
 import { failure, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { RolledBack } from '../../client/import/index.js'
+import type { RolledBack } from '../../sync/index.js'
 import { namesOf } from '../present/diff.js'
 
 /** The option names a change, so that it cannot stay in a pipeline and excuse every later rollback. */

@@ -7,7 +7,7 @@ import {
   findWaitingMarks,
   sourceOf,
   type ImportRequest,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'

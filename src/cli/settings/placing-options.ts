@@ -9,7 +9,7 @@ import {
   type OrderChoice,
   type Placing,
   type Setting,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import { settingsFormats } from '../../formats/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

@@ -13,13 +13,13 @@ import {
   refuseUntimely,
   tierIn,
   type ChangeRequest,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { rotationLines } from '../changes/rotation-hint.js'
 import { joinStages, type PromptedChange } from '../present/review.js'
 import { gistIn } from '../present/risk.js'
 import { nodeWarningLines } from '../present/rollout.js'
-import { fieldTerms, overwriteMarks, needText, plainText } from '../../client/review/index.js'
+import { fieldTerms, overwriteMarks, needText, plainText } from '../../review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
@@ -32,7 +32,7 @@ import {
   type EarlierChange,
   type ImportPlan,
   type RolledBack,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import { momentText } from '../../formats/index.js'
 import { rolledBackText } from './import-retry.js'
 import { definedFields } from '../../base/defined-fields.js'

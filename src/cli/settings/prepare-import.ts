@@ -1,6 +1,6 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
 import { hasFeature, limits } from '../../approval/index.js'
-import { refusalOfSecrets } from '../../client/changes/index.js'
+import { refusalOfSecrets } from '../../changes/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -10,7 +10,7 @@ import {
   splitByReaders,
   splitImport,
   type ImportPlan,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { olderReadersLevel, olderReadersText } from '../../describe/index.js'
 import { withoutPlainSecrets, type PlainWrite } from '../../risk/index.js'

@@ -3,7 +3,7 @@ import { isOfDrill, isOpen, restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, ignoring, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
+import { isDrillFolder, refuseProductionChange } from '../../changes/index.js'
 import {
   findLeftDrift,
   isUntouched,
@@ -12,7 +12,7 @@ import {
   type EarlierChange,
   type ImportPlan,
   type ImportRequest,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import { composeAction, signAsync, type CountersignClient } from '../../client/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { Awaited } from '../changes/wait.js'

@@ -5,7 +5,7 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { cancelled, failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { Forge, PullRequest } from '../../client/forge/index.js'
+import type { Forge, PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import {
   changeOfPullRequest,
   earlierChanges,
@@ -15,8 +15,8 @@ import {
   type ImportPlan,
   type PipelineOrigin,
   type PullRequestOrigin,
-} from '../../client/import/index.js'
-import { waitsFor } from '../../client/review/index.js'
+} from '../../sync/index.js'
+import { waitsFor } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { Progress } from '../deployments/progress.js'
 import type { Output } from '../output.js'

@@ -2,14 +2,18 @@
 import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { hasStatus, type BranchEvent, type PullRequest } from '../../client/forge/index.js'
+import {
+  hasStatus,
+  type BranchEvent,
+  type PullRequest,
+} from '../../workflows/pull-requests/forge/index.js'
 import {
   earlierChanges,
   findPullNumber,
   lostChanges,
   openEarlier,
   type EarlierChange,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import type { DiffView } from '../../queries/index.js'
 import { explain } from '../failure-text.js'
 import { readPlan, type Pipeline } from './pull-request-job.js'

@@ -3,9 +3,9 @@ import { isAtOrBelow, isLayoutPath, isOpen, type ChangeState } from '../../appro
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { truncate } from '../../base/wording.js'
-import type { OpenChange } from '../../client/changes/index.js'
-import { codeBlock, forgeLimits, type Report } from '../../client/forge/index.js'
-import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
+import type { OpenChange } from '../../changes/index.js'
+import { codeBlock, forgeLimits, type Report } from '../../workflows/pull-requests/forge/index.js'
+import { maskSecrets, pathsWithSecrets } from '../../sync/index.js'
 import { openReport } from '../../client/index.js'
 import {
   briefVerdictText,
@@ -20,7 +20,7 @@ import {
   findingsOfTrials,
   speaksAgainst,
   trialGist,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { readReport, startWarningGist } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'

@@ -2,7 +2,7 @@
 import { hasFeature, isAccount, isOpen, isTicket, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
+import { isDrillFolder, refuseProductionChange } from '../../changes/index.js'
 import {
   changeOfPullRequest,
   earlierChanges,
@@ -12,7 +12,7 @@ import {
   writesExactly,
   type EarlierChange,
   type PullRequestOrigin,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import {
   composeAction,
   nextRevisionOf,
@@ -24,7 +24,7 @@ import {
 import { spellAccount } from '../../provisioning/index.js'
 import type { ChangeView, DiffView } from '../../queries/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
-import type { PullRequest } from '../../client/forge/index.js'
+import type { PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import { namesOf } from '../present/diff.js'
 import { proposalQuestion, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'

@@ -1,6 +1,6 @@
 /** Chooses what a pull request may quote of its trials. Its readers may have no right to values outside its files. */
 import { isLayoutPath, isSystemPath } from '../../approval/index.js'
-import { shownTrials, type ShownTrial } from '../../client/review/index.js'
+import { shownTrials, type ShownTrial } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 
 /** `hasMasked` is set if the difference masks a value, which any text of a trial could quote. */

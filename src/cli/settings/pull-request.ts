@@ -1,7 +1,7 @@
 /** `import --pull-request`: decides from the pipeline's event what happens to the change, and tells the forge. */
 import { usage } from '../../base/failures.js'
-import { forgeOf } from '../../client/forge/index.js'
-import { sourceOf } from '../../client/import/index.js'
+import { forgeOf } from '../../workflows/pull-requests/forge/index.js'
+import { sourceOf } from '../../sync/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'
 import { createLog } from '../output.js'

@@ -14,7 +14,7 @@ import {
   type PullPlan,
   type Setting,
   temporaryLines,
-} from '../../client/import/index.js'
+} from '../../sync/index.js'
 import { placeFile } from '../../daemons/file-agent/index.js'
 import { editSettings, readValues, type RawValue } from '../../formats/index.js'
 import type { OpenSession } from '../command-module.js'

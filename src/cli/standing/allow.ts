@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander'
 import { features, hasFeature, isId, standingPathOf, standingPrefix } from '../../approval/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
-import { readStandingApprovals, type NamedStanding } from '../../client/changes/index.js'
+import { readStandingApprovals, type NamedStanding } from '../../changes/index.js'
 import { readLevel } from '../../client/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'

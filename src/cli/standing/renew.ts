@@ -12,9 +12,9 @@ import {
   isDrillFolder,
   refuseProductionChange,
   type ComposedChange,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { signAsync } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import { standingText } from '../../describe/index.js'
 import { putDocument } from '../governed-documents.js'
 import { failureJson } from '../output.js'

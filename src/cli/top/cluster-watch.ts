@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, StatusView } from '../../client/index.js'
-import { evaluateCluster } from '../../client/review/index.js'
+import { evaluateCluster } from '../../review/index.js'
 import type { ChangeListed, ChangeView, IncidentSummary } from '../../queries/index.js'
 
 /** More would not fit on a screen. */

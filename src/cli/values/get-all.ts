@@ -2,7 +2,7 @@
 import { ignoreFailure } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
 import { openSealedJson } from '../../client/index.js'
-import { revealingJson, sealedReaders } from '../../client/review/index.js'
+import { revealingJson, sealedReaders } from '../../review/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
 import type { Output } from '../output.js'

@@ -14,7 +14,7 @@ export async function noteExport(
   const atMs = Date.now()
   const folder = await importsFolderOf(session)
   if (folder === undefined || (identity === undefined && !(await exists(folder)))) return
-  const { KnownSecrets, LocalState, notePrinted } = await import('../../client/import/index.js')
+  const { KnownSecrets, LocalState, notePrinted } = await import('../../sync/index.js')
   const state = await LocalState.open(folder)
   await notePrinted(state, prefix, { format, revision, atMs })
   const secrets = new KnownSecrets(state, { identity })

@@ -25,7 +25,7 @@ import {
   type AsyncSigner,
   type PublicKey,
 } from '../../signing/index.js'
-import { nodeCode, recipientCode } from '../review/index.js'
+import { nodeCode, recipientCode } from '../../review/index.js'
 import type { MemberInvitation } from './invitation.js'
 import { invitationLimits } from './limits.js'
 import { programIn, addsReportingKey, addsScopedService } from './program.js'

@@ -4,7 +4,13 @@ import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../queries/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../../deployments/index.js'
-import { objectionIn, revocationIn, setsPath, withReason, type Objection } from '../review/index.js'
+import {
+  objectionIn,
+  revocationIn,
+  setsPath,
+  withReason,
+  type Objection,
+} from '../../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 import { Reasons } from './reasons.js'
 

@@ -2,7 +2,7 @@
 import { serviceScopeOf, type Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { EntryView } from '../../queries/index.js'
-import type { CurrentEntries } from '../signed-content.js'
+import type { CurrentEntries } from '../../review/index.js'
 import type { CountersignClient } from '../types.js'
 import type { ProposalRequest } from './request.js'
 

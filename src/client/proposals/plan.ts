@@ -17,7 +17,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readLevel } from '../current-entries.js'
-import type { CurrentEntries } from '../signed-content.js'
+import type { CurrentEntries } from '../../review/index.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
 import type { ProposalRequest } from './request.js'

@@ -13,7 +13,7 @@ import {
   type Deployment,
   type RecordedDeployment,
 } from '../../deployments/index.js'
-import { escapeLine, sourceFacts, type SourceFact } from '../review/index.js'
+import { escapeLine, sourceFacts, type SourceFact } from '../../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 
 export interface VersionSource extends Pick<CountersignClient, 'history'> {

@@ -1,7 +1,7 @@
 /** Says what a promotion does with one write of its source change. Its author and its approvers ask the same function. */
 import { isExcepted, ruleMatches, type Path, type Rule } from '../../approval/index.js'
 import type { EntryView } from '../../queries/index.js'
-import { isSameWritten } from '../review/index.js'
+import { isSameWritten } from '../../review/index.js'
 
 export interface Sides {
   /** What the change wrote. Undefined for a deletion. */

@@ -6,9 +6,13 @@ import { restoreId, type Hex16, type Hex32, type Path } from '../../approval/ind
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView, HistoryView } from '../../queries/index.js'
-import { openComment, openRevision } from '../open-messages.js'
-import { plainWords } from '../review/index.js'
-import { decodeOrThrow, mismatch } from '../signed-content.js'
+import {
+  decodeOrThrow,
+  mismatch,
+  openComment,
+  openRevision,
+  plainWords,
+} from '../../review/index.js'
 import type { CountersignClient, ReadOptions } from '../types.js'
 
 /** The texts are not escaped. One that cannot be had is `(restricted)` or `(not available)`. */

@@ -15,7 +15,7 @@ import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../risk/i
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { ProposedOp } from '../messages.js'
-import type { OpenedRevision } from '../signed-content.js'
+import type { OpenedRevision } from '../../review/index.js'
 
 export interface ProposalRequest {
   readonly ops: readonly ProposedOp[]

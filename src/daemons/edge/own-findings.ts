@@ -1,5 +1,5 @@
 /** What an edge tells the nodes about itself, for the cluster's verdict. Its upstream adds who and where it is. */
-import { findShortage } from '../../client/review/index.js'
+import { findShortage } from '../../review/index.js'
 import type { DiskUsage, ReaderFinding } from '../../wire/index.js'
 import type { EdgeStatus } from './http-server.js'
 

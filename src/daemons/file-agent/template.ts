@@ -5,7 +5,7 @@
 import { isPath, listOfPart, type FileInput } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedIn } from '../../client/held-sealed.js'
-import type { FindingPlace } from '../../client/review/index.js'
+import type { FindingPlace } from '../../review/index.js'
 import { Plain, quotedFor, quotedTreeFor } from '../../formats/index.js'
 import {
   deliver,

@@ -3,7 +3,7 @@ import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../approval/i
 import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/held-sealed.js'
-import type { FindingPlace } from '../../client/review/index.js'
+import type { FindingPlace } from '../../review/index.js'
 import {
   formatOf,
   isEmptyMapping,

@@ -32,9 +32,9 @@ import {
   awaitTrials,
   type ChangeRequest,
   type ClusterAccess,
-} from '../../client/changes/index.js'
+} from '../../changes/index.js'
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
-import { needText, shownState, timingText, stageText } from '../../client/review/index.js'
+import { needText, shownState, timingText, stageText } from '../../review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'

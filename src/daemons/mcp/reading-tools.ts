@@ -2,7 +2,7 @@ import { isSystemPath, openStates, type ChangeState } from '../../approval/index
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/index.js'
-import { changeStates, plainWords, recoveredText } from '../../client/review/index.js'
+import { changeStates, plainWords, recoveredText } from '../../review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../queries/index.js'
 import {
@@ -13,8 +13,8 @@ import {
   type ClusterAccess,
   readTemporaryValues,
   temporaryChangeText,
-} from '../../client/changes/index.js'
-import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
+} from '../../changes/index.js'
+import { checkNamedFile, trustInFolder } from '../../auditing/index.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
 import {

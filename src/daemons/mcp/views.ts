@@ -44,7 +44,7 @@ import {
   trialWarning,
   writeFinding,
   type ShownDiff,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { readReport } from '../../risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
@@ -57,7 +57,7 @@ import type {
   RiskReportView,
 } from '../../queries/index.js'
 import type { WrittenPath } from '../../state-machine/index.js'
-import type { OpenChange, Reviewed, UnitsOfChange } from '../../client/changes/index.js'
+import type { OpenChange, Reviewed, UnitsOfChange } from '../../changes/index.js'
 import { timeText } from '../../base/time-text.js'
 import { previousView, releaseView } from './release-view.js'
 

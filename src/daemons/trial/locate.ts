@@ -1,7 +1,7 @@
 /** Finds the place in a change's difference that a program's message is about. */
 import path from 'node:path'
 import { isLayoutPath } from '../../approval/index.js'
-import type { FindingPlace } from '../../client/review/index.js'
+import type { FindingPlace } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { TriedFile } from './program.js'
 

@@ -1,6 +1,6 @@
 /** The program that a trial runs, as `exec` or a plan describes it. */
 import path from 'node:path'
-import type { FindingPlace } from '../../client/review/index.js'
+import type { FindingPlace } from '../../review/index.js'
 import type { OpenedValues } from '../../client/secret-opener.js'
 import { sha256OfText } from '../../signing/index.js'
 import type { Reading } from '../file-agent/index.js'

@@ -4,7 +4,7 @@ import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { Author } from '../../client/changes/index.js'
+import type { Author } from '../../changes/index.js'
 import {
   composeAck,
   composeCheck,
@@ -12,7 +12,7 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/index.js'
-import { checkFindingsMax } from '../../client/review/index.js'
+import { checkFindingsMax } from '../../review/index.js'
 import type { ChangeView, TrialView } from '../../queries/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import {

@@ -1,7 +1,7 @@
 /** Says what a run with proposed values means, beside the runs with the active ones. It does no I/O. */
 import path from 'node:path'
 import type { CheckOutcome } from '../../approval/index.js'
-import type { ReportedFinding } from '../../client/review/index.js'
+import type { ReportedFinding } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
 import { cleanLines, shortened } from '../file-agent/index.js'
 import { withheldText } from '../file-marks.js'

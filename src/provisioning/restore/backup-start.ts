@@ -32,7 +32,7 @@ import {
   trustInFolder,
   type LogClient,
   type Mirror,
-} from '../../client/audit-log/index.js'
+} from '../../auditing/index.js'
 import { exists } from '../../base/durable-files.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'

@@ -10,7 +10,7 @@ import type { Survivor, SurvivorOptions } from '../../server/index.js'
 import { restoreMachine, type LogReplay, type Machine } from '../../queries/index.js'
 import type { BegunEpoch, EndedState } from '../../state-machine/index.js'
 import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
-import { mirroredLog, openMirror, replayLog, type Resume } from '../../client/audit-log/index.js'
+import { mirroredLog, openMirror, replayLog, type Resume } from '../../auditing/index.js'
 import {
   readClusterDirectory,
   type ClusterDirectory,

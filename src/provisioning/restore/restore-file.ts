@@ -10,7 +10,7 @@ import {
   type RecoverBody,
 } from '../../approval/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
-import { escapeLine, nodeCode } from '../../client/review/index.js'
+import { escapeLine, nodeCode } from '../../review/index.js'
 import {
   encodeCanonical,
   jointFromJson,

@@ -16,7 +16,7 @@ import {
   incidentMsMax,
   seriesShownMax,
 } from './limits.js'
-import { isRolledBack } from '../../client/review/index.js'
+import { isRolledBack } from '../../review/index.js'
 
 export interface IncidentAnswer extends Omit<IncidentView, 'detections'> {
   /** The proposal and the approvals that were counted. */

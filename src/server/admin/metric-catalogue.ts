@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks'
 import { maxOf } from '../../base/lists.js'
 import { commit } from '../../base/version.js'
-import { isBackupOverdue, weightOf, shownCounts } from '../../client/review/index.js'
+import { isBackupOverdue, weightOf, shownCounts } from '../../review/index.js'
 import type { KnownUnit } from '../../incidents/index.js'
 import type {
   LatencyListener,

@@ -1,6 +1,6 @@
 /** The response of `GET /status`: this node's own view as JSON. Its shape is documented and stable. */
 import { commit } from '../../base/version.js'
-import { evaluateCluster, type ClusterVerdict } from '../../client/review/index.js'
+import { evaluateCluster, type ClusterVerdict } from '../../review/index.js'
 import type {
   MemberFacts,
   NodeStatus,

@@ -1,7 +1,7 @@
 /** Lists a page of a folder or a search, in steps. The index of paths keeps the cost independent of folder size. */
 import { pushAll } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
-import { contentLine, escapeJson } from '../../client/review/index.js'
+import { contentLine, escapeJson } from '../../review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { EntryView, HistoryView } from '../../queries/index.js'

@@ -2,7 +2,7 @@
 import { isId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
-import { mergeBackups } from '../../client/review/index.js'
+import { mergeBackups } from '../../review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import {
   backupAgeMsMax,

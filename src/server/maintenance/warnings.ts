@@ -1,6 +1,6 @@
 /** Conditions that are normal for a moment, as after a start, and need an operator if they last. */
 import { shortId } from '../../base/short-id.js'
-import type { WarningKind } from '../../client/review/index.js'
+import type { WarningKind } from '../../review/index.js'
 import type { NodeStatus, WebhookFacts } from '../../node/ports/index.js'
 import type { NodeWarning } from '../../wire/index.js'
 

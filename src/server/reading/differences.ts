@@ -1,6 +1,6 @@
 /** The line of difference in a row of a list. It is cached, because lists are read again after every event. */
 import { isLayoutPath } from '../../approval/index.js'
-import { differenceLine } from '../../client/review/index.js'
+import { differenceLine } from '../../review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSummary } from '../../queries/index.js'
 

@@ -1,6 +1,6 @@
 /** The status that a node reports over gRPC, and by which it is judged. */
 import { commit } from '../../base/version.js'
-import { silentAfterMs } from '../../client/review/index.js'
+import { silentAfterMs } from '../../review/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { OngoingIncident } from '../../queries/index.js'
 import type { MaintenanceView, ReaderFinding, StatusView } from '../../wire/index.js'

@@ -1,7 +1,7 @@
 /** What a node or an edge has recently seen of readers that cannot follow, or are old. Any caller can add to it. */
 import { isIP } from 'node:net'
 import { isId, isPath, readersLevel } from '../../approval/index.js'
-import { selectFindings } from '../../client/review/index.js'
+import { selectFindings } from '../../review/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import {

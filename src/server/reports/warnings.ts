@@ -10,7 +10,7 @@ import {
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
-import { readerName } from '../../client/review/index.js'
+import { readerName } from '../../review/index.js'
 import { olderReadersText, warnOfRoutineChange, whyOlderReadersStop } from '../../describe/index.js'
 import {
   countingReporters,

@@ -1,5 +1,5 @@
 import { turns } from '../../base/turns.js'
-import { escapeLine, readFindings } from '../../client/review/index.js'
+import { escapeLine, readFindings } from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { NoticeSources } from '../../node/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'

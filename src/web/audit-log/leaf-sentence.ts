@@ -1,6 +1,6 @@
 /** Describes a leaf of the audit log in a sentence. A leaf of an unknown type is described by its type name. */
 import type { LeafFields, LeafType } from '../../audit/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { plainWords } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
 import { isObject } from '../../base/unknown-json.js'
 

@@ -16,7 +16,7 @@ import {
   type evidenceFiles,
   type EvidenceSource,
   type Scope,
-} from '../../client/evidence/index.js'
+} from '../../auditing/evidence/index.js'
 import type { JsonObject } from '../../signing/index.js'
 import { fetchBytes, fetchJson, type Settled } from '../http.js'
 import { readToken } from '../keys/read-token.js'

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { partOf } from '../../approval/index.js'
 import { counted } from '../../base/wording.js'
-import { linkedTitle } from '../../client/review/index.js'
+import { linkedTitle } from '../../review/index.js'
 import type { Signed } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'

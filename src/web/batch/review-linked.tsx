@@ -1,5 +1,5 @@
 /** Leads from a linked change or a part to the review of all that belong with it, so that a person approves once. */
-import { groupLinked, planBatch } from '../../client/review/index.js'
+import { groupLinked, planBatch } from '../../review/index.js'
 import type { WaitingAnswer } from '../../server/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { waitingShownMax } from '../find/waiting.js'

@@ -1,10 +1,5 @@
 /** Approves the changes of a batch one after the other, each exactly as it was shown or not at all. */
-import {
-  consequenceOf,
-  movedSince,
-  planBatch,
-  type Consequence,
-} from '../../client/review/index.js'
+import { consequenceOf, movedSince, planBatch, type Consequence } from '../../review/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { signShown, type Signed } from '../changes/sign-shown.js'
 import type { Signer } from '../keys/signer.js'

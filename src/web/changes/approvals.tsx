@@ -14,7 +14,7 @@ import {
   plainWords,
   rejectersOf,
   whyRulesApply,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView, Explanation } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'

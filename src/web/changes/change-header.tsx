@@ -2,7 +2,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { isOpen, standingWrittenBy } from '../../approval/index.js'
 import { firstFew } from '../../base/wording.js'
-import { escapeLine, shownReport, signedRating } from '../../client/review/index.js'
+import { escapeLine, shownReport, signedRating } from '../../review/index.js'
 import { standingText } from '../../describe/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { Id, StateBadge } from '../parts/badge.js'

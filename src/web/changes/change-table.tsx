@@ -9,7 +9,7 @@ import {
   linkedPlace,
   summariesBesideTrials,
   trialSummaryText,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'

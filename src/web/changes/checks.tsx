@@ -8,7 +8,7 @@ import {
   checksBesideTrials,
   type ShownCheck,
   type ShownResult,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'

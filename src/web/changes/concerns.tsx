@@ -1,11 +1,6 @@
 /** Lists above the difference what speaks against a change and is shown further down. Each line leads there. */
 import { isOpen } from '../../approval/index.js'
-import {
-  contentLine,
-  escapeLine,
-  rejectersOf,
-  checksBesideTrials,
-} from '../../client/review/index.js'
+import { contentLine, escapeLine, rejectersOf, checksBesideTrials } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { withArrows } from '../parts/arrows.js'
 import { Unbroken } from '../parts/diff-line.js'

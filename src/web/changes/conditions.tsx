@@ -11,7 +11,7 @@ import {
   ungrantedPlanText,
   type Term,
   type TermContext,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { RollbackView } from '../../queries/index.js'
 import { Id } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'

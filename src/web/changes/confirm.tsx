@@ -19,7 +19,7 @@ import {
   endorses,
   type ChangeAction,
   type Move,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { coverageText } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { Failure } from '../http.js'

@@ -6,7 +6,7 @@ import {
   possibleActions,
   shownState,
   type ChangeAction,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { ReviewLinked } from '../batch/review-linked.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'

@@ -11,7 +11,7 @@ import {
   waivedStageText,
   whyNotCounted,
   signedRating,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView, CommentView, DecisionView } from '../../queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'

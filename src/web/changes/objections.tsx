@@ -1,6 +1,6 @@
 import { isOpen } from '../../approval/index.js'
 import { earlierObjections, warnOfLeftOut, type ObjectionSource } from '../../client/in-browser.js'
-import { escapeLine, revokedKeyText, shownReport } from '../../client/review/index.js'
+import { escapeLine, revokedKeyText, shownReport } from '../../review/index.js'
 import { isTrueCopyText } from '../../describe/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'

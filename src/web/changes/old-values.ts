@@ -11,7 +11,7 @@ import {
   type ClaimedDiff,
   type RollbackWrites,
   type ShownDiff,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { fetchBytes, type Settled } from '../http.js'
 import { firstEntries, nodeValues, settle, useSettled } from '../values/node-values.js'
 import { checkWrites } from './call-check-worker.js'

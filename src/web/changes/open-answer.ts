@@ -11,7 +11,7 @@ import {
   type RollbackWrites,
   type RevisionDifference,
   type ShownDiff,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView, EntryView } from '../../queries/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../signing/index.js'

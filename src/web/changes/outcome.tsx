@@ -13,7 +13,7 @@ import {
   selectionText,
   stageText,
   waiverNeedsText,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView, RolloutView } from '../../queries/index.js'
 import { Notice } from '../parts/layout.js'
 import { Age } from '../parts/time.js'

@@ -1,6 +1,6 @@
 /** The comments on one path, beside its difference. */
 import { useRef, useState } from 'preact/hooks'
-import { escapeLine, verifiedComment } from '../../client/review/index.js'
+import { escapeLine, verifiedComment } from '../../review/index.js'
 import type { CommentView } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Age } from '../parts/time.js'

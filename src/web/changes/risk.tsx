@@ -10,7 +10,7 @@ import {
   shownReport,
   unevaluatedTexts,
   findingsOfTrials,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { riskLabel, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'

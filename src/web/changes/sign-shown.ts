@@ -16,7 +16,7 @@ import {
   refuseUnread,
   type ChangeAction,
   type Consequence,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'

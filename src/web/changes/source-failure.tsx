@@ -1,5 +1,5 @@
 /** Warns that units fail with the values that a change promotes. */
-import { adoptionText, findSourceFailure } from '../../client/review/index.js'
+import { adoptionText, findSourceFailure } from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { fetchJson } from '../http.js'

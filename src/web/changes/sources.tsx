@@ -1,5 +1,5 @@
 /** The changes whose values a promotion takes, and how those have stood. */
-import { stoodSentences } from '../../client/review/index.js'
+import { stoodSentences } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { shortTimeText, Units } from '../parts/units.js'

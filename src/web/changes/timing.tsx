@@ -1,4 +1,4 @@
-import { timingText } from '../../client/review/index.js'
+import { timingText } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { Notice } from '../parts/layout.js'
 

@@ -9,7 +9,7 @@ import {
   writeFinding,
   type ChangeAction,
   type TrialRow,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { ToService } from '../services/links.js'

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { computeClusterId, type Genesis, type Path } from '../../approval/index.js'
 import type { Sentence } from '../../describe/index.js'
-import { sentencesOf, type WrittenDiff } from '../../client/review/index.js'
+import { sentencesOf, type WrittenDiff } from '../../review/index.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'

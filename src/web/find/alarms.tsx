@@ -1,5 +1,5 @@
 /** Conditions that need an operator's attention now. Usually there are none. */
-import { triggerText } from '../../client/review/index.js'
+import { triggerText } from '../../review/index.js'
 import { ongoingText } from '../../describe/index.js'
 import { Notice } from '../parts/layout.js'
 import { Time } from '../parts/time.js'

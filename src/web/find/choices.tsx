@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { ValuesAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import { Id, StateBadge } from '../parts/badge.js'

@@ -1,4 +1,4 @@
-import { escapeLine, triggerText } from '../../client/review/index.js'
+import { escapeLine, triggerText } from '../../review/index.js'
 import type { RollbacksAnswer } from '../../server/admin/index.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'

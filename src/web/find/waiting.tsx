@@ -1,5 +1,5 @@
 /** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
-import { escapeLine, standingWarning } from '../../client/review/index.js'
+import { escapeLine, standingWarning } from '../../review/index.js'
 import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
 import { JoinRequest, useJoinRequests } from '../join/requests.js'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import { keyKindText } from '../../describe/index.js'
 import type { KeyStanding } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'

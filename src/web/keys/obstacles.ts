@@ -3,7 +3,7 @@
  * the nodes check every message again.
  */
 import { isKeyAdmitted, type KeyUse } from '../../approval/index.js'
-import type { ChangeAction } from '../../client/review/index.js'
+import type { ChangeAction } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { momentText } from '../parts/moments.js'
 import type { KeyStatus, RegisteredKey } from './key-status.js'

@@ -1,5 +1,5 @@
 /** The health of the services and the running rollouts, in a few lines. */
-import { serviceRolloutText } from '../../client/review/index.js'
+import { serviceRolloutText } from '../../review/index.js'
 import type { ServiceList, ServiceRollout } from '../../queries/index.js'
 import type { Answer } from '../http.js'
 import { Panel } from '../parts/layout.js'

@@ -1,5 +1,5 @@
 import { useRef } from 'preact/hooks'
-import { cellsOf, isUnwellCell } from '../../client/review/index.js'
+import { cellsOf, isUnwellCell } from '../../review/index.js'
 import type { ServiceList } from '../../queries/index.js'
 import type { WaitingAnswer } from '../../server/admin/index.js'
 import { ChangeTable, decided } from '../changes/change-table.js'

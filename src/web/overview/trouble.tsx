@@ -1,7 +1,7 @@
 /** The top of the overview during trouble. It has the words of `countersign status`, with buttons for its commands. */
 import { useMemo } from 'preact/hooks'
 import { readTrouble } from '../../client/in-browser.js'
-import type { Phrase, Trouble, TroubleStep } from '../../client/review/index.js'
+import type { Phrase, Trouble, TroubleStep } from '../../review/index.js'
 import type { ServiceList } from '../../queries/index.js'
 import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'

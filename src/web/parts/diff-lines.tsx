@@ -6,7 +6,7 @@ import {
   type ContentDifference,
   type DiffLine,
   type PlacedFindings,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { Line } from './diff-line.js'
 import { RiskFindings } from './risk-findings.js'

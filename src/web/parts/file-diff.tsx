@@ -8,7 +8,7 @@ import {
   type FileRow,
   type Fold,
   type ShownFile,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { layoutPathOf } from '../../approval/index.js'
 import type { Finding } from '../../risk/index.js'
 import { Line } from './diff-line.js'

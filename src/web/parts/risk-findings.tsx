@@ -1,4 +1,4 @@
-import { checkLabel, escapeLine, isOfCheck, severityText } from '../../client/review/index.js'
+import { checkLabel, escapeLine, isOfCheck, severityText } from '../../review/index.js'
 import type { Finding, Rating } from '../../risk/index.js'
 import { Unbroken } from './diff-line.js'
 

@@ -1,4 +1,4 @@
-import { raisedRiskText } from '../../client/review/index.js'
+import { raisedRiskText } from '../../review/index.js'
 import type { Rating } from '../../risk/index.js'
 import { toneOfRating } from './risk-findings.js'
 

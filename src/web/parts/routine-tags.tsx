@@ -1,5 +1,5 @@
 /** Marks the use of a standing approval, and a change that ends by itself. */
-import { endText, escapeLine } from '../../client/review/index.js'
+import { endText, escapeLine } from '../../review/index.js'
 import type { EndView } from '../../queries/index.js'
 import { linkTo } from '../routes.js'
 import { ageText } from './moments.js'

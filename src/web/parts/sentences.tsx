@@ -1,6 +1,6 @@
 /** The sentences about a change to a document under `/sys/`. Users' text is shown under them, as a value. */
 import type { Sentence } from '../../describe/index.js'
-import { compareValues, escapeLine, repeats } from '../../client/review/index.js'
+import { compareValues, escapeLine, repeats } from '../../review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { Line, Unbroken } from './diff-line.js'
 

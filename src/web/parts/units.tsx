@@ -9,7 +9,7 @@ import {
   stragglerStateText,
   waitsForText,
   type Liveness,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Adoption, Straggler } from '../../incidents/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { useAnswer } from '../http.js'

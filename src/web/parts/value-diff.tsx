@@ -24,7 +24,7 @@ import {
   type ShownDiff,
   type WrittenContent,
   repeats,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { Parts, tagOf } from './diff-line.js'
 import { Lines, Remarks } from './diff-lines.js'

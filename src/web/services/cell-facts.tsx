@@ -6,7 +6,7 @@ import {
   type CellFact,
   type Mark,
   type Phrase,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ServiceCell, ServiceRow } from '../../queries/index.js'
 import { capitalised, Words } from '../parts/phrases.js'
 import { shortTimeText } from '../parts/units.js'

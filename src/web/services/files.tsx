@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { layoutPathsOver } from '../../approval/index.js'
 import { readCurrent } from '../../client/in-browser.js'
-import { currentFiles, escapeLine, type CurrentFile } from '../../client/review/index.js'
+import { currentFiles, escapeLine, type CurrentFile } from '../../review/index.js'
 import type { EntryView, ServiceCell } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, Empty } from '../parts/answered.js'

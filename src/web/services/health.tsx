@@ -5,7 +5,7 @@ import {
   unitStateText,
   unitStateTones,
   type ServiceTone,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import type { ServiceCell, ServiceHealth, UnitState } from '../../queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 

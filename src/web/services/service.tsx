@@ -1,7 +1,7 @@
 /** One service: its environments and units, how they differ, its file and its history. */
 import { useRef } from 'preact/hooks'
 import { counted } from '../../base/wording.js'
-import { environmentText, escapeLine } from '../../client/review/index.js'
+import { environmentText, escapeLine } from '../../review/index.js'
 import type { ServiceCell, ServiceDetail } from '../../queries/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { keyLink } from '../keys/key-link.js'

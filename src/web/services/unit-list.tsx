@@ -1,5 +1,5 @@
 /** The units of one service, those in trouble first. */
-import { environmentText, unitValuesPhrase } from '../../client/review/index.js'
+import { environmentText, unitValuesPhrase } from '../../review/index.js'
 import type { ServiceDetail, ServiceUnit } from '../../queries/index.js'
 import { SearchField } from '../find/search-field.js'
 import { Empty } from '../parts/answered.js'

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { deploymentsPrefix, pathsOfStanding, type AllowedValues } from '../../approval/index.js'
 import { readCurrent } from '../../client/in-browser.js'
-import { escapeLine, standingWarning, arrivalTexts } from '../../client/review/index.js'
+import { escapeLine, standingWarning, arrivalTexts } from '../../review/index.js'
 import { standingText } from '../../describe/index.js'
 import type { EntryView, StandingView } from '../../queries/index.js'
 import { nodeChanges } from '../changes/objections.js'

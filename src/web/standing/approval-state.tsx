@@ -1,4 +1,4 @@
-import { standingStateText } from '../../client/review/index.js'
+import { standingStateText } from '../../review/index.js'
 import type { StandingView } from '../../queries/index.js'
 import { Badge } from '../parts/badge.js'
 

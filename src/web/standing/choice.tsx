@@ -1,7 +1,7 @@
 /** One choice of a standing approval: the current values, and the controls that set others. */
 import { useState } from 'preact/hooks'
 import { allowsValue, type AllowedValues } from '../../approval/index.js'
-import { contentLine, isSameWritten } from '../../client/review/index.js'
+import { contentLine, isSameWritten } from '../../review/index.js'
 import { allowedText } from '../../describe/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'

@@ -1,7 +1,7 @@
 /** The temporary changes that are running, with the buttons that end or extend them. */
 import { durationMs, durationText } from '../../approval/index.js'
 import { readCurrent, requestOfExtension } from '../../client/in-browser.js'
-import { escapeLine, keptText } from '../../client/review/index.js'
+import { escapeLine, keptText } from '../../review/index.js'
 import type { StandingList, StandingView } from '../../queries/index.js'
 import { readOpened } from '../changes/open-answer.js'
 import { useObstacles } from '../keys/can-sign.js'

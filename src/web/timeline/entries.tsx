@@ -1,7 +1,7 @@
 /** Everything that happened in a period, in one form for the marks of the chart and for the lists. */
 import type { ComponentChildren } from 'preact'
 import { isSystemPath } from '../../approval/index.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { TimelineAnswer } from '../../server/admin/index.js'
 import type { TimelineEvent } from '../../queries/index.js'
 import { withArrows } from '../parts/arrows.js'

@@ -1,6 +1,6 @@
 /** The freezes that hold now or begin soon, for the overview and for the values that they cover. */
 import { globMatches, globsOverlap, parsedGlobs, parseGlob } from '../../approval/index.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { FreezeRow, FreezesAnswer } from '../../server/admin/index.js'
 import { useAnswer } from '../http.js'
 import { Notice } from '../parts/layout.js'

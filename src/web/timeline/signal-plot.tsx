@@ -1,7 +1,7 @@
 /** One source of a signal in the timeline. The caption says in words what the plot shows, and what it cannot show. */
 import { useMemo } from 'preact/hooks'
 import { maxOf, minOf } from '../../base/lists.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { TimelineAnswer, TimelineSeries } from '../../server/admin/index.js'
 import type { Period } from '../../queries/index.js'
 import { Plot, type Plotted } from '../parts/plot.js'

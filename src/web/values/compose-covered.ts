@@ -9,7 +9,7 @@ import {
   type Proposal,
   type ProposalRequest,
 } from '../../client/in-browser.js'
-import { escapeLine, isSameWritten, plainWords } from '../../client/review/index.js'
+import { escapeLine, isSameWritten, plainWords } from '../../review/index.js'
 import { readReport } from '../../risk/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'

@@ -6,7 +6,7 @@ import {
   verifyRecipients,
   type ProposedOp,
 } from '../../client/in-browser.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import { readChoice } from './recipients.js'

@@ -8,7 +8,7 @@ import {
   verifiedDocuments,
   withoutOrdinaryTerms,
 } from '../../client/in-browser.js'
-import { escapeLine, timelyResult } from '../../client/review/index.js'
+import { escapeLine, timelyResult } from '../../review/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'

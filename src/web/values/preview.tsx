@@ -8,7 +8,7 @@ import {
   timingText,
   plainWords,
   planDiff,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import { Conditions, inLocalTime, RollbackTerms, termRows } from '../changes/conditions.js'

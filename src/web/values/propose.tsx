@@ -8,7 +8,7 @@ import {
   requestOfExtension,
   type ProposalRequest,
 } from '../../client/in-browser.js'
-import type { RequestedChange } from '../../client/review/index.js'
+import type { RequestedChange } from '../../review/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'

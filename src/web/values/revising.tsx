@@ -2,7 +2,7 @@
 import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Proposal } from '../../client/in-browser.js'
-import { compareRevisions, escapeLine, isSameContent } from '../../client/review/index.js'
+import { compareRevisions, escapeLine, isSameContent } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { RevisionChanges } from '../changes/since-revision.js'

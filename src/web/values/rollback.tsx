@@ -2,12 +2,7 @@
 import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/in-browser.js'
-import {
-  consequenceOf,
-  escapeLine,
-  plainWords,
-  rollbackNeedsText,
-} from '../../client/review/index.js'
+import { consequenceOf, escapeLine, plainWords, rollbackNeedsText } from '../../review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import type { DiffView, RollbackView } from '../../queries/index.js'
 import type { EntryContent } from '../../state-machine/index.js'

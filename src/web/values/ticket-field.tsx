@@ -10,7 +10,7 @@ import {
   Effect,
 } from '../../approval/index.js'
 import { readPolicies, type ProposalRequest } from '../../client/in-browser.js'
-import { escapeLine, plainWords } from '../../client/review/index.js'
+import { escapeLine, plainWords } from '../../review/index.js'
 import { Field } from '../parts/layout.js'
 import { useFeatureLevel } from '../store.js'
 import { listFolder, useSettled } from './node-values.js'

@@ -1,6 +1,6 @@
 /** The view of one path: its current value, open proposals, and every write with its approvers. */
 import { restoreId } from '../../approval/index.js'
-import { escapeLine, sealedReaders, valueLines } from '../../client/review/index.js'
+import { escapeLine, sealedReaders, valueLines } from '../../review/index.js'
 import type { ChangesView, HistoryAnswer } from '../../server/admin/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import { Pages } from '../find/pages.js'

@@ -1,7 +1,7 @@
 /** Browses the configuration by folder, or searches it. All choices are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { hasFeature } from '../../approval/index.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/admin/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { SearchField } from '../find/search-field.js'

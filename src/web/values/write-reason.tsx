@@ -1,5 +1,5 @@
 import { Reasons } from '../../client/in-browser.js'
-import { reasonLine } from '../../client/review/index.js'
+import { reasonLine } from '../../review/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { useSigner } from '../keys/signer.js'

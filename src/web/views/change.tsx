@@ -1,13 +1,7 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
-import {
-  contentMove,
-  escapeLine,
-  isRolledBack,
-  linkText,
-  shownReport,
-} from '../../client/review/index.js'
+import { contentMove, escapeLine, isRolledBack, linkText, shownReport } from '../../review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'

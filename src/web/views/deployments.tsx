@@ -8,7 +8,7 @@ import {
   type RecordedDeployment,
   type TargetReleases,
 } from '../../deployments/index.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine } from '../../review/index.js'
 import { releasePath } from '../../kubernetes/index.js'
 import type { DeploymentsAnswer } from '../../server/admin/index.js'
 import { ChangeTable, opened, Signatures, walk } from '../changes/change-table.js'

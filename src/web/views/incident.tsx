@@ -7,7 +7,7 @@ import {
   recoveryTimeText,
   tookText,
   triggerText,
-} from '../../client/review/index.js'
+} from '../../review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
 import { rollbackHarmText } from '../../describe/index.js'

@@ -1,4 +1,4 @@
-import { endedByText, recoveryTimeText, tookText, triggerText } from '../../client/review/index.js'
+import { endedByText, recoveryTimeText, tookText, triggerText } from '../../review/index.js'
 import type { IncidentSummary } from '../../queries/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'

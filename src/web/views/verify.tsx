@@ -9,7 +9,7 @@ import { canonicalText } from '../../signing/index.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
-import { approvedText, escapeJson, escapeLine } from '../../client/review/index.js'
+import { approvedText, escapeJson, escapeLine } from '../../review/index.js'
 
 interface ChosenFile {
   readonly name: string

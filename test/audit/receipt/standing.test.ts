@@ -9,7 +9,7 @@ import {
   type Receipt,
   type Trust,
 } from '../../../src/audit/receipt/index.js'
-import { checkNamedFile, trustInPolicy } from '../../../src/client/audit-log/index.js'
+import { checkNamedFile, trustInPolicy } from '../../../src/auditing/index.js'
 import { forgedUses, honestEnds, honestUses } from './standing-cases.js'
 
 const [uses, ends] = [await honestUses(), await honestEnds()]

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { decodeChange, jsonOrString } from '../../../src/cli/changes/change-options.js'
 import { titleOf } from '../../../src/client/index.js'
-import { mergeRequests } from '../../../src/client/changes/change-request.js'
+import { mergeRequests } from '../../../src/changes/change-request.js'
 import { parseMoment } from '../../../src/formats/parse-moment.js'
 import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
 import { policyAsSigned } from '../../../src/formats/documents/policy-spelling.js'

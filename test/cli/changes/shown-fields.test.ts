@@ -9,24 +9,19 @@ import { person as personForm } from '../../../src/approval/documents/person.js'
 import { object } from '../../../src/approval/forms/shape.js'
 import type { Person, ProposeBody } from '../../../src/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { readChange, type OpenChange } from '../../../src/client/changes/read-change.js'
+import { readChange, type OpenChange } from '../../../src/changes/read-change.js'
 import { changeOf } from '../../../src/daemons/mcp/views.js'
 import { decisionSheet } from '../../../src/cli/present/change-sheet.js'
 import { codeLines } from '../../../src/cli/present/review.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { timeText } from '../../../src/base/time-text.js'
 import { openRevision, readClusterDirectory } from '../../../src/client/index.js'
-import { compareRevisions, stageText } from '../../../src/client/review/index.js'
+import { compareRevisions, stageText } from '../../../src/review/index.js'
 import { envelopeFromJson, type Json } from '../../../src/signing/index.js'
 import type { ChangeView } from '../../../src/queries/views.js'
 import { fieldEdits, unseen } from '../../support/field-edits.js'
-import { decisionHarness, notShown, withRollbacks } from '../../client/review/decision-harness.js'
-import {
-  proposalEdits,
-  viewOf,
-  withoutFingerprint,
-  harness,
-} from '../../client/review/proposal-edits.js'
+import { decisionHarness, notShown, withRollbacks } from '../../review/decision-harness.js'
+import { proposalEdits, viewOf, withoutFingerprint, harness } from '../../review/proposal-edits.js'
 import { casesOf } from '../../support/property-seed.js'
 import { day, exampleAgent, json, person } from '../../support/state-machine/harness.js'
 import { harnessTerminal } from '../harness-terminal.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { verdictLines } from '../../../src/cli/present/node-health.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { evaluateCluster } from '../../../src/client/review/index.js'
+import { evaluateCluster } from '../../../src/review/index.js'
 import { statusView } from '../../../src/server/admin/status-view.js'
 import { reportStatus } from '../../../src/server/reading/index.js'
 import { Sightings } from '../../../src/server/reports/index.js'

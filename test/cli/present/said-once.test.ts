@@ -4,7 +4,7 @@ import { newServiceLines } from '../../../src/cli/present/new-service.js'
 import { previewLines } from '../../../src/cli/present/risk.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { proposalOfRequest, type OpenedRequest } from '../../../src/client/invitations/index.js'
-import { recipientCode, type ShownDiff } from '../../../src/client/review/index.js'
+import { recipientCode, type ShownDiff } from '../../../src/review/index.js'
 import { shortCode, toBase64 } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 

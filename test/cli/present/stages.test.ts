@@ -8,7 +8,7 @@ import {
   rolloutLines,
   rolloutText,
 } from '../../../src/cli/present/rollout.js'
-import { stageText } from '../../../src/client/review/index.js'
+import { stageText } from '../../../src/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
 import type { ChangeView, RolloutView } from '../../../src/queries/views.js'

@@ -3,7 +3,7 @@
 import path from 'node:path'
 import t from 'tap'
 import { changeLimits, commandBytesMaxFor, limits } from '../../../src/approval/index.js'
-import { opOf, splitImport } from '../../../src/client/import/index.js'
+import { opOf, splitImport } from '../../../src/sync/index.js'
 import { composePropose, generateIdentity } from '../../../src/client/index.js'
 import type { DiffView } from '../../../src/queries/index.js'
 import { loneMachine } from '../lone-machine.js'

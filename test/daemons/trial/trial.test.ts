@@ -2,7 +2,7 @@
 import t from 'tap'
 import { holdSealed } from '../../../src/client/held-sealed.js'
 import type { OpenedRevision } from '../../../src/client/index.js'
-import { writeFinding } from '../../../src/client/review/index.js'
+import { writeFinding } from '../../../src/review/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
 import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
 import type { Sandbox } from '../../../src/daemons/trial/sandbox/index.js'

@@ -6,7 +6,7 @@ import {
   checkDivergence,
   looksLikeDivergence,
   type DivergenceReport,
-} from '../../../src/client/audit-log/verify-file.js'
+} from '../../../src/auditing/verify-file.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { Diverged, type Divergence } from '../../../src/node/certification/divergence.js'
 import { encodeCanonical, fromBase64, type Json } from '../../../src/signing/index.js'

@@ -2,7 +2,7 @@
 /** When an incident began and what ended it, from the reports of units to the words that people read. */
 import t from 'tap'
 import { unitReportsTrigger } from '../../../src/approval/index.js'
-import { adoptionText, isCleanRollback, recoveredText } from '../../../src/client/review/index.js'
+import { adoptionText, isCleanRollback, recoveredText } from '../../../src/review/index.js'
 import { describeTimeline } from '../../../src/queries/index.js'
 import { publicAdoption } from '../../../src/server/start/notice-sources.js'
 import { IncidentScene } from '../../support/incident-scene.js'

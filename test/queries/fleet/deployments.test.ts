@@ -2,7 +2,7 @@
 /** What the view of services says about images, releases and the deployments that wait. */
 import t from 'tap'
 import { linkedId } from '../../../src/approval/linked-change.js'
-import { groupWaiting } from '../../../src/client/review/index.js'
+import { groupWaiting } from '../../../src/review/index.js'
 import { deploymentPath } from '../../../src/deployments/index.js'
 import { targetApprovalsMax } from '../../../src/queries/fleet/limits.js'
 import { publicReads } from '../../../src/server/access/index.js'

@@ -1,7 +1,7 @@
 // @integration
 /** What the view of services says about replicas, switches and shared prefixes. */
 import t from 'tap'
-import { cellFacts, plainText, unitValuesPhrase } from '../../../src/client/review/index.js'
+import { cellFacts, plainText, unitValuesPhrase } from '../../../src/review/index.js'
 import { publicReads } from '../../../src/server/access/index.js'
 import { servicesMethods } from '../../../src/wire/index.js'
 import { FleetScene } from '../../support/fleet-scene.js'

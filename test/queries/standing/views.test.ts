@@ -1,12 +1,7 @@
 /** What readers are told about standing approvals, their uses, and temporary changes. */
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import {
-  isRolledBack,
-  restoredBase,
-  shownCounts,
-  shownState,
-} from '../../../src/client/review/index.js'
+import { isRolledBack, restoredBase, shownCounts, shownState } from '../../../src/review/index.js'
 import type { StandingList } from '../../../src/queries/index.js'
 import { publicReads } from '../../../src/server/access/index.js'
 import { listStanding } from '../../../src/server/reading/index.js'

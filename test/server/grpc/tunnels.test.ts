@@ -12,7 +12,7 @@ import {
   tunnelOpened,
   tunnelRefused,
 } from '../../../src/base/tunnel.js'
-import { tunnelledLog } from '../../../src/client/audit-log/index.js'
+import { tunnelledLog } from '../../../src/auditing/index.js'
 import { connect } from '../../../src/client/index.js'
 import {
   authorityPem,

@@ -10,7 +10,7 @@ import {
   type SignedRequest,
   type Terms,
 } from '../../../src/client/invitations/index.js'
-import { recipientCode } from '../../../src/client/review/index.js'
+import { recipientCode } from '../../../src/review/index.js'
 import { makeKeyRequest } from '../../../src/provisioning/index.js'
 import { Mailbox, Register } from '../../../src/server/invitations/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'

@@ -1,7 +1,7 @@
 /** Which readers the verdict names, on a clock that the test moves. */
 import t from 'tap'
 import { atOnce, mapInSteps } from '../../../src/base/steps.js'
-import { describeReaders } from '../../../src/client/review/reader-verdict.js'
+import { describeReaders } from '../../../src/review/reader-verdict.js'
 import type { KnownUnit } from '../../../src/incidents/index.js'
 import { noUnits, Sightings } from '../../../src/server/reports/index.js'
 import {

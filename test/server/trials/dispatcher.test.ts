@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import { epochPath, limits } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { shownTrials, trialAdvice } from '../../../src/client/review/index.js'
+import { shownTrials, trialAdvice } from '../../../src/review/index.js'
 import { Leases } from '../../../src/server/trials/leases.js'
 import {
   awayMs,

@@ -1,7 +1,7 @@
 /** Which results of checks are accepted, which of them count, and what one service's key can do alone. */
 import t from 'tap'
 import { limits } from '../../../src/approval/index.js'
-import { openCheckResult } from '../../../src/client/open-messages.js'
+import { openCheckResult } from '../../../src/review/open-messages.js'
 import { encodeCanonical, verifyStrict } from '../../../src/signing/index.js'
 import { outdatedOnArrival } from '../../../src/state-machine/checks/outdating.js'
 import { activationRowId } from '../../../src/state-machine/state/records.js'

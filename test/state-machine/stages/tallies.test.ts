@@ -9,7 +9,7 @@ import {
   type Rule,
 } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
-import { recoveredText } from '../../../src/client/review/index.js'
+import { recoveredText } from '../../../src/review/index.js'
 import { ProvenCursor } from '../../../src/client/proven-cursor.js'
 import { encodeCanonical, verifyStrict, type JsonObject } from '../../../src/signing/index.js'
 import { LogReplay } from '../../../src/queries/audit/log-replay.js'

@@ -1,7 +1,7 @@
 /** Who can let a stage pass without reports, and what still holds it. */
 import t from 'tap'
-import { consequenceOf, possibleActions } from '../../../src/client/review/index.js'
-import { openRevision } from '../../../src/client/open-messages.js'
+import { consequenceOf, possibleActions } from '../../../src/review/index.js'
+import { openRevision } from '../../../src/review/open-messages.js'
 import { hour, minute, outcome, second } from '../../support/state-machine/harness.js'
 import { approved } from '../../support/state-machine/required-rollouts.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

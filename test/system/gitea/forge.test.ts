@@ -1,7 +1,7 @@
 /** The calls to a forge, against a real Gitea. */
 import t from 'tap'
 import { startGitea } from '../../../cluster/harness/gitea.js'
-import { forgeOf } from '../../../src/client/forge/index.js'
+import { forgeOf } from '../../../src/workflows/pull-requests/forge/index.js'
 import { plainReport } from '../../../src/cli/settings/pull-request-report.js'
 import { makeRepository, route } from './repository.js'
 

@@ -5,7 +5,7 @@ import path from 'node:path'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/harness/program.js'
-import type { ClusterVerdict } from '../../../src/client/review/index.js'
+import type { ClusterVerdict } from '../../../src/review/index.js'
 import { lockBackup } from '../../../src/provisioning/index.js'
 
 const stage = await ProcessCluster.open()

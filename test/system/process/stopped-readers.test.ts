@@ -8,7 +8,7 @@ import { runProgram } from '../../../cluster/harness/program.js'
 import { startServer } from '../../../cluster/harness/server-process.js'
 import { channelOptions } from '../../../src/client/connections.js'
 import { connect } from '../../../src/client/index.js'
-import { evaluateCluster } from '../../../src/client/review/index.js'
+import { evaluateCluster } from '../../../src/review/index.js'
 
 await t.test(
   'a stopped reader is never healthy, and only one with a key fails the check',

@@ -2,14 +2,10 @@
 import { readSealedFor, type Id } from '../../../approval/index.js'
 import { badInput } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
-import {
-  readTemporaryValues,
-  resealValue,
-  temporaryChangeText,
-} from '../../../client/changes/index.js'
-import { opOf } from '../../../client/import/index.js'
+import { readTemporaryValues, resealValue, temporaryChangeText } from '../../../changes/index.js'
+import { opOf } from '../../../sync/index.js'
 import { sealJson, sealValue } from '../../../client/index.js'
-import { isSameWritten } from '../../../client/review/index.js'
+import { isSameWritten } from '../../../review/index.js'
 import type { DiffView, EntryView } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import { readTargets, refuseUnverified } from '../../sealing/plan-reseal.js'

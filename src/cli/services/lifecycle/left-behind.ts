@@ -2,7 +2,7 @@
 import { isLayoutPath, partOf } from '../../../approval/index.js'
 import { badInput, ignoring } from '../../../base/failures.js'
 import type { CountersignClient } from '../../../client/index.js'
-import { isSameWritten } from '../../../client/review/index.js'
+import { isSameWritten } from '../../../review/index.js'
 import type { EntryView } from '../../../queries/index.js'
 import type { Session } from '../../session.js'
 import { findUnextended, switchesIn } from './guards.js'

@@ -6,7 +6,7 @@
 import { isOpen, partOf, trialName, type Hex16, type ProposeBody } from '../../../approval/index.js'
 import { badInput, ignoring } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
-import type { OpenChange } from '../../../client/changes/index.js'
+import type { OpenChange } from '../../../changes/index.js'
 import { openRevision } from '../../../client/index.js'
 import type { ChangeView } from '../../../queries/index.js'
 import type { Session } from '../../session.js'

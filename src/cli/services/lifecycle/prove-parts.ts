@@ -13,7 +13,7 @@ import {
   type ProposeBody,
 } from '../../../approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { OpenChange } from '../../../client/changes/index.js'
+import type { OpenChange } from '../../../changes/index.js'
 import { openRevision, requestOf, type ProposedOp } from '../../../client/index.js'
 import { canonicalText } from '../../../signing/index.js'
 import type { Session } from '../../session.js'

@@ -7,7 +7,7 @@ import {
   writeFinding,
   type FindingPlace,
   type ReportedFinding,
-} from '../../../client/review/index.js'
+} from '../../../review/index.js'
 import type { CheckPlan } from '../read-plan.js'
 import type { Values } from '../template-scope.js'
 import { cleanLines, shortened } from './output-text.js'

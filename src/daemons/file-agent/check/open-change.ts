@@ -8,7 +8,7 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../../client/index.js'
-import { openChange } from '../../../client/review/index.js'
+import { openChange } from '../../../review/index.js'
 import type { Json } from '../../../signing/index.js'
 
 type Values = ReadonlyMap<string, Json>

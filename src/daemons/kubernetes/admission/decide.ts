@@ -10,7 +10,7 @@ import {
   type ImageUse,
 } from '../../../kubernetes/index.js'
 import { membersOf } from '../../../base/unknown-json.js'
-import { escapeLine, escapeSentence } from '../../../client/review/index.js'
+import { escapeLine, escapeSentence } from '../../../review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { holdToRelease, type Passed } from './hold-to-release.js'
 import { isNamedIn } from '../../../kubernetes/comparison/index.js'
