@@ -377,7 +377,7 @@ const rulesForAll = [
   {
     name: 'dead-file',
     comment: 'No entry reaches this file. Use it or delete it.',
-    from: { path: '^(src/cli/main|cluster/(start|health|.*/main|harness/.*))\\.ts$' },
+    from: { path: '^(src/cli/main|cluster/(start|health|.*/main|testing/harness/.*))\\.ts$' },
     to: {
       path: '^src/.*\\.ts$',
       pathNot: ['\\.d\\.ts$', '^src/cli/(portable-)?main\\.ts$', ...bundled, ...packaged],

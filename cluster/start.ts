@@ -13,7 +13,7 @@ import {
 } from '../src/provisioning/launcher/index.js'
 import { isExample, proposeFirstChange } from './example/first-change.js'
 import { startService } from './example/service.js'
-import { runProgram } from './harness/program.js'
+import { runProgram } from './testing/harness/program.js'
 
 const streams = new StandardStreams()
 const program = path.resolve(import.meta.dirname, '../src/cli/main.js')

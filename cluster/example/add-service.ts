@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CountersignClient } from '../../src/client/index.js'
 import type { ClusterFile } from '../../src/provisioning/launcher/index.js'
-import { People } from '../harness/people.js'
+import { People } from '../testing/harness/people.js'
 import type { Background } from './background.js'
 
 export interface Setup {

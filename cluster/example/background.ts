@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { text } from 'node:stream/consumers'
-import { programPath, withoutOwnClusters } from '../harness/program.js'
+import { programPath, withoutOwnClusters } from '../testing/harness/program.js'
 
 const preload = new URL('./end-with-parent.js', import.meta.url).href
 

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { connect } from '../../src/client/index.js'
 import { exampleKeys } from '../../src/node/config/index.js'
 import type { ClusterFile } from '../../src/provisioning/launcher/index.js'
-import { runProgram } from '../harness/program.js'
+import { runProgram } from '../testing/harness/program.js'
 
 /** It leaves /prod/payments/ alone, which the README has its reader change. */
 const proposal = [

@@ -1,7 +1,7 @@
 /** `npm run screenshots`: makes the pictures of the manual from the page of a real cluster, in docs/images/. */
 import path from 'node:path'
 import { chromium } from 'playwright-core'
-import { ProcessCluster } from '../../dist/cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../dist/cluster/testing/harness/process-cluster.js'
 import { RunningServices } from '../../dist/test/support/running-services.js'
 import { findChromium } from '../test/chromium.js'
 

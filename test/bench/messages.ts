@@ -4,7 +4,7 @@ import { rulesDigest, type EffectiveRule } from '../../src/approval/index.js'
 import { composePropose, sign, type SignedMessage } from '../../src/client/index.js'
 import { encodeCanonical, pae, payloadType, sha256Hex, type Json } from '../../src/signing/index.js'
 import type { BenchPeople, BenchPerson } from './bench-cluster.js'
-import { nextChangeId } from '../../cluster/harness/change-ids.js'
+import { nextChangeId } from '../../cluster/testing/harness/change-ids.js'
 
 const hourMs = 60 * 60 * 1000
 

@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { loopbackHosts } from '../../cluster/harness/loopback.js'
-import { programPath, runProgram } from '../../cluster/harness/program.js'
+import { loopbackHosts } from '../../cluster/testing/harness/loopback.js'
+import { programPath, runProgram } from '../../cluster/testing/harness/program.js'
 
 interface Loaded {
   readonly output: string

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { distPath } from '../../cluster/harness/program.js'
+import { distPath } from '../../cluster/testing/harness/program.js'
 import { version } from '../../src/base/version.js'
 import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
 

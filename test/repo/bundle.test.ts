@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { PowerCutFiles, PowerCutLevel } from '../../cluster/harness/power-cut-disk.js'
-import { distPath } from '../../cluster/harness/program.js'
+import { PowerCutFiles, PowerCutLevel } from '../../cluster/testing/harness/power-cut-disk.js'
+import { distPath } from '../../cluster/testing/harness/program.js'
 import { repositoryRoot } from '../support/repository.js'
 
 const folder = path.join(distPath, 'bundle')

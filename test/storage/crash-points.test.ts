@@ -7,7 +7,7 @@ import { cp, mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { examineStores, openStores, repairStores } from '../../src/storage/index.js'
-import { powerCutDisk } from '../../cluster/harness/power-cut-disk.js'
+import { powerCutDisk } from '../../cluster/testing/harness/power-cut-disk.js'
 import { lives, type Life } from './crash-lives.js'
 import { crashPointsOf } from './crash-points.js'
 import {

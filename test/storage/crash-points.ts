@@ -6,7 +6,7 @@
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { openStores, type OpenedStores } from '../../src/storage/index.js'
-import { powerCutDisk } from '../../cluster/harness/power-cut-disk.js'
+import { powerCutDisk } from '../../cluster/testing/harness/power-cut-disk.js'
 import type { Life } from './crash-lives.js'
 import { closeAll, createEmpty, identity, reserveBytes } from './data-directories.js'
 import { StoppingDisk } from './stopping-disk.js'

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { systemDisk } from '../../src/storage/disk.js'
-import { PowerCutLevel } from '../../cluster/harness/power-cut-disk.js'
+import { PowerCutLevel } from '../../cluster/testing/harness/power-cut-disk.js'
 
 const key = (name: string): Buffer => Buffer.from(name)
 const put = (name: string, value: string) =>

@@ -5,7 +5,7 @@ import t from 'tap'
 import { systemDisk, type Disk } from '../../src/storage/disk.js'
 import { systemFiles, type Files, type OpenFile } from '../../src/storage/files.js'
 import { WitnessState } from '../../src/storage/index.js'
-import { PowerCutFiles } from '../../cluster/harness/power-cut-disk.js'
+import { PowerCutFiles } from '../../cluster/testing/harness/power-cut-disk.js'
 
 let folders = 0
 async function founded(): Promise<string> {

@@ -47,7 +47,7 @@ import {
 } from './memory-stores.js'
 import { MemoryNetwork } from './memory-network.js'
 import { steadyClock } from './steady-clock.js'
-import { nextChangeId } from '../../cluster/harness/change-ids.js'
+import { nextChangeId } from '../../cluster/testing/harness/change-ids.js'
 
 export type PersonId = 'alice' | 'bob' | 'carol' | 'agent'
 

@@ -21,7 +21,7 @@ import {
   type WrittenLog,
 } from '../../src/storage/log-store.js'
 import { MemoryFiles } from './memory-files.js'
-import { PowerCutFiles } from '../../cluster/harness/power-cut-disk.js'
+import { PowerCutFiles } from '../../cluster/testing/harness/power-cut-disk.js'
 import { chainAfter, chainStart, entryDigest } from '../../src/storage/record.js'
 import { openSnapshotStore } from '../../src/storage/snapshots/file-snapshot-store.js'
 import type { SnapshotInfo, SnapshotStore } from '../../src/storage/snapshots/snapshot-store.js'

@@ -3,7 +3,7 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Test } from 'tap'
-import { programPath, withoutOwnClusters } from '../../cluster/harness/program.js'
+import { programPath, withoutOwnClusters } from '../../cluster/testing/harness/program.js'
 
 export interface StartOptions {
   readonly cwd: string

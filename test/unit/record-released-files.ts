@@ -19,8 +19,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { localHost, reservePort } from '../../cluster/harness/ports.js'
-import { withoutOwnClusters } from '../../cluster/harness/program.js'
+import { localHost, reservePort } from '../../cluster/testing/harness/ports.js'
+import { withoutOwnClusters } from '../../cluster/testing/harness/program.js'
 import type { Config, ConfigOptions } from '../../src/library/index.js'
 import {
   agentWords,

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { localHost, reservePort } from '../../cluster/harness/ports.js'
+import { localHost, reservePort } from '../../cluster/testing/harness/ports.js'
 import { isForeign } from '../../src/daemons/file-marks.js'
 import { openConfig, type ConfigOptions } from '../../src/library/index.js'
 import { run, type Ran, type TerminalOptions } from '../cli/terminal.js'

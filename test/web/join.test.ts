@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
 import { splitAddress } from '../../src/base/address.js'
 import { generateIdentity } from '../../src/client/index.js'
 import {

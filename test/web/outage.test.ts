@@ -1,7 +1,7 @@
 /** What the page and the terminal say while a backup is overdue, and while one and then two of three real nodes are dead. */
 import path from 'node:path'
 import t from 'tap'
-import { ProcessCluster } from '../../cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
 import { faultsOf, picture, visit } from './browser.js'
 import { openKey } from './signing-harness.js'
 

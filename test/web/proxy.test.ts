@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { reservePort } from '../../cluster/harness/ports.js'
+import { reservePort } from '../../cluster/testing/harness/ports.js'
 import { plain, signing } from './signing-harness.js'
 
 const nginx = ['/usr/sbin/nginx', '/opt/homebrew/bin/nginx'].find(existsSync) ?? ''

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import type { Locator } from 'playwright-core'
 import t from 'tap'
-import { runProgram } from '../../cluster/harness/program.js'
+import { runProgram } from '../../cluster/testing/harness/program.js'
 import { visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { button, go } from './routine-harness.js'

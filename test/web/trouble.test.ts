@@ -1,7 +1,7 @@
 /** The overview of three real nodes, while a service is healthy and while it is not. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { run } from '../../cluster/outages/shop-cluster.js'
+import { run } from '../../cluster/testing/outages/shop-cluster.js'
 import { RunningServices } from '../support/running-services.js'
 import { resize, visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'

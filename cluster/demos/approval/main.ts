@@ -2,9 +2,9 @@
  * `npm run demo`: shows the approval workflow on a temporary cluster of three real nodes. Exits with 0 only if every
  * expectation held.
  */
-import { Narrator } from '../../harness/narrator.js'
+import { Narrator } from '../../testing/harness/narrator.js'
 import { forgery, fourthPerson, leaderDies, movedBase, quorum, sameEverywhere } from './steps.js'
-import { ProcessCluster } from '../../harness/process-cluster.js'
+import { ProcessCluster } from '../../testing/harness/process-cluster.js'
 import { WatchingService } from './watching-service.js'
 
 const narrator = new Narrator((line) => {

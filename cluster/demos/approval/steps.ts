@@ -4,9 +4,13 @@
  */
 import path from 'node:path'
 import { composePropose, readCurrent, sign } from '../../../src/client/index.js'
-import { forgeApproval } from '../../harness/forgery.js'
-import type { Narrator } from '../../harness/narrator.js'
-import { sameDigest, type Outcome, type ProcessCluster } from '../../harness/process-cluster.js'
+import { forgeApproval } from '../../testing/harness/forgery.js'
+import type { Narrator } from '../../testing/harness/narrator.js'
+import {
+  sameDigest,
+  type Outcome,
+  type ProcessCluster,
+} from '../../testing/harness/process-cluster.js'
 import type { WatchingService } from './watching-service.js'
 
 export interface Demo {

@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto'
 import path from 'node:path'
 import { openConfig, type Config } from '../../../src/library/index.js'
 import type { Json } from '../../../src/signing/index.js'
-import { Narrator } from '../../harness/narrator.js'
-import type { ProcessCluster } from '../../harness/process-cluster.js'
-import { closingAfter, run } from '../../outages/shop-cluster.js'
+import { Narrator } from '../../testing/harness/narrator.js'
+import type { ProcessCluster } from '../../testing/harness/process-cluster.js'
+import { closingAfter, run } from '../../testing/outages/shop-cluster.js'
 import { foundCluster, services, setUpTeam } from './team.js'
 
 const narrator = new Narrator((line) => {

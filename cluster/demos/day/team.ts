@@ -2,9 +2,9 @@
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
 import type { Json } from '../../../src/signing/index.js'
-import { ProcessCluster } from '../../harness/process-cluster.js'
-import { runProgram } from '../../harness/program.js'
-import { approve, run } from '../../outages/shop-cluster.js'
+import { ProcessCluster } from '../../testing/harness/process-cluster.js'
+import { runProgram } from '../../testing/harness/program.js'
+import { approve, run } from '../../testing/outages/shop-cluster.js'
 
 export const services = [
   'shop',

@@ -5,7 +5,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { stringify } from 'yaml'
 import { listOf, membersOf } from '../../../src/base/unknown-json.js'
-import type { KubernetesApi } from '../../harness/kubernetes-api.js'
+import type { KubernetesApi } from '../../testing/harness/kubernetes-api.js'
 
 export const namespace = 'shop'
 export const webReplicas = 3

@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
-import { distPath } from '../../harness/program.js'
+import { distPath } from '../../testing/harness/program.js'
 import type { ServiceOptions } from './service.js'
 
 const program = path.join(distPath, 'cluster/demos/incident/service.js')

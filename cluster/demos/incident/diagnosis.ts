@@ -1,5 +1,5 @@
 /** Collects what the application and each node saw, when the demo did not go as expected. */
-import type { ProcessCluster } from '../../harness/process-cluster.js'
+import type { ProcessCluster } from '../../testing/harness/process-cluster.js'
 import type { Application } from './application.js'
 import type { MetricsSource } from './metrics.js'
 

@@ -20,10 +20,10 @@ import {
   type Address,
   type MetricsSource,
 } from './metrics.js'
-import { localHost, reservePort } from '../../harness/ports.js'
-import { Narrator } from '../../harness/narrator.js'
-import { runProgram } from '../../harness/program.js'
-import { ProcessCluster, type Outcome } from '../../harness/process-cluster.js'
+import { localHost, reservePort } from '../../testing/harness/ports.js'
+import { Narrator } from '../../testing/harness/narrator.js'
+import { runProgram } from '../../testing/harness/program.js'
+import { ProcessCluster, type Outcome } from '../../testing/harness/process-cluster.js'
 
 const usualPage = path.join(os.tmpdir(), 'countersign-incident.html')
 const { values: options } = parseArgs({

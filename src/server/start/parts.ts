@@ -85,7 +85,7 @@ export async function readParts(options: StartOptions): Promise<NodeParts> {
   }
 }
 
-/** The simulated disk does not ship. The tests that need it preload cluster/harness/power-cut-preload.ts. */
+/** The simulated disk does not ship. The tests that need it preload cluster/testing/harness/power-cut-preload.ts. */
 function findPreloadedPowerCut(log: Logger): StorageWrappers | undefined {
   const preloaded: unknown = Reflect.get(globalThis, Symbol.for('countersign.powerCut'))
   if (preloaded === undefined) {

@@ -4,9 +4,9 @@
  * baseline.
  */
 import https from 'node:https'
-import { registerWebhook, runWebhook } from '../../../cluster/harness/admission-webhook.js'
-import { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { registerWebhook, runWebhook } from '../../../cluster/testing/harness/admission-webhook.js'
+import { KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import {
   approvalsOf,
   imageOf,

@@ -16,7 +16,7 @@ import { openStores, type AuditLeaf, type StateWrite } from '../../../src/storag
 import type { BenchPeople } from '../bench-cluster.js'
 import { freshPath, withdrawal } from '../messages.js'
 import { readPeople } from '../stalls/people.js'
-import { nextChangeId } from '../../../cluster/harness/change-ids.js'
+import { nextChangeId } from '../../../cluster/testing/harness/change-ids.js'
 
 const changesPerTick = 200
 const ticksPerWrite = 5

@@ -2,8 +2,8 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { TurnFile } from '../../../cluster/harness/turn-file.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { TurnFile } from '../../../cluster/testing/harness/turn-file.js'
 
 const settings = 2000
 

@@ -1,6 +1,6 @@
 /** The layers of a write, from the bottom, and how to start a cluster that does nothing above one of them. */
 import path from 'node:path'
-import { distPath } from '../../../cluster/harness/program.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 import type { BenchOptions } from '../bench-cluster.js'
 
 export const layerTitles = {

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { PeerProcess, removeCluster, type PeerCluster } from './peer-process.js'
 
 /** Returns the installed version. If there is none, the error says what to install. */

@@ -20,7 +20,7 @@ import type { StatusView } from '../../../src/server/admin/status-view.js'
 import type { Json } from '../../../src/signing/index.js'
 import type { BenchPeople, BenchPerson } from '../bench-cluster.js'
 import type { LargeCluster } from './large-cluster.js'
-import { nextChangeId } from '../../../cluster/harness/change-ids.js'
+import { nextChangeId } from '../../../cluster/testing/harness/change-ids.js'
 
 /** One line of the table. */
 export interface Row {

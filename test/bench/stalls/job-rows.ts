@@ -1,7 +1,7 @@
 /** The rows for background jobs and operator actions. The last row stops the cluster. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import { runProgram } from '../../../cluster/harness/program.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { runScript } from './large-cluster.js'
 import { fresh, until, type Row, type ClusterDriver } from './cluster-driver.js'
 

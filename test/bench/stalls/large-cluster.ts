@@ -9,10 +9,10 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { launch, type RunningCluster } from '../../../src/provisioning/launcher/launch.js'
-import { runProgram } from '../../../cluster/harness/program.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { loopbackNodes } from '../bench-cluster.js'
 import type { Size } from './large-state.js'
-import { TurnFile } from '../../../cluster/harness/turn-file.js'
+import { TurnFile } from '../../../cluster/testing/harness/turn-file.js'
 
 export interface LargeCluster {
   readonly running: RunningCluster

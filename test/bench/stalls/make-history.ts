@@ -20,7 +20,7 @@ import { progress } from '../command-line.js'
 import { approval, rulesDigestOf, withdrawal } from '../messages.js'
 import * as large from './large-state.js'
 import { readPeople } from './people.js'
-import { nextChangeId } from '../../../cluster/harness/change-ids.js'
+import { nextChangeId } from '../../../cluster/testing/harness/change-ids.js'
 
 const [directory = '', sizeText = ''] = process.argv.slice(2)
 const size = JSON.parse(sizeText) as large.Size

@@ -14,7 +14,7 @@ import { measureOverview, overviewLines } from './overview.js'
 import { readPeople } from './people.js'
 import { notMeasured, rows } from './rows.js'
 import { ClusterDriver, type Row } from './cluster-driver.js'
-import type { Longest } from '../../../cluster/harness/turn-file.js'
+import type { Longest } from '../../../cluster/testing/harness/turn-file.js'
 
 const watchersOfClient = 100
 

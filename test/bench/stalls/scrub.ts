@@ -17,7 +17,7 @@ const { snapshots: snapshotStore, ...stores } = await openStores({
 const { machine } = await recoverNode({ genesis, clusterId, ...stores, snapshotStore })
 // The probe is loaded only now, so that the start is not measured.
 await new Promise((resolve) => setTimeout(resolve, 10))
-await import('../../../cluster/harness/turn-probe.js')
+await import('../../../cluster/testing/harness/turn-probe.js')
 await new Promise<void>((resolve, reject) => {
   const info = (...fields: unknown[]): void => {
     if (fields.includes('audit log verified')) resolve()

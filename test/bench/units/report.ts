@@ -4,8 +4,8 @@
  */
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { startServer, type ServerProcess } from '../../../cluster/harness/server-process.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { startServer, type ServerProcess } from '../../../cluster/testing/harness/server-process.js'
 import type { Stage } from '../../../src/approval/index.js'
 import { composeDecision, composePropose, readCurrent, sign } from '../../../src/client/index.js'
 import { progress, type BenchFlags } from '../command-line.js'

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import { readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { certificatesIn } from '../../../src/base/certificates.js'
 import { run, type Ran } from '../terminal.js'
 

@@ -3,8 +3,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { readManifests } from '../../../cluster/harness/admission-webhook.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { readManifests } from '../../../cluster/testing/harness/admission-webhook.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { run, type Ran } from '../terminal.js'
 

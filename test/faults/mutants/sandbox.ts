@@ -21,8 +21,8 @@ import { mutate, type Mutant } from './mutant.js'
 /** The folders that the scenarios and the simulator need. */
 const folders = [
   'src',
-  'cluster/chaos/linearizability',
-  'cluster/harness',
+  'cluster/testing/chaos/linearizability',
+  'cluster/testing/harness',
   'test/faults/scenarios',
   'test/faults/simulation',
   'test/faults/mutants',

@@ -3,7 +3,7 @@
  * seconds per second, so it reaches rare interleavings that would take the other level days. `cluster` runs whole nodes
  * (loop, state machine, store contracts, clients), covering more code with fewer seeds.
  */
-import type { Operation } from '../../../cluster/chaos/linearizability/index.js'
+import type { Operation } from '../../../cluster/testing/chaos/linearizability/index.js'
 import { clusterOptionsFromSeed } from './cluster/options.js'
 import { simulateCluster } from './cluster/simulate-cluster.js'
 import { optionsFromSeed } from './options.js'

@@ -3,7 +3,10 @@
  * identical events. A run that fails the same way twice is deterministic, but still a failure.
  */
 import { writeFileSync } from 'node:fs'
-import { formatHistory, type Operation } from '../../../cluster/chaos/linearizability/index.js'
+import {
+  formatHistory,
+  type Operation,
+} from '../../../cluster/testing/chaos/linearizability/index.js'
 import { levels, type LevelName, type Options } from './level.js'
 
 export interface OneSeed {

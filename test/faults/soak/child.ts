@@ -13,7 +13,7 @@ export interface ChildResult {
 }
 
 export interface ChildOptions {
-  /** The path under `dist/`, such as `cluster/chaos/main.js`. */
+  /** The path under `dist/`, such as `cluster/testing/chaos/main.js`. */
   readonly program: string
   readonly parameters: readonly string[]
   readonly limitSeconds: number

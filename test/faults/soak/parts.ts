@@ -1,5 +1,5 @@
 /** The parts of a soak. Each is a separate program, scaled to the length of the soak. */
-import { nemesisNames } from '../../../cluster/chaos/nemeses/index.js'
+import { nemesisNames } from '../../../cluster/testing/chaos/nemeses/index.js'
 import {
   readChaos,
   readDisks,
@@ -87,7 +87,7 @@ function chaos({ minutes, seed, otherBuild }: SoakOptions): Part[] {
   const seconds = Math.max(3, Math.round(minutes))
   return nemesisNames.map((name) => ({
     name: `chaos ${name}`,
-    program: 'cluster/chaos/main.js',
+    program: 'cluster/testing/chaos/main.js',
     parameters: [
       '--nemesis',
       name,

@@ -13,7 +13,7 @@ import protoLoader, { type ServiceDefinition } from '@grpc/proto-loader'
 import type { FastifyInstance } from 'fastify'
 import { pino } from 'pino'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { decodeBundle, partsInLeaf } from '../../../src/audit/index.js'
 import {
   composeAction,

@@ -26,7 +26,7 @@ import {
   startApi,
   type ApiLimits,
 } from '../../../src/server/grpc/index.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { listening } from '../../support/balancer.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
 

@@ -6,7 +6,7 @@
 import { leafHash } from '../../../src/audit/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryFiles } from '../../support/memory-files.js'
-import { PowerCutFiles } from '../../../cluster/harness/power-cut-disk.js'
+import { PowerCutFiles } from '../../../cluster/testing/harness/power-cut-disk.js'
 import type { PartStore } from '../../../src/storage/audit-log/detached-parts.js'
 import { StoredAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
 import { detachedDigest } from '../../../src/signing/index.js'

@@ -15,7 +15,7 @@ import {
   type SignedCheckpoint,
 } from '../../../src/storage/audit-log/log-mirror.js'
 import { MemoryFiles } from '../../support/memory-files.js'
-import { PowerCutFiles } from '../../../cluster/harness/power-cut-disk.js'
+import { PowerCutFiles } from '../../../cluster/testing/harness/power-cut-disk.js'
 import { parseCheckpoint } from '../../../src/audit/index.js'
 import { ExampleLog, utf8 } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'

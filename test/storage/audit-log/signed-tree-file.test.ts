@@ -1,6 +1,6 @@
 import t from 'tap'
 import { MemoryFiles } from '../../support/memory-files.js'
-import { PowerCutFiles } from '../../../cluster/harness/power-cut-disk.js'
+import { PowerCutFiles } from '../../../cluster/testing/harness/power-cut-disk.js'
 import { SignedTreeFile } from '../../../src/storage/audit-log/signed-tree-file.js'
 
 const path = '/data/cosigned'

@@ -3,13 +3,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { CannotRun, type Attack } from '../../../cluster/attack/attack.js'
-import { attacks } from '../../../cluster/attack/attacks/index.js'
-import { exitCodeOf, jsonOf, summaryOf } from '../../../cluster/attack/report.js'
-import { runAttacks } from '../../../cluster/attack/run.js'
-import type { Target } from '../../../cluster/attack/target.js'
-import { Narrator } from '../../../cluster/harness/narrator.js'
-import { programPath } from '../../../cluster/harness/program.js'
+import { CannotRun, type Attack } from '../../../cluster/testing/attack/attack.js'
+import { attacks } from '../../../cluster/testing/attack/attacks/index.js'
+import { exitCodeOf, jsonOf, summaryOf } from '../../../cluster/testing/attack/report.js'
+import { runAttacks } from '../../../cluster/testing/attack/run.js'
+import type { Target } from '../../../cluster/testing/attack/target.js'
+import { Narrator } from '../../../cluster/testing/harness/narrator.js'
+import { programPath } from '../../../cluster/testing/harness/program.js'
 
 const says = { code: 'BAD_SIGNATURE', says: 'no', evidence: 'line of a log' }
 

@@ -1,5 +1,5 @@
 /** Linearizability of a register by trying every order: the definition, for a handful of operations. */
-import type { Json, Operation } from '../../../cluster/chaos/linearizability/index.js'
+import type { Json, Operation } from '../../../cluster/testing/chaos/linearizability/index.js'
 
 /** All operations must be on one key. Its time grows with the factorial of their number. */
 export function isLinearizable(history: readonly Operation[]): boolean {

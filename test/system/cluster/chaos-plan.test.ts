@@ -1,14 +1,14 @@
 // @integration
 /** What the chaos program decides without a cluster: places, clocks, and which lines of a log count. */
 import t from 'tap'
-import { parseOptions, UsageError } from '../../../cluster/chaos/arguments.js'
-import { checkHealing } from '../../../cluster/chaos/first-write.js'
-import { reportsExpiry } from '../../../cluster/chaos/nemeses/certificates.js'
-import { aheadOf } from '../../../cluster/chaos/nemeses/clocks.js'
-import { reportsSetBack } from '../../../cluster/chaos/nemeses/copies.js'
-import { nodeOption, AddressPool } from '../../../cluster/harness/address-pool.js'
-import { tryToReserve } from '../../../cluster/harness/ports.js'
-import { SeededRandom } from '../../../cluster/chaos/seeded-random.js'
+import { parseOptions, UsageError } from '../../../cluster/testing/chaos/arguments.js'
+import { checkHealing } from '../../../cluster/testing/chaos/first-write.js'
+import { reportsExpiry } from '../../../cluster/testing/chaos/nemeses/certificates.js'
+import { aheadOf } from '../../../cluster/testing/chaos/nemeses/clocks.js'
+import { reportsSetBack } from '../../../cluster/testing/chaos/nemeses/copies.js'
+import { nodeOption, AddressPool } from '../../../cluster/testing/harness/address-pool.js'
+import { tryToReserve } from '../../../cluster/testing/harness/ports.js'
+import { SeededRandom } from '../../../cluster/testing/chaos/seeded-random.js'
 
 const ids = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5']
 const dayMs = 86_400_000

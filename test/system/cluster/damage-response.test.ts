@@ -1,7 +1,7 @@
 // @integration
 /** Which responses to a damaged file the nemesis `byte-flip` accepts, against scripted nodes. */
 import t from 'tap'
-import { startOnDamage } from '../../../cluster/chaos/nemeses/damage-response.js'
+import { startOnDamage } from '../../../cluster/testing/chaos/nemeses/damage-response.js'
 import { errorTable } from '../../../src/base/error-table.js'
 
 /** What a node does after one start. Without `exit`, it keeps running. */

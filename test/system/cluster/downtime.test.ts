@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Downtime } from '../../../cluster/outages/debian/downtime.js'
+import { Downtime } from '../../../cluster/testing/outages/debian/downtime.js'
 
 /** Each sign is the request of one second: `.` is answered, `E` gets an error, and `-` gets no answer. */
 function after(requests: string, excusedUntilMs = 0): Downtime {

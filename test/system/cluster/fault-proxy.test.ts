@@ -2,8 +2,8 @@
 /** The proxy of one link, with plain sockets at both ends. */
 import net from 'node:net'
 import t, { type Test } from 'tap'
-import { FaultProxy, type ProxyClock } from '../../../cluster/harness/fault-proxy.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { FaultProxy, type ProxyClock } from '../../../cluster/testing/harness/fault-proxy.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 
 /** One end of a connection; remembers what arrived. */
 class End {

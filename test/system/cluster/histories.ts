@@ -1,5 +1,5 @@
 /** Histories for tests of the checker, recorded from a simulated linearizable register. */
-import type { Json, Operation } from '../../../cluster/chaos/linearizability/index.js'
+import type { Json, Operation } from '../../../cluster/testing/chaos/linearizability/index.js'
 import type { SeededRandom } from '../../support/random.js'
 
 export interface HistoryShape {

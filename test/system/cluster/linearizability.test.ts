@@ -13,7 +13,7 @@ import {
   resolveUnknown,
   shortestBadPrefix,
   type Operation,
-} from '../../../cluster/chaos/linearizability/index.js'
+} from '../../../cluster/testing/chaos/linearizability/index.js'
 import { repositoryRoot } from '../../support/repository.js'
 import { SeededRandom } from '../../support/random.js'
 import { isLinearizable } from './brute-force.js'
@@ -261,7 +261,7 @@ await t.test('what is no history is refused with its line', async (t) => {
 })
 
 await t.test('the program tells its verdict by its exit code', async (t) => {
-  const program = path.join(repositoryRoot, 'dist/cluster/chaos/linearizability/main.js')
+  const program = path.join(repositoryRoot, 'dist/cluster/testing/chaos/linearizability/main.js')
   const folder = t.testdir()
   mkdirSync(folder, { recursive: true })
   const run = (history: string) => {

@@ -2,8 +2,8 @@
 /** The chaos program's check that logs are compacted, against mocks of `/status`. */
 import Fastify from 'fastify'
 import t, { type Test } from 'tap'
-import { logBound } from '../../../cluster/chaos/bounds.js'
-import { raftSettings } from '../../../cluster/chaos/chaos-cluster.js'
+import { logBound } from '../../../cluster/testing/chaos/bounds.js'
+import { raftSettings } from '../../../cluster/testing/chaos/chaos-cluster.js'
 
 /** With this many entries in the log, a snapshot is due. */
 const due = raftSettings.snapshotEntries + raftSettings.keptEntries

@@ -2,7 +2,7 @@
 /** The chaos program's check that all nodes hold one state, against mocks of `/status`. */
 import Fastify from 'fastify'
 import t, { type Test } from 'tap'
-import { converge } from '../../../cluster/chaos/node-views.js'
+import { converge } from '../../../cluster/testing/chaos/node-views.js'
 
 type Answer = readonly [applied: number, stateDigest: string]
 

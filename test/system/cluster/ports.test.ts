@@ -6,11 +6,11 @@ import net from 'node:net'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { localHost, reservePort, tryToReserve } from '../../../cluster/harness/ports.js'
-import { distPath } from '../../../cluster/harness/program.js'
+import { localHost, reservePort, tryToReserve } from '../../../cluster/testing/harness/ports.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 
 await t.test('a port stays with its process while nothing listens on it', async (t) => {
-  const ports = pathToFileURL(path.join(distPath, 'cluster/harness/ports.js')).href
+  const ports = pathToFileURL(path.join(distPath, 'cluster/testing/harness/ports.js')).href
   const program = `const { reservePort } = await import(${JSON.stringify(ports)})
     process.stdout.write(String(await reservePort([0, 100])))
     process.stdin.resume()`

@@ -1,5 +1,5 @@
 /** Finds the last release in the changelog, and builds it from git. */
-import { releasedBuild } from '../../../cluster/chaos/builds.js'
+import { releasedBuild } from '../../../cluster/testing/chaos/builds.js'
 import { readRepositoryFile } from '../../support/repository.js'
 
 // The first section is about this build, also in the commit of a release.

@@ -1,5 +1,5 @@
 /** `npm run test:released -- [WORD ...]`: runs the last release's tests against this build (docs/testing.md#compatibility). */
-import { distPath } from '../../../cluster/harness/program.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 import { differences } from './differences.js'
 import { buildRelease, changesSinceRelease, lastRelease } from './last-release.js'
 import { readBuild } from './modules.js'

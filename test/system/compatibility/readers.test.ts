@@ -5,11 +5,15 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { programOf } from '../../../cluster/chaos/builds.js'
-import { goCommand, pythonCommand } from '../../../cluster/chaos/life/languages.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { programPath, runProgram, withoutOwnClusters } from '../../../cluster/harness/program.js'
+import { programOf } from '../../../cluster/testing/chaos/builds.js'
+import { goCommand, pythonCommand } from '../../../cluster/testing/chaos/life/languages.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import {
+  programPath,
+  runProgram,
+  withoutOwnClusters,
+} from '../../../cluster/testing/harness/program.js'
 import { featureLevelMax as level } from '../../../src/approval/index.js'
 import type * as library from '../../../src/library/index.js'
 import { run } from '../clients/client-folder.js'

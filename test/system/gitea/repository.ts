@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Gitea } from '../../../cluster/harness/gitea.js'
+import type { Gitea } from '../../../cluster/testing/harness/gitea.js'
 import { listOf, membersOf, textOf } from '../../../src/base/unknown-json.js'
 
 export const route = '/repos/erin/config'

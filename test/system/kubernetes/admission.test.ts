@@ -12,9 +12,9 @@ import {
   registerWebhook,
   runWebhook,
   webhookImage,
-} from '../../../cluster/harness/admission-webhook.js'
-import { KubernetesApi, type ApiAnswer } from '../../../cluster/harness/kubernetes-api.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+} from '../../../cluster/testing/harness/admission-webhook.js'
+import { KubernetesApi, type ApiAnswer } from '../../../cluster/testing/harness/kubernetes-api.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { listOf } from '../../../src/base/unknown-json.js'
 import { run } from '../../cli/terminal.js'
 import {

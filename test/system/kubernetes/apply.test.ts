@@ -1,8 +1,8 @@
 /** The agent with the real kubectl, API server and controllers. A stand-in for the kubelet makes pods ready. */
 import { writeFile } from 'node:fs/promises'
 import t from 'tap'
-import { findProgram, KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
-import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
+import { findProgram, KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
+import { standInForKubelet } from '../../../cluster/testing/harness/stand-in-kubelet.js'
 import type { WatchEvent } from '../../../src/client/index.js'
 import { workloadDifference } from '../../../src/kubernetes/comparison/compare-objects.js'
 import {

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import https from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
-import type { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
+import type { KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { isObject } from '../../../src/base/unknown-json.js'
 import { at } from '../../../src/daemons/kubernetes/apply/objects.js'
 

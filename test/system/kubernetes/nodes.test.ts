@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { findProgram, KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
+import { findProgram, KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 
 const api = await KubernetesApi.start({ serviceAccounts: true })

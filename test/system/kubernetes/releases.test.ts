@@ -1,9 +1,9 @@
 /** The webhook under a policy with `releases`, behind a real kube-apiserver and kube-controller-manager. */
 import t from 'tap'
-import { startWebhook } from '../../../cluster/harness/admission-webhook.js'
-import { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
+import { startWebhook } from '../../../cluster/testing/harness/admission-webhook.js'
+import { KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { standInForKubelet } from '../../../cluster/testing/harness/stand-in-kubelet.js'
 import { releasePath } from '../../../src/kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../src/base/unknown-json.js'
 import { forEngine } from '../../../src/daemons/kubernetes/apply/engines/for-engine.js'

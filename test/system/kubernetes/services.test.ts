@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { findProgram, KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
+import { findProgram, KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { listOf } from '../../../src/base/unknown-json.js'
 import { readRepositoryFile } from '../../support/repository.js'
 

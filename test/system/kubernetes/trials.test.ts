@@ -1,7 +1,7 @@
 /** The manifest of the separate pod for trials, with a real kube-apiserver. */
 import t from 'tap'
-import { readManifests } from '../../../cluster/harness/admission-webhook.js'
-import { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
+import { readManifests } from '../../../cluster/testing/harness/admission-webhook.js'
+import { KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { membersOf } from '../../../src/base/unknown-json.js'
 
 const api = await KubernetesApi.start({ serviceAccounts: true })

@@ -3,9 +3,9 @@
 import { spawn } from 'node:child_process'
 import path from 'node:path'
 import t from 'tap'
-import { distPath } from '../../../cluster/harness/program.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 
-const program = path.join(distPath, 'cluster/attack/main.js')
+const program = path.join(distPath, 'cluster/testing/attack/main.js')
 
 async function attack(...parameters: readonly string[]) {
   const child = spawn(process.execPath, [program, ...parameters], { stdio: 'pipe' })

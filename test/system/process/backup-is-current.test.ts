@@ -3,9 +3,9 @@
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { localHost, reservePort } from '../../../cluster/harness/ports.js'
-import { runProgram } from '../../../cluster/harness/program.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { localHost, reservePort } from '../../../cluster/testing/harness/ports.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { openConfig } from '../../../src/library/index.js'
 import { openSnapshotStore, systemDisk } from '../../../src/storage/index.js'
 

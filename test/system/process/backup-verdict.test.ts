@@ -3,8 +3,8 @@
 import { appendFile, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { runProgram } from '../../../cluster/harness/program.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
 import type { ClusterVerdict } from '../../../src/review/index.js'
 import { lockBackup } from '../../../src/provisioning/index.js'
 

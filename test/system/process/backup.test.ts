@@ -5,8 +5,8 @@ import { appendFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { programPath, runProgram } from '../../../cluster/harness/program.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 
 const rounds = 5
 

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { distPath } from '../../../cluster/harness/program.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 import { onlyThorough } from '../../support/thorough.js'
 
-const program = path.join(distPath, 'cluster/chaos/main.js')
+const program = path.join(distPath, 'cluster/testing/chaos/main.js')
 
 interface Ran {
   readonly code: number | null

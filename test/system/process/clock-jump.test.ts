@@ -8,8 +8,8 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { launch } from '../../../src/provisioning/launcher/launch.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { runProgram } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
 
 const aheadMs = 3 * 24 * 60 * 60 * 1000
 const folder = t.testdir({

@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 
 /** Puts the wall clock of the process that loads it forward by what stands in the file. */
 const shiftedClock = (file: string): string => `

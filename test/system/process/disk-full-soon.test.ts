@@ -5,9 +5,9 @@ import { cp, mkdir, mkdtemp, rm, statfs, symlink, writeFile } from 'node:fs/prom
 import os from 'node:os'
 import path from 'node:path'
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { runProgram } from '../../../cluster/harness/program.js'
-import { startServer } from '../../../cluster/harness/server-process.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
+import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { evaluateCluster } from '../../../src/review/index.js'
 
 const disk = await mkdtemp(path.join(os.tmpdir(), 'countersign-disk-'))

@@ -2,8 +2,8 @@
 /** An edge as a process: the cluster dies, the edge dies, and what it has shown is still there. */
 import path from 'node:path'
 import t from 'tap'
-import { startServer, type ServerProcess } from '../../../cluster/harness/server-process.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { startServer, type ServerProcess } from '../../../cluster/testing/harness/server-process.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import type { EdgeStatus } from '../../../src/daemons/edge/index.js'
 
 type Edge = ServerProcess & { readonly url: string }

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { readParents } from '../../../src/daemons/exec/processes.js'
 import { run } from '../../cli/terminal.js'
 import { startProgram } from '../../support/started-program.js'

@@ -6,8 +6,8 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { programPath } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { programPath } from '../../../cluster/testing/harness/program.js'
 import { run } from '../../cli/terminal.js'
 
 const workingDirectory = t.testdir()

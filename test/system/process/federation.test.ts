@@ -2,8 +2,8 @@
 /** Two real clusters: what takes effect in one is brought to the other, which needs neither its word nor its life. */
 import path from 'node:path'
 import t from 'tap'
-import { runProgram } from '../../../cluster/harness/program.js'
-import { ProcessCluster, type Outcome } from '../../../cluster/harness/process-cluster.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
+import { ProcessCluster, type Outcome } from '../../../cluster/testing/harness/process-cluster.js'
 import type { Json } from '../../../src/signing/index.js'
 import { approvalOf, listed } from '../../support/choices.js'
 

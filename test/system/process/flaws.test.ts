@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { edits } from '../../../cluster/attack/flaws.js'
-import { distPath } from '../../../cluster/harness/program.js'
+import { edits } from '../../../cluster/testing/attack/flaws.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 
 const bundle = path.join(distPath, 'bundle')
 

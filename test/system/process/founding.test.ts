@@ -1,7 +1,7 @@
 // @slow
 /** The commands of docs/founding.md as real processes, each with a home folder of its own. */
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { openHomes, wordsOf } from './homes.js'
 

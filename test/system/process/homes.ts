@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { programPath } from '../../../cluster/harness/program.js'
+import { programPath } from '../../../cluster/testing/harness/program.js'
 
 export interface Started {
   readonly ended: Promise<{ readonly code: number | null; readonly text: string }>

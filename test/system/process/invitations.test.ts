@@ -13,9 +13,9 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { programPath, withoutOwnClusters } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { programPath, withoutOwnClusters } from '../../../cluster/testing/harness/program.js'
 import { readClusterDirectory } from '../../../src/client/index.js'
 import {
   decodeInvitation,

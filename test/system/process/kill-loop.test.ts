@@ -7,8 +7,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import path from 'node:path'
 import t from 'tap'
 import { launch, type RunningCluster } from '../../../src/provisioning/launcher/launch.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { runProgram } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
 import {
   composeDecision,
   composePropose,

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
 const program = 'echo has $MAIL $POOL $PORT.; [ $POOL ] && [ $PORT ] && exec sleep 600'

@@ -6,13 +6,13 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import {
   distPath,
   programPath,
   runProgram,
   withoutOwnClusters,
-} from '../../../cluster/harness/program.js'
+} from '../../../cluster/testing/harness/program.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 
 /** Makes the system's loader refuse the binaries of a package. */

@@ -1,8 +1,8 @@
 // @slow
 /** Runs each command of docs/on-call.md in its situation, on three real nodes with units that report. */
 import t from 'tap'
-import { runProgram } from '../../../cluster/harness/program.js'
-import { approve, run } from '../../../cluster/outages/shop-cluster.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
+import { approve, run } from '../../../cluster/testing/outages/shop-cluster.js'
 import type { TroubleStep } from '../../../src/review/index.js'
 import { wordsOf } from '../../support/console-steps.js'
 import { readRepositoryFile } from '../../support/repository.js'

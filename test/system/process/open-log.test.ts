@@ -1,8 +1,8 @@
 // @slow
 /** A cluster that was founded before its audit log could be guarded keeps it open, until the operator closes it. */
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { runProgram } from '../../../cluster/harness/program.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
 
 await t.test('an older cluster gets a warning and the option', async (t) => {
   const initOptions = () => Promise.resolve(['--example', '--feature-level=14'])

@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { cp, rename } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { programPath, runProgram } from '../../../cluster/harness/program.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 
 const machines = t.testdir()
 const stage = await ProcessCluster.open()

@@ -7,7 +7,7 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 
 const [file] = process.argv.slice(2)
 if (file === undefined) throw new Error('Name the file to write.')

@@ -8,7 +8,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import type { Json, JsonObject } from '../../../src/signing/index.js'
 
 const timeout = '/prod/payments/timeout_ms'

@@ -6,9 +6,9 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { launch } from '../../../src/provisioning/launcher/launch.js'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { programPath, runProgram } from '../../../cluster/harness/program.js'
-import { ProcessCluster, type Outcome } from '../../../cluster/harness/process-cluster.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
+import { ProcessCluster, type Outcome } from '../../../cluster/testing/harness/process-cluster.js'
 import {
   readRestoreFile,
   unsigned,

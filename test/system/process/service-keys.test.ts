@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { trialKeyFileOf } from '../../../src/cli/joined-services.js'
 import { composeReport, connect, readClusterDirectory, sign } from '../../../src/client/index.js'
 import { shortCode, type Signer } from '../../../src/signing/index.js'

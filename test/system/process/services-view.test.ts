@@ -5,9 +5,9 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { programPath } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { programPath } from '../../../cluster/testing/harness/program.js'
 import type { ServiceDetail } from '../../../src/queries/index.js'
 
 const cluster = await ProcessCluster.open()

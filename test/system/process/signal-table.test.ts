@@ -5,8 +5,8 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { distPath } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { distPath } from '../../../cluster/testing/harness/program.js'
 import { run } from '../../cli/terminal.js'
 import {
   startProgram,

@@ -7,8 +7,8 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { programPath, runProgram } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
 import { errorTable } from '../../../src/base/error-table.js'
 
 interface Started {

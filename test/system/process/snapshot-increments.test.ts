@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { ProcessCluster, sameDigest } from '../../../cluster/harness/process-cluster.js'
+import { ProcessCluster, sameDigest } from '../../../cluster/testing/harness/process-cluster.js'
 
 const stage = await ProcessCluster.open({
   environment: { COUNTERSIGN_RAFT_SNAPSHOT_ENTRIES: '8', COUNTERSIGN_RAFT_KEPT_ENTRIES: '0' },

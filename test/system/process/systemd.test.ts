@@ -9,8 +9,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { programPath, runProgram } from '../../../cluster/harness/program.js'
+import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
 import { readRepositoryFile } from '../../support/repository.js'
 
 const unit = readRepositoryFile('cluster/systemd/countersign@.service')

@@ -3,9 +3,9 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { runProgram, type Finished } from '../../../cluster/harness/program.js'
-import { startServer } from '../../../cluster/harness/server-process.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
+import { runProgram, type Finished } from '../../../cluster/testing/harness/program.js'
+import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { channelOptions } from '../../../src/client/connections.js'
 import { connect } from '../../../src/client/index.js'
 

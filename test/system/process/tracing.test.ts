@@ -4,7 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { collector } from '../../node/tracing/collector.js'
 
 await t.test('it has one trace, and one id in every log', async (t) => {

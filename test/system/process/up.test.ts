@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { programPath, runProgram } from '../../../cluster/harness/program.js'
-import { AddressPool } from '../../../cluster/harness/address-pool.js'
+import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
+import { AddressPool } from '../../../cluster/testing/harness/address-pool.js'
 
 const directory = path.join(t.testdir(), 'cluster')
 const places = await new AddressPool().nodeOptions(3)

@@ -4,7 +4,10 @@
  * The history is also kept for the linearizability checker, with proposals and decisions as state transitions of their
  * change.
  */
-import { changePrefix, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
+import {
+  changePrefix,
+  type Operation,
+} from '../../../../cluster/testing/chaos/linearizability/index.js'
 import { OracleViolation } from '../oracles.js'
 
 /** The value and log index of an activated write to a path. */

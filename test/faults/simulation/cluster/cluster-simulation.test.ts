@@ -8,7 +8,7 @@ import {
   changePrefix,
   checkHistory,
   type Operation,
-} from '../../../../cluster/chaos/linearizability/index.js'
+} from '../../../../cluster/testing/chaos/linearizability/index.js'
 import { isThorough, onlyThorough } from '../../../support/thorough.js'
 import { work } from '../job.js'
 import { shrink } from '../shrink.js'

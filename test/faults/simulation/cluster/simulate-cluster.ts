@@ -4,7 +4,10 @@
  * and all options.
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
-import { checkHistory, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
+import {
+  checkHistory,
+  type Operation,
+} from '../../../../cluster/testing/chaos/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../../src/node/ports/index.js'
 import { membersOf } from '../../../../src/raft/index.js'
 import { chooseFrozen } from '../surviving-majority.js'
