@@ -99,7 +99,7 @@ const layers = {
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }
 
-/** What must be right (docs/core.md). These files import each other by name, so that they load nothing else. */
+/** What must be right (docs/internals/core.md). These files import each other by name, so that they load nothing else. */
 const core = [
   '^src/(signing|approval|audit|state-machine)/',
   '^src/client/(proofs|proven-cursor|proven-reads)\\.ts$',

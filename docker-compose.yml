@@ -1,6 +1,6 @@
 # Three nodes of the example cluster. `init` writes the volume of each node once; the nodes wait for
 # it. All private keys of the example people are in the volume `operator`, so this is not for
-# production. For a real cluster see docs/founding.md.
+# production. For a real cluster see docs/operating/founding.md.
 #
 #   docker compose up -d
 #   docker compose run --rm operator propose --as alice --set /prod/payments/timeout_ms=2500 \

@@ -30,7 +30,7 @@ COPY --from=build /app/dist/cluster/health.js dist/cluster/health.js
 # The gRPC reflection service reads these files.
 COPY --from=build /app/proto proto
 COPY LICENSE ./
-# An init container copies this folder into pods whose image has no Node.js: docs/kubernetes-services.md.
+# An init container copies this folder into pods whose image has no Node.js: docs/guides/kubernetes-services.md.
 COPY --from=build /countersign /countersign
 COPY LICENSE /countersign/
 # Error messages refer to pages of the manual.

@@ -1,4 +1,4 @@
-# Makes the API server ask the webhook of admission.yaml. Apply it last: docs/kubernetes-admission.md#install.
+# Makes the API server ask the webhook of admission.yaml. Apply it last: docs/operating/kubernetes-admission.md#install.
 # It needs Kubernetes 1.30 or newer.
 #
 # A cluster administrator can edit or delete this object, and Kubernetes asks no webhook about that.

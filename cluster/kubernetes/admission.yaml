@@ -1,5 +1,5 @@
 # The admission webhook: two replicas, each with its own verified copy. It does nothing until
-# admission-webhook.yaml registers it. How to install both: docs/kubernetes-admission.md#install.
+# admission-webhook.yaml registers it. How to install both: docs/operating/kubernetes-admission.md#install.
 #
 # Write access to this namespace is enough to replace the webhook. Give it only to cluster administrators.
 apiVersion: v1

@@ -1,5 +1,5 @@
 # The service "web", an nginx whose configuration file is written by the file agent.
-# Replace "web", the plan, the template and the program with yours. How to install it: docs/kubernetes-services.md.
+# Replace "web", the plan, the template and the program with yours. How to install it: docs/guides/kubernetes-services.md.
 apiVersion: v1
 kind: ConfigMap
 metadata:

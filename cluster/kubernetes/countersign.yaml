@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes. How to create the cluster: docs/kubernetes-nodes.md.
+# Three nodes on Kubernetes. How to create the cluster: docs/operating/kubernetes-nodes.md.
 #
 #   kubectl create namespace countersign
 #   kubectl apply -n countersign -f cluster/kubernetes/countersign.yaml

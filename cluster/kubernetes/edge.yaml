@@ -1,4 +1,4 @@
-# Two edges, from which new pods can start while the nodes are down. How to install them: docs/kubernetes-services.md.
+# Two edges, from which new pods can start while the nodes are down. How to install them: docs/guides/kubernetes-services.md.
 apiVersion: v1
 kind: Service
 metadata:

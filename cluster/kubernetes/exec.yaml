@@ -1,5 +1,5 @@
 # The service "shop", which gets its settings as environment variables. Its image needs nothing but its own program.
-# Replace "shop", the program and its health URL with yours. How to install it: docs/kubernetes-services.md.
+# Replace "shop", the program and its health URL with yours. How to install it: docs/guides/kubernetes-services.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-# One address for laptops and pipelines outside Kubernetes: docs/kubernetes-nodes.md#connect-from-a-laptop.
+# One address for laptops and pipelines outside Kubernetes: docs/operating/kubernetes-nodes.md#connect-from-a-laptop.
 #
 #   kubectl apply -n countersign -f cluster/kubernetes/load-balancer.yaml
 apiVersion: v1

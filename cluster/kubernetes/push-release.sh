@@ -1,5 +1,5 @@
 #!/bin/sh
-# The reload command of a file agent whose release Argo CD or Flux applies (docs/releases.md).
+# The reload command of a file agent whose release Argo CD or Flux applies (docs/guides/releases.md).
 # It makes FOLDER on BRANCH hold only the release, and names the files that it changes or removes.
 # FOLDER lies in a clone that only this agent uses. If somebody else pushes first, the agent runs this again.
 set -eu

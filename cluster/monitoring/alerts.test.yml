@@ -120,8 +120,8 @@ tests:
           - exp_labels: { severity: critical, job: countersign, peer: c }
             exp_annotations:
               summary: 'c runs on an older copy of its disk'
-              description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace. If this fires for a majority, delete and replace nothing: see "Two histories" in docs/runbook.md.'
-              runbook_url: 'docs/runbook.md#a-node-runs-on-an-older-disk'
+              description: 'It has lost entries that it had acknowledged. Replace it, then stop it: countersign node replace. If this fires for a majority, delete and replace nothing: see "Two histories" in docs/operating/runbook.md.'
+              runbook_url: 'docs/operating/runbook.md#a-node-runs-on-an-older-disk'
       - eval_time: 2m
         alertname: CountersignNodeCopied
         exp_alerts:
@@ -129,7 +129,7 @@ tests:
             exp_annotations:
               summary: 'Two processes run as b'
               description: 'Its folder or its machine was copied. The newer process stops. Make sure that it is not restarted. countersign status shows its address.'
-              runbook_url: 'docs/runbook.md#a-node-runs-twice'
+              runbook_url: 'docs/operating/runbook.md#a-node-runs-twice'
       - eval_time: 5m
         alertname: CountersignMemberSetBack
         exp_alerts: []

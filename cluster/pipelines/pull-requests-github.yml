@@ -1,4 +1,4 @@
-# Keeps a change for each pull request. Copy it to .github/workflows/settings.yml (docs/pull-requests.md).
+# Keeps a change for each pull request. Copy it to .github/workflows/settings.yml (docs/guides/pull-requests.md).
 #
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster

@@ -1,4 +1,4 @@
-# Keeps a change for each merge request. Copy it into .gitlab-ci.yml (docs/pull-requests.md).
+# Keeps a change for each merge request. Copy it into .gitlab-ci.yml (docs/guides/pull-requests.md).
 #
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster

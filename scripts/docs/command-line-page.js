@@ -1,5 +1,5 @@
 /**
- * Generates docs/commands.md, and the global options in docs/cli.md, from the same definitions as the help. The
+ * Generates docs/reference/commands.md, and the global options in docs/reference/cli.md, from the same definitions as the help. The
  * hand-written parts of the pages are left alone.
  */
 import { Command } from 'commander'
@@ -139,8 +139,8 @@ function markdown(text) {
   return text.replace(/`[^`]*`|[^\s`]+/g, (word) => {
     if (word.startsWith('`')) return word
     const [, before, core, after] = /^([("]*)(.*?)([)",;:.]*)$/.exec(word)
-    const page = /^docs\/([\w-]+\.md(?:#[\w-]+)?)$/.exec(core)?.[1]
-    if (page !== undefined) return `${before}[${page}](${page})${after}`
+    const page = /^docs\/([\w/-]+\.md(?:#[\w-]+)?)$/.exec(core)?.[1]
+    if (page !== undefined) return `${before}[${page}](${core})${after}`
     return /^--\w|[<*$[\\]/.test(core) ? `${before}\`${core}\`${after}` : word
   })
 }

@@ -25,16 +25,31 @@ async function makePages() {
     .map((name) => `src/${name}`)
     .sort()
   const limits = limitsPage(Object.fromEntries(sources.map((file) => [file, read(file)])))
-  const commandLine = commandLinePage(read('docs/cli.md'), await built('cli/shared-options.js'))
-  const commands = await commandsPage(read('docs/commands.md'), await built('cli/command-table.js'))
+  const commandLine = commandLinePage(
+    read('docs/reference/cli.md'),
+    await built('cli/shared-options.js'),
+  )
+  const commands = await commandsPage(
+    read('docs/reference/commands.md'),
+    await built('cli/command-table.js'),
+  )
   return [
-    { file: 'docs/cli.md', content: commandLine },
-    { file: 'docs/commands.md', content: commands },
-    { file: 'docs/metrics.md', content: metricsPage(metricCatalogue) },
-    { file: 'docs/errors.md', content: errorsPage(errors, read('docs/runbook.md')) },
-    { file: 'docs/limits.md', content: limits },
-    { file: 'docs/configuration.md', content: renderConfigurationDocs() },
-  ]
+    { file: 'docs/reference/cli.md', content: commandLine },
+    { file: 'docs/reference/commands.md', content: commands },
+    { file: 'docs/reference/metrics.md', content: metricsPage(metricCatalogue) },
+    {
+      file: 'docs/reference/errors.md',
+      content: errorsPage(errors, read('docs/operating/runbook.md')),
+    },
+    { file: 'docs/reference/limits.md', content: limits },
+    { file: 'docs/reference/configuration.md', content: renderConfigurationDocs() },
+  ].map(withRelativeLinks)
+}
+
+/** The sources name a page by its path from the root, as comments and messages do. */
+function withRelativeLinks({ file, content }) {
+  const relative = (page) => path.posix.relative(path.posix.dirname(file), page)
+  return { file, content: content.replace(/(?<=\]\()docs\/[\w/-]+\.md/g, relative) }
 }
 
 function write(made) {

@@ -1,5 +1,5 @@
 /**
- * docs/limits.md, from the doc comments of the constants in src/. CONTRIBUTING.md says how to write one. The sources are
+ * docs/reference/limits.md, from the doc comments of the constants in src/. CONTRIBUTING.md says how to write one. The sources are
  * parsed and not imported, so a limit can lie in any file and need not be exported.
  */
 import ts from 'typescript'
@@ -11,37 +11,39 @@ const sections = {
   'Quotas of a cluster':
     'These are the defaults that `countersign init` writes into `limits` of the genesis file.',
   JSON: 'Numbers above 2^53-1 also get `VALUE_NOT_CANONICAL`. Write them as strings.',
-  'Keys and signatures': 'See [the formats](signing.md#signatures-and-keys).',
+  'Keys and signatures': 'See [the formats](docs/reference/signing.md#signatures-and-keys).',
   'Proofs, notes and trust policies':
-    'For `countersign audit` and for requests to a witness. The formats are in [Audit formats](audit-formats.md).',
-  'Client port': 'See [gRPC](protocol.md#grpc).',
+    'For `countersign audit` and for requests to a witness. The formats are in [Audit formats](docs/reference/audit-formats.md).',
+  'Client port': 'See [gRPC](docs/reference/protocol.md#grpc).',
   'Peer port': 'These apply between the nodes.',
-  Signals: 'See [Signals](signals.md).',
-  Trials: 'See [Trials](trials.md).',
-  Webhooks: 'See [notices.md](notices.md).',
+  Signals: 'See [Signals](docs/guides/signals.md).',
+  Trials: 'See [Trials](docs/guides/trials.md).',
+  Webhooks: 'See [notices.md](docs/operating/notices.md).',
   'Status port':
     'A node serves its status, its metrics and the web page on this port, over plain HTTP.',
   'Configuration over HTTP':
-    'On the status port of a node and on the port of an edge. See [HTTP](reading-configuration.md#http).',
+    'On the status port of a node and on the port of an edge. See [HTTP](docs/guides/reading-configuration.md#http).',
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
   'Reports of units': 'On all ports of a node or an edge together.',
   'Known units': 'A unit counts once more for each 512 bytes of its name, labels and paths.',
-  'Review of services': 'See [Will the service start?](services-review.md).',
+  'Review of services': 'See [Will the service start?](docs/guides/services-review.md).',
   'Edge replicas': 'The other limits of its gRPC port are those of a node.',
   'Kubernetes admission':
-    'The webhook keeps a copy of the approvals, which has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',
-  Library: 'For `openConfig` of the [library](reading-configuration.md#library).',
-  Exec: 'For [`countersign exec`](exec.md).',
+    'The webhook keeps a copy of the approvals, which has the limits of an edge. See [Kubernetes admission](docs/operating/kubernetes-admission.md).',
+  Library: 'For `openConfig` of the [library](docs/guides/reading-configuration.md#library).',
+  Exec: 'For [`countersign exec`](docs/guides/exec.md).',
   'Reporting units':
-    'For the library and the file agent, when they [report](reading-configuration.md#refuse-and-report) or return to earlier values.',
-  'Applying releases': 'See [releases.md](releases.md#apply-it).',
+    'For the library and the file agent, when they [report](docs/guides/reading-configuration.md#refuse-and-report) or return to earlier values.',
+  'Applying releases': 'See [releases.md](docs/guides/releases.md#apply-it).',
   Deployments:
-    'A value above these limits [approves nothing](deployments.md#how-an-approval-is-stored).',
-  'Reviewing a change': 'They limit [what approvers see](releases.md#what-approvers-see) at first.',
-  'Printing a file': 'For [`get --format`](files.md#print-a-prefix-as-a-file).',
+    'A value above these limits [approves nothing](docs/guides/deployments.md#how-an-approval-is-stored).',
+  'Reviewing a change':
+    'They limit [what approvers see](docs/guides/releases.md#what-approvers-see) at first.',
+  'Printing a file': 'For [`get --format`](docs/guides/files.md#print-a-prefix-as-a-file).',
   'Pull requests': 'These apply to the calls to GitHub, GitLab and Gitea.',
-  Invitations: 'Each node keeps [requests to join](people.md#invite-a-person) in memory.',
-  'Witness port': 'Plain HTTP. See [Witnesses](witnesses.md).',
+  Invitations:
+    'Each node keeps [requests to join](docs/guides/people.md#invite-a-person) in memory.',
+  'Witness port': 'Plain HTTP. See [Witnesses](docs/operating/witnesses.md).',
   'Creating a cluster by invitation':
     'For `countersign init --invite`, and for `countersign join` with its invitation.',
   Evidence: 'For `countersign audit export --evidence`. A period may have any number of changes.',
@@ -55,11 +57,14 @@ export function limitsPage(sources) {
   const anchors = Object.keys(sections).map(toAnchor)
   for (const { file, name, anchor } of limits) {
     if (anchors.includes(anchor)) continue
-    throw new Error(`${name} of ${file} needs "See docs/limits.md#SECTION." with a known section.`)
+    throw new Error(
+      `${name} of ${file} needs "See docs/reference/limits.md#SECTION." with a known section.`,
+    )
   }
   const parts = Object.entries(sections).map(([title, intro]) => {
     const rows = limits.filter(({ anchor }) => anchor === toAnchor(title))
-    if (rows.length === 0) throw new Error(`The section "${title}" of docs/limits.md has no limit.`)
+    if (rows.length === 0)
+      throw new Error(`The section "${title}" of docs/reference/limits.md has no limit.`)
     return [`## ${title}`, '', ...formatSection(intro, rows), '']
   })
   return [
@@ -68,7 +73,7 @@ export function limitsPage(sources) {
     '# Limits',
     '',
     'These are the limits that you can meet. They are fixed, except the [quotas](#quotas-of-a-cluster). A node has more limits that',
-    'you can [configure](configuration.md). [Errors](errors.md) explains the codes.',
+    'you can [configure](docs/reference/configuration.md). [Errors](docs/reference/errors.md) explains the codes.',
     '',
     'The last column names the constant in the source code. For a quota, that name is also its key in the genesis file.',
     '',
@@ -95,7 +100,7 @@ export function findLimits(file, text) {
     for (const node of nodes) {
       const comments = leadingComments(node, text)
       if (comments.some((comment) => comment.includes('Users do not meet'))) return
-      anchor = /docs\/limits\.md#([a-z-]+)/.exec(comments.join(' '))?.[1] ?? anchor
+      anchor = /docs\/reference\/limits\.md#([a-z-]+)/.exec(comments.join(' '))?.[1] ?? anchor
       const isConstant = ts.isVariableStatement(node)
       const { name, initializer } = isConstant ? node.declarationList.declarations[0] : node
       if (initializer === undefined) continue
@@ -126,7 +131,7 @@ function leadingComments(node, text) {
 /** The first sentence of a doc comment says what is limited. Further ones give reasons, which the page leaves out. */
 function parseComment(comments) {
   const comment = comments.findLast((one) => one.startsWith('/**')) ?? ''
-  const body = comment.slice(3, -2).replace(/See docs\/limits\.md#[a-z-]+\./, '')
+  const body = comment.slice(3, -2).replace(/See docs\/reference\/limits\.md#[a-z-]+\./, '')
   const sentences = `${body} `.split(/\.\s/).map((sentence) => sentence.trim())
   const outcome = sentences.find((sentence) => sentence.startsWith('Exceeded: '))
   const [first] = sentences

@@ -1,8 +1,11 @@
 /** Generates the pages of docs/ that each mirror one table of the program. */
 
-/** docs/errors.md from the tables of src/base/error-table.ts. `runbook` is the index that says where each entry is. */
+/** docs/reference/errors.md from the tables of src/base/error-table.ts. `runbook` is the index that says where each entry is. */
 export function errorsPage({ errorTable, exitCodes }, runbook) {
-  const entryOf = (anchor) => new RegExp(`runbook-\\w+\\.md#${anchor}(?=\\))`).exec(runbook)?.[0]
+  const entryOf = (anchor) => {
+    const entry = new RegExp(`runbook-\\w+\\.md#${anchor}(?=\\))`).exec(runbook)?.[0]
+    return entry && `docs/operating/${entry}`
+  }
   const returned = Object.entries(errorTable).filter(([, row]) => !row.isReserved)
   const sections = Object.entries(exitCodes).flatMap(([exit, meaning]) => {
     const errors = returned.filter(([, row]) => row.exit === Number(exit))
@@ -18,7 +21,7 @@ export function errorsPage({ errorTable, exitCodes }, runbook) {
     'not on the message. A code is never renamed or reused.',
     '',
     'At a terminal, the code comes last. When stderr is piped, it is the first word after `error`, and with `--json` it is',
-    '`error.code`. HTTP has it in the JSON body, and gRPC in [the trailers](protocol.md#errors).',
+    '`error.code`. HTTP has it in the JSON body, and gRPC in [the trailers](docs/reference/protocol.md#errors).',
     '',
     '*Retry* means that the same request may succeed later. A signed message that is sent again never',
     'counts twice: the cluster returns its first result.',
@@ -45,7 +48,7 @@ function listByStatus(errors, entryOf) {
   ])
 }
 
-/** docs/metrics.md from the catalogue of src/server/admin. */
+/** docs/reference/metrics.md from the catalogue of src/server/admin. */
 export function metricsPage(catalogue) {
   const metrics = Object.entries(catalogue)
   const formatMetric = ([name, { labels, help }]) =>
@@ -63,7 +66,7 @@ export function metricsPage(catalogue) {
     '',
     'Each node serves `GET /metrics` on its status port, in the Prometheus text format. Names and labels',
     'are stable. The usual metrics of a Node process (`process_*`, `nodejs_*`) are there too. Counters',
-    'start at 0 with the process. For alerts, see [Monitoring](monitoring.md).',
+    'start at 0 with the process. For alerts, see [Monitoring](docs/operating/monitoring.md).',
     '',
     ...sections,
   ].join('\n')

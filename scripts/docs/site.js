@@ -29,7 +29,7 @@ const chapters = Object.fromEntries(
     .slice(1)
     .map((part) => [
       part.split('\n', 1)[0],
-      [...part.matchAll(/\]\(([\w-]+)\.md\)/g)].map(([, name]) => name),
+      [...part.matchAll(/\]\(([\w/-]+)\.md\)/g)].map(([, name]) => name),
     ]),
 )
 const decisions = 'Decisions'
@@ -44,8 +44,9 @@ function chapterOf(name) {
 
 /** Replaces links to anything but a page or an image, such as source files, by their text. They would be broken on the site. */
 function withoutOutsideLinks(text, isPage) {
-  return text.replace(/\[([^\]]*)\]\((?!https?:|#|images\/)([^)]+)\)/g, (link, words, to) =>
-    isPage(to.split('#', 1)[0]) ? link : words,
+  return text.replace(
+    /\[([^\]]*)\]\((?!https?:|#|(?:\.\.\/)?images\/)([^)]+)\)/g,
+    (link, words, to) => (isPage(to.split('#', 1)[0]) ? link : words),
   )
 }
 

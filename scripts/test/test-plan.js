@@ -20,7 +20,7 @@ const checkFolder = 'repo'
 
 const textOf = (file) => readFileSync(path.join(root, file), 'utf8')
 
-/** The first line of a file can take it out of the quick set (docs/testing.md#what-runs-when). */
+/** The first line of a file can take it out of the quick set (docs/internals/testing.md#what-runs-when). */
 const setOf = (file) => /^\/\/ @(integration|slow)\n/.exec(textOf(file))?.[1] ?? 'quick'
 
 /** Such a file runs only a sample of its cases in its own set, and all of them in the slow one. */

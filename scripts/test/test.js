@@ -41,7 +41,7 @@ function readCommandLine() {
     const set = sets[0] ?? (process.env['TEST_ALL'] === '1' ? 'all' : undefined)
     return { words, set, shard, shards, showsTimes: values.times }
   } catch (error) {
-    console.error(`${error.message}\nSee docs/testing.md#what-runs-when.`)
+    console.error(`${error.message}\nSee docs/internals/testing.md#what-runs-when.`)
     process.exit(2)
   }
 }

@@ -1,6 +1,6 @@
 /**
  * All limits on signed content. Where a cluster chooses a limit in its genesis, the value here bounds that choice.
- * See docs/limits.md#signed-messages-and-documents. Exceeded: `BODY_INVALID`.
+ * See docs/reference/limits.md#signed-messages-and-documents. Exceeded: `BODY_INVALID`.
  */
 export const limits = {
   /** One signed body. In base64 it fits a log leaf of at most 65,535 bytes (C2SP tlog-tiles). Exceeded: `TOO_LARGE`. */
@@ -294,7 +294,7 @@ export const limits = {
   keptMessagesMax: 10_000,
 } as const
 
-/** The defaults of a new genesis. See docs/limits.md#quotas-of-a-cluster. Exceeded: `QUOTA_EXCEEDED`. */
+/** The defaults of a new genesis. See docs/reference/limits.md#quotas-of-a-cluster. Exceeded: `QUOTA_EXCEEDED`. */
 export const defaultChangeLimits = {
   /** Open changes of the cluster. */
   openChanges: 1000,

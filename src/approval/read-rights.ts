@@ -1,5 +1,5 @@
 /**
- * Who may read a path (docs/read-access.md). A path is restricted once a document under `/sys/readers/` covers it, and
+ * Who may read a path (docs/operating/read-access.md). A path is restricted once a document under `/sys/readers/` covers it, and
  * every such document must then name the reader.
  */
 import type { Readers } from './documents/types.js'

@@ -1,5 +1,5 @@
 /**
- * Compares the readers of paths (docs/access-rules.md#the-same-readers). Groups count by their names and not by their
+ * Compares the readers of paths (docs/reference/access-rules.md#the-same-readers). Groups count by their names and not by their
  * members, so no later edit of a group alters an answer.
  */
 import { caches } from '../base/caches.js'

@@ -128,7 +128,7 @@ export interface ProposeBody extends Head {
 
 /**
  * Says that the same change took effect in another cluster. The proof is sent beside the body, which has only its
- * digest (docs/federation.md).
+ * digest (docs/operating/federation.md).
  */
 export interface Origin {
   /** Names the document `/sys/federation/<from>`, which the proposal asserts. */
@@ -201,7 +201,7 @@ export interface RiskBody extends Head {
   readonly basedOn: Revision
   readonly tier: Tier
   /**
-   * Digest of the reasons (docs/risk.md). They are a detached part, because they may mention detached values. The state
+   * Digest of the reasons (docs/reference/risk.md). They are a detached part, because they may mention detached values. The state
    * machine never reads them, so their format can grow.
    */
   readonly reportDigest: Hex32
@@ -420,7 +420,7 @@ export interface StampBody {
 
 export type Tier = 'low' | 'medium' | 'high'
 
-/** Proves a reader's identity for a short time (docs/read-access.md). */
+/** Proves a reader's identity for a short time (docs/operating/read-access.md). */
 export interface ReadTokenBody extends Head {
   /** The servers that accept the token. */
   readonly audience: string

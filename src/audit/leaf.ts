@@ -1,5 +1,5 @@
 /**
- * The leaves of a cluster's audit log, in canonical JSON (docs/audit-formats.md#leaves). The state machine writes one per
+ * The leaves of a cluster's audit log, in canonical JSON (docs/reference/audit-formats.md#leaves). The state machine writes one per
  * event, and every node produces the same bytes.
  */
 import { isObject } from '../base/unknown-json.js'

@@ -1,4 +1,4 @@
-/** Limits of the audit log's formats. See docs/limits.md#proofs-notes-and-trust-policies. */
+/** Limits of the audit log's formats. See docs/reference/limits.md#proofs-notes-and-trust-policies. */
 
 /** Hashes of a proof file. A tree of 2^64-1 leaves is 64 levels high. Exceeded: `PROOF_MALFORMED`. Unlisted. */
 export const inclusionPathMax = 64

@@ -1,6 +1,6 @@
 /**
  * Proves that a state map has a given record at a key. The map is a sparse Merkle tree over the SHA-256 of the
- * record keys, with sixteen children per node (docs/audit-formats.md#state-map).
+ * record keys, with sixteen children per node (docs/reference/audit-formats.md#state-map).
  */
 import { fromHex, toHex } from '../signing/base64.js'
 import { canonicalText } from '../signing/canonical-json.js'

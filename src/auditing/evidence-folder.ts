@@ -1,4 +1,4 @@
-/** Writes evidence for an auditor into a folder, and verifies such a folder (docs/evidence.md). */
+/** Writes evidence for an auditor into a folder, and verifies such a folder (docs/guides/evidence.md). */
 import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-/** Limits for following a log over HTTP. See docs/limits.md#following-a-log. */
+/** Limits for following a log over HTTP. See docs/reference/limits.md#following-a-log. */
 
 /** Time for one complete response. It allows for a 16 MiB bundle on a slow link. Exceeded: it is retried. */
 export const answerTimeoutMs = 60_000

@@ -1,5 +1,5 @@
 /**
- * Every cache of the core (docs/core.md#caches) comes from the one object in this file, which can switch them all off.
+ * Every cache of the core (docs/internals/core.md#caches) comes from the one object in this file, which can switch them all off.
  * Tests replay the recorded logs and check the recorded receipts both ways, and demand the same results.
  */
 

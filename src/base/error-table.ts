@@ -1,6 +1,6 @@
 /**
  * The table of stable error codes. Codes are API: they are never renamed or reused, and retired ones stay listed. A
- * test keeps docs/errors.md in step with this table.
+ * test keeps docs/reference/errors.md in step with this table.
  *
  * gRPC statuses are given by name, so that this file imports nothing. Each adapter maps them to its library.
  */
@@ -55,9 +55,9 @@ interface ErrorRow {
    * step, so that part must make sense alone. This text is never recorded and may be reworded.
    */
   readonly sentence: string
-  /** An anchor in docs/runbook.md. Every error that can stop a node (HTTP status 500 or 507) has one. */
+  /** An anchor in docs/operating/runbook.md. Every error that can stop a node (HTTP status 500 or 507) has one. */
   readonly runbook?: string
-  /** The code is unused, so docs/errors.md omits it. It stays listed so that it is never reused. */
+  /** The code is unused, so docs/reference/errors.md omits it. It stays listed so that it is never reused. */
   readonly isReserved?: true
 }
 
@@ -92,13 +92,13 @@ const rows = {
     'The signed body is not canonical JSON (RFC 8785). Encode it canonically and sign again.',
   ),
   BAD_TYPE: malformed(
-    'The payload type is unknown, or wrong for this call. Use the type of this message (docs/signing.md).',
+    'The payload type is unknown, or wrong for this call. Use the type of this message (docs/reference/signing.md).',
   ),
   VALUE_NOT_CANONICAL: malformed(
     'A value is not valid I-JSON. Keep numbers within 2^53-1 and nesting within 32 levels. Remove duplicate names and lone surrogates.',
   ),
   TOO_LARGE: malformed(
-    'The message exceeds a limit. Make it smaller, or split the change. See docs/limits.md.',
+    'The message exceeds a limit. Make it smaller, or split the change. See docs/reference/limits.md.',
     { http: 413 },
   ),
   BODY_INVALID: malformed(
@@ -111,7 +111,7 @@ const rows = {
     'The message was signed for another cluster. Sign it with the id of this cluster.',
   ),
   FEATURE_LEVEL: conflict(
-    'This needs a higher feature level than the cluster has. Raise /sys/cluster/featureLevel first (docs/operating.md#upgrade).',
+    'This needs a higher feature level than the cluster has. Raise /sys/cluster/featureLevel first (docs/operating/install.md#upgrade).',
   ),
   LEVEL_UNSUPPORTED: conflict(
     'Some nodes may not support this feature level, or a running reader is too old for this change. Upgrade and start those that are named, or remove them. Then try again.',
@@ -185,7 +185,7 @@ const rows = {
     'The bearer token does not match any source on this node. Compare it with `signals` in the configuration of the node.',
   ),
   TOKEN_NEEDED: unauthenticated(
-    'Reading this requires authentication. Add `--as NAME`, or send a token (docs/read-access.md).',
+    'Reading this requires authentication. Add `--as NAME`, or send a token (docs/operating/read-access.md).',
   ),
   TOKEN_REFUSED: unauthenticated(
     'The read token is not valid. Make a new one with an active key, for this cluster and this server.',
@@ -212,7 +212,7 @@ const rows = {
     isReserved: true,
   }),
   SEEN_UNKNOWN: conflict(
-    'The field `seen` is not accepted. Read the change again and sign its `challenge`, or the genesis head if it has none (docs/signing.md).',
+    'The field `seen` is not accepted. Read the change again and sign its `challenge`, or the genesis head if it has none (docs/reference/signing.md).',
   ),
   STALE_BASE: conflict(
     'Somebody changed one of the paths first. Propose it again on the current values. A change that was closed for this can be copied: `countersign propose --like CHANGE`.',
@@ -303,10 +303,10 @@ const rows = {
     'The autopilot does not take this action, because it failed last time or is untested. Find the cause, then set the autopilot again.',
   ),
   EPOCH_ENDED: conflict(
-    'This is from before the cluster was restored. Check the current values, then do it again (docs/disaster.md).',
+    'This is from before the cluster was restored. Check the current values, then do it again (docs/operating/backup.md).',
   ),
   OLD_CLUSTER_ANSWERS: conflict(
-    'A node of the old cluster is still running. Stop it before you restore, or two clusters will have the same id (docs/disaster.md).',
+    'A node of the old cluster is still running. Stop it before you restore, or two clusters will have the same id (docs/operating/backup.md).',
   ),
   SEAL_MISFIT: malformed(
     'A sealed value does not match its path or its key reference. Seal it again with `--seal`, for this path and these services.',
@@ -368,7 +368,7 @@ const rows = {
     { isReserved: true },
   ),
   TRUST_POLICY_INVALID: wrongInput(
-    'The file is not a valid trust policy (C2SP tlog-policy). Correct it; the format is in docs/receipts.md#trust-policy.',
+    'The file is not a valid trust policy (C2SP tlog-policy). Correct it; the format is in docs/reference/receipts.md#trust-policy.',
   ),
   PROOF_MALFORMED: malformed(
     'The file is not a receipt or a proof (C2SP tlog-proof). Ask the sender for a new copy.',
@@ -475,7 +475,7 @@ const rows = {
     'The request cannot be decoded. Check the client against proto/countersign/v1.',
   ),
   CALLER_REFUSED: forbidden(
-    'This port does not accept requests from this caller. Call from the same machine without a proxy, or have the operator set `http.config` or `http.messages` (docs/configuration.md).',
+    'This port does not accept requests from this caller. Call from the same machine without a proxy, or have the operator set `http.config` or `http.messages` (docs/reference/configuration.md).',
   ),
   UNKNOWN_ROUTE: notFound(
     'The status port has no such route. Use one of the routes in the answer.',
@@ -496,7 +496,7 @@ const rows = {
     { runbook: 'a-node-runs-twice' },
   ),
   CONFIG_INVALID: cannotRun(
-    'The configuration is not valid. Correct the key; docs/configuration.md lists all keys.',
+    'The configuration is not valid. Correct the key; docs/reference/configuration.md lists all keys.',
     { exit: 2, runbook: 'a-node-does-not-start' },
   ),
   NO_IDENTITY: cannotRun(
@@ -583,7 +583,7 @@ const rows = {
     'A secret in the file cannot be compared with its sealed value here. Add --identity with the identity file of the service, or --as with the key that imported it. If it was sealed in another way or by an older version, seal the value of the file once with `import --use-file NAME`.',
   ),
   FORGE_REFUSED: forbidden(
-    'GitHub, GitLab or Gitea refused a call about a pull request. Check the token of the job and its rights (docs/pull-requests.md).',
+    'GitHub, GitLab or Gitea refused a call about a pull request. Check the token of the job and its rights (docs/guides/pull-requests.md).',
   ),
   FORGE_UNAVAILABLE: unavailable(
     'GitHub, GitLab or Gitea did not answer, or is overloaded. Run the job again.',

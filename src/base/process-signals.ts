@@ -1,5 +1,5 @@
 /**
- * What each process signal does to our programs (docs/processes.md#signals). Only a program's entry point may install
+ * What each process signal does to our programs (docs/reference/processes.md#signals). Only a program's entry point may install
  * these listeners: the library leaves the signals of its host alone.
  *
  * The other signals keep Node's behaviour: SIGPIPE and SIGWINCH are ignored, SIGTSTP suspends and SIGCONT resumes.

@@ -1,4 +1,4 @@
-/** Chooses the proxy for a request to a third party, from the usual variables (docs/processes.md#proxy). */
+/** Chooses the proxy for a request to a third party, from the usual variables (docs/reference/processes.md#proxy). */
 import { BlockList, isIP } from 'node:net'
 import { CountersignError } from './errors.js'
 

@@ -1,4 +1,4 @@
-/** Writes to stdout and stderr, and notices output that is lost (docs/processes.md#output-that-cannot-be-written). */
+/** Writes to stdout and stderr, and notices output that is lost (docs/reference/processes.md#output-that-cannot-be-written). */
 import { fstatSync, writeFileSync } from 'node:fs'
 import { CountersignError, messageOf, systemCodeOf } from './errors.js'
 

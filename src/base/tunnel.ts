@@ -1,5 +1,5 @@
 /**
- * Reaches a node through the client port of another, with HTTP CONNECT (docs/protocol.md#tunnels). TLS starts inside the
+ * Reaches a node through the client port of another, with HTTP CONNECT (docs/reference/protocol.md#tunnels). TLS starts inside the
  * tunnel, so the node in between can neither read the connection nor answer in the other's name.
  */
 import net from 'node:net'

@@ -1,4 +1,4 @@
-/** The lists under /sys/readers/, for tools that copy or export what they read (docs/read-access.md). */
+/** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
 import {
   isRestrictedBy,
   Readership,

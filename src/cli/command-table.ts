@@ -918,7 +918,7 @@ const firstSteps = `Try an example cluster:
   countersign approve --as bob <change>
   countersign approve --as carol <change>
 
-To set up a real cluster, see docs/founding.md`
+To set up a real cluster, see docs/operating/founding.md`
 
 export const commandGroups: readonly CommandGroup[] = [
   {

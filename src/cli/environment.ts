@@ -7,7 +7,7 @@ export type { TextSink }
 
 /**
  * How a command differs from an ordinary one, which SIGHUP stops, and which runs to its end and then fails if it has
- * lost output (docs/processes.md).
+ * lost output (docs/reference/processes.md).
  *
  * - `stream` exists for its output, so it ends as soon as stdout takes no more.
  * - `job` waits unattended, so SIGHUP stops it only in a terminal.

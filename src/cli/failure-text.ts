@@ -159,7 +159,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
     case 'AUTHOR_NOT_ALLOWED':
       if (details['path'] === undefined || details['rule'] !== undefined) return undefined
       return {
-        next: 'Check the path for a typo: `countersign policy show` lists the paths that have a policy. For a new path, add a rule to one first: see docs/policies.md.',
+        next: 'Check the path for a typo: `countersign policy show` lists the paths that have a policy. For a new path, add a rule to one first: see docs/guides/policies.md.',
       }
     case 'WOULD_STRAND_QUORUM':
     case 'POLICY_UNSATISFIABLE': {
@@ -173,7 +173,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
       }
     case 'KEY_NOT_DEVICE_BOUND':
       return {
-        next: 'Approve with your security key (add --key ssh:), or with a device-bound passkey on the web page. To register one, see docs/keys.md#passkeys-and-security-keys.',
+        next: 'Approve with your security key (add --key ssh:), or with a device-bound passkey on the web page. To register one, see docs/guides/keys.md#passkeys-and-security-keys.',
       }
     case 'KEY_TOO_NEW': {
       const { countsFrom } = details

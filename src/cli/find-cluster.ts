@@ -1,4 +1,4 @@
-/** Finds the folder of the cluster that a command is about (docs/cli.md#finding-the-cluster). */
+/** Finds the folder of the cluster that a command is about (docs/reference/cli.md#finding-the-cluster). */
 import { existsSync, lstatSync, statSync } from 'node:fs'
 import path from 'node:path'
 import type { CountersignError } from '../base/errors.js'

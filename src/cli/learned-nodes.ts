@@ -1,5 +1,5 @@
 /**
- * The nodes of a cluster as this user last learned them (docs/cli.md#when-nodes-change). They are kept beside the user's
+ * The nodes of a cluster as this user last learned them (docs/reference/cli.md#when-nodes-change). They are kept beside the user's
  * list of clusters, because a cluster folder may be read-only, shared or committed.
  */
 import { accessSync, constants, existsSync, statSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * Decides whether a command reaches the nodes directly or through one address (docs/cli.md#through-one-address). That
+ * Decides whether a command reaches the nodes directly or through one address (docs/reference/cli.md#through-one-address). That
  * address is kept beside the user's list of clusters, because a cluster folder is copied to machines that need none.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -87,7 +87,7 @@ export class Route {
     if (via === undefined) {
       const isInPod = 'KUBERNETES_SERVICE_HOST' in this.#environment.variables
       return !isInPod && addresses.every((address) => /\.svc[.:]/.test(address))
-        ? 'The nodes have names that resolve only inside Kubernetes. Add --via with the address of their load balancer, or of `kubectl port-forward`: docs/kubernetes-nodes.md#connect-from-a-laptop.'
+        ? 'The nodes have names that resolve only inside Kubernetes. Add --via with the address of their load balancer, or of `kubectl port-forward`: docs/operating/kubernetes-nodes.md#connect-from-a-laptop.'
         : undefined
     }
     const { openTunnel } = await import('../base/tunnel.js')

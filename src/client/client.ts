@@ -453,7 +453,7 @@ async function allPages<T>(
 /**
  * The outcome of submitting a message. A call that resolves is `committed`: the message is in the log and took effect.
  * A call that rejects either had no effect (`refused`) or may have had one (`unknown`). After `unknown`, send the same
- * bytes again until the outcome is known. They take effect at most once (docs/protocol.md#retries), so sending again is
+ * bytes again until the outcome is known. They take effect at most once (docs/reference/protocol.md#retries), so sending again is
  * always safe; signing again is not.
  */
 export type SubmitOutcome = 'committed' | 'refused' | 'unknown'

@@ -117,7 +117,7 @@ export interface ProposeInput extends Signatory {
   /** Needs feature level 4. */
   readonly deploy?: ProposeBody['deploy']
   readonly notBefore?: Ms
-  /** The stages of a rollout (docs/rollouts.md). The last one has share 100. Needs feature level 7. */
+  /** The stages of a rollout (docs/guides/rollouts.md). The last one has share 100. Needs feature level 7. */
   readonly stages?: ProposeBody['stages']
   readonly activate?: 'auto' | 'manual'
   readonly open?: Duration
@@ -127,11 +127,11 @@ export interface ProposeInput extends Signatory {
   readonly rationale?: string
   /** The https URL of the change's ticket. Needs feature level 14. */
   readonly ticket?: string
-  /** The name of the standing approval that covers the change (docs/standing-approvals.md). Needs feature level 16. */
+  /** The name of the standing approval that covers the change (docs/guides/standing-approvals.md). Needs feature level 16. */
   readonly standing?: Id
-  /** The earlier values return this long after it takes effect (docs/temporary-changes.md). Needs feature level 16. */
+  /** The earlier values return this long after it takes effect (docs/guides/temporary-changes.md). Needs feature level 16. */
   readonly lasts?: Duration
-  /** Proof that another cluster approved the change (docs/federation.md). Needs feature level 8. */
+  /** Proof that another cluster approved the change (docs/operating/federation.md). Needs feature level 8. */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }
   readonly sponsor?: Id
   /** Accounts of the people who started the job, such as `github:bob`. Needs feature level 11. */

@@ -16,7 +16,7 @@ import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
 const rewriteAdvice =
-  'The change also writes paths that this reader may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or have it named under /sys/readers/ (docs/read-access.md).'
+  'The change also writes paths that this reader may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or have it named under /sys/readers/ (docs/operating/read-access.md).'
 
 /** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }

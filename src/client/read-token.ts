@@ -1,4 +1,4 @@
-/** Read tokens, which identify a reader to a server with the reader's own key (docs/read-access.md). */
+/** Read tokens, which identify a reader to a server with the reader's own key (docs/operating/read-access.md). */
 import { lengthInWords, type Hex32, type Id } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import {

@@ -1,6 +1,6 @@
 /**
  * The changes that a reader has skipped, because their receipts show paths that it may not read. Nothing here is
- * proven, so a skip has no values, and never moves the revision from which a reader resumes. See docs/limits.md#library.
+ * proven, so a skip has no values, and never moves the revision from which a reader resumes. See docs/reference/limits.md#library.
  */
 import { isPath, type Path } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
@@ -32,7 +32,7 @@ export const isSkippable = ({ path }: Pick<SkippedWrite, 'path'>): boolean =>
   isPath(path) && !path.startsWith('/sys/')
 
 const skipAdvice =
-  'Write these paths again with `countersign propose --rewrite PREFIX`, or have this reader named under /sys/readers/ (docs/following.md#skipped-changes).'
+  'Write these paths again with `countersign propose --rewrite PREFIX`, or have this reader named under /sys/readers/ (docs/reference/following.md#skipped-changes).'
 
 interface SkipsOptions {
   /** The pause between two questions whether a skipped change has a receipt by now. */

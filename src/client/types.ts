@@ -78,15 +78,15 @@ export interface ConnectOptions {
   /**
    * Verifies configuration: `get`, `list` and `watch` return only what the receipt of its activation proves, whichever
    * node answers. If a node's answer does not verify, another node is tried. If none verifies, the call fails with
-   * UNPROVEN (docs/receipts.md#receipts).
+   * UNPROVEN (docs/reference/receipts.md#receipts).
    */
   readonly trust?: TrustOptions
   /**
-   * Identifies this process or host for staged rollouts (docs/rollouts.md): `{ unit: 'payments-7', labels: [{ name:
+   * Identifies this process or host for staged rollouts (docs/guides/rollouts.md): `{ unit: 'payments-7', labels: [{ name:
    * 'region', value: 'eu' }] }`. An unnamed reader gets a change with its last stage.
    */
   readonly reader?: Reader
-  /** Authenticates reads, for paths with restricted access (docs/read-access.md). */
+  /** Authenticates reads, for paths with restricted access (docs/operating/read-access.md). */
   readonly readAs?: ReadAs<AsyncSigner>
   /** Records a span for each call. Without it a call only has a request id. */
   readonly tracing?: ClientTracing
@@ -224,7 +224,7 @@ export interface WatchOptions {
   readonly afterRevision?: Revision
   /** The name of the reading service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
   readonly consumer?: string
-  /** How a reader that sends no reports takes its values, such as `environment` (docs/services-review.md). */
+  /** How a reader that sends no reports takes its values, such as `environment` (docs/guides/services-review.md). */
   readonly readMode?: string
   /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
@@ -296,7 +296,7 @@ export interface SubmitStream {
 }
 
 export interface Preview extends PreviewView {
-  /** The risk report that a proposal would get (docs/risk.md). Null for other messages. */
+  /** The risk report that a proposal would get (docs/reference/risk.md). Null for other messages. */
   readonly risk: Json | null
 }
 
@@ -379,7 +379,7 @@ export interface CountersignClient {
   watch(options: WatchOptions): AsyncIterableIterator<WatchEvent>
 
   /**
-   * Returns the receipt of an activation: a file that proves it to others (docs/receipts.md). This call does not verify
+   * Returns the receipt of an activation: a file that proves it to others (docs/reference/receipts.md). This call does not verify
    * it. Rejects with UNKNOWN_CHANGE, NOT_ACTIVE, NOT_CERTIFIED or UNWITNESSED.
    *
    * `lineage` adds the proof of keys and rules back to genesis, in a cluster that does not always include it. It is the
@@ -422,7 +422,7 @@ export interface CountersignClient {
     options?: CallOptions,
   ): Promise<void>
   /**
-   * Returns the signals that one node has collected (docs/signals.md); each node has its own view. With `name`,
+   * Returns the signals that one node has collected (docs/guides/signals.md); each node has its own view. With `name`,
    * returns only that signal, with the latest `samples` samples of each source.
    */
   signals(
@@ -436,13 +436,13 @@ export interface CountersignClient {
     options?: CallOptions,
   ): Promise<readonly SampleOutcome[]>
   /**
-   * Tells any one node or edge what units have applied (docs/unit-reports.md). The report is either signed
+   * Tells any one node or edge what units have applied (docs/reference/unit-reports.md). The report is either signed
    * (`composeReport`), or plain and sent with the client's read token. Needs no leader.
    */
   report(report: ReportRequest, options?: CallOptions): Promise<void>
-  /** Asks any one node or edge whether a healthy unit may take new values now (docs/rollout-rules.md#turns). */
+  /** Asks any one node or edge whether a healthy unit may take new values now (docs/reference/rollout-rules.md#turns). */
   turn(question: TurnQuestion, options?: CallOptions): Promise<Turn>
-  /** Asks the leader which changes a unit should try (docs/protocol.md#trials). It may wait a few seconds for news. */
+  /** Asks the leader which changes a unit should try (docs/reference/protocol.md#trials). It may wait a few seconds for news. */
   leaseTrials(request: LeaseRequest, options?: CallOptions): Promise<LeaseAnswer>
   /**
    * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
@@ -452,7 +452,7 @@ export interface CountersignClient {
     of: { readonly changeIds?: readonly Hex16[]; readonly paths?: readonly Path[] },
     options?: ReadOptions,
   ): Promise<Read<readonly Adoption[]>>
-  /** The requests to join that wait on one node (docs/people.md). Each node has its own. */
+  /** The requests to join that wait on one node (docs/guides/people.md). Each node has its own. */
   readonly mailbox: MailboxCalls
   /** The configured addresses. Call `status` on each to see the whole cluster. */
   readonly addresses: readonly string[]

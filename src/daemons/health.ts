@@ -4,7 +4,7 @@ import { systemCodeOf } from '../base/errors.js'
 import type { DatedProblem } from '../unit/index.js'
 import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js'
 
-/** Time for one health check. Exceeded: the check has failed. See docs/limits.md#exec. */
+/** Time for one health check. Exceeded: the check has failed. See docs/reference/limits.md#exec. */
 export const checkMsMax = 5_000
 /** Time for which the health checks of a started program may fail. Exceeded: the unit is `failing`. */
 const failingMsMax = 2_000

@@ -1,5 +1,5 @@
 /**
- * Approved deployments: ordinary values under `/deployments/`, one for each target and digest (docs/deployment-reference.md).
+ * Approved deployments: ordinary values under `/deployments/`, one for each target and digest (docs/reference/deployments.md).
  * The code is pure, so nodes, the gate, the admission webhook and the page all reach the same verdict.
  */
 export {

@@ -1,4 +1,4 @@
-/** Limits of what a pipeline asks to deploy. See docs/limits.md#deployments. Exceeded: `INPUT_INVALID`. */
+/** Limits of what a pipeline asks to deploy. See docs/reference/limits.md#deployments. Exceeded: `INPUT_INVALID`. */
 export const deploymentLimits = {
   /** A target. With the prefix and the digest, a target stays within the 512 bytes of a path. */
   targetBytesMax: 400,

@@ -288,7 +288,7 @@ interface ActionContext {
 
 /**
  * Chooses among the automatic actions that people have approved in advance. Null means to notify only. Anomaly
- * detection may roll back only once it has a good record in this cluster (docs/rollback.md).
+ * detection may roll back only once it has a good record in this cluster (docs/guides/rollback.md).
  */
 export function chooseAction(context: ActionContext): 'rollback' | 'freeze' | null {
   const { isBlamed, isSignedRule, record, isConflict, mayFreeze } = context

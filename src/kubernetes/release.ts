@@ -1,4 +1,4 @@
-/** A target's release: the Kubernetes objects that should run there, as one value (docs/releases.md). */
+/** A target's release: the Kubernetes objects that should run there, as one value (docs/guides/releases.md). */
 import { isObject, membersOf } from '../base/unknown-json.js'
 import { valueDepthMax, type Json, type JsonObject } from '../signing/index.js'
 import { deploymentsPrefix, type Path } from '../approval/index.js'

@@ -1,4 +1,4 @@
-/** Limits and timeouts of a service's configuration. See docs/limits.md#library. */
+/** Limits and timeouts of a service's configuration. See docs/reference/limits.md#library. */
 
 /** Characters in the cache file. Exceeded: `CACHE_FAILED`; the old file stays. */
 export const cacheCharactersMax = 64 * 1024 * 1024

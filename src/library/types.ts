@@ -33,7 +33,7 @@ export interface ConfigOptions {
   readonly trust?: TrustOptions
   /**
    * The prefix that the service reads, such as `/prod/payments/`, or a list with its own prefix first and then shared ones
-   * (docs/shared-values.md). Default: everything.
+   * (docs/guides/shared-values.md). Default: everything.
    */
   readonly prefix?: string | readonly string[]
   /** The name of the service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
@@ -45,7 +45,7 @@ export interface ConfigOptions {
    * `cache/SERVICE` in the cluster folder, if the service has joined there.
    */
   readonly cacheDir?: string
-  /** The text of the service's identity file (docs/sealed-values.md). `secret` needs it. */
+  /** The text of the service's identity file (docs/guides/secrets.md). `secret` needs it. */
   readonly identity?: string
   /** How long the cluster may take to answer at the start. Default 5 000 ms. */
   readonly startWithinMs?: number
@@ -55,7 +55,7 @@ export interface ConfigOptions {
    */
   readonly validate?: (candidate: ConfigValues) => unknown
   /**
-   * Tells the cluster what this unit has applied or refused (docs/unit-reports.md). It needs `reader` or `service`. `true`
+   * Tells the cluster what this unit has applied or refused (docs/reference/unit-reports.md). It needs `reader` or `service`. `true`
    * reports without a key, which only an edge on the same machine accepts.
    */
   readonly report?: boolean | ReportOptions

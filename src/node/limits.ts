@@ -1,4 +1,4 @@
-/** Limits and timeouts of a node. See docs/limits.md#client-port. */
+/** Limits and timeouts of a node. See docs/reference/limits.md#client-port. */
 
 /** Time that a command or read waits for a leader. Exceeded: `NOT_LEADER`. Unlisted. */
 // Longer than an election after a refused connection, but far below the election timeout: a node cut off from the

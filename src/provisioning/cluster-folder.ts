@@ -235,7 +235,7 @@ function refuseLaterFields({ policies, featureLevel }: Genesis): void {
 
 function invalidGenesis({ code, message, details }: Refusal): CountersignError {
   const next =
-    'Fix the genesis file. Every cluster needs a policy for /sys/**. See docs/founding.md for a complete example.'
+    'Fix the genesis file. Every cluster needs a policy for /sys/**. See docs/operating/founding.md for a complete example.'
   return new CountersignError(code, message, { details: { ...details, next } })
 }
 

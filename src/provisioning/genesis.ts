@@ -126,7 +126,7 @@ function operatorsRule(id: string, glob: string): Rule {
 
 export const pipelineId = 'pipeline'
 
-/** The rule of docs/deployments.md, under which a sponsored pipeline proposes a release. */
+/** The rule of docs/guides/deployments.md, under which a sponsored pipeline proposes a release. */
 export function deploymentsRule(approvals: number): Rule {
   const one = [{ count: 1, group: 'operators' }]
   return {
@@ -140,7 +140,7 @@ export function deploymentsRule(approvals: number): Rule {
   }
 }
 
-/** Adds what `countersign gate` and `countersign admission` need: a pipeline, and the rules of docs/deployments.md. */
+/** Adds what `countersign gate` and `countersign admission` need: a pipeline, and the rules of docs/guides/deployments.md. */
 export function withDeployments(founding: GenesisPlan, key: PersonKey): GenesisPlan {
   const pipeline: Person = {
     id: pipelineId,

@@ -1,4 +1,4 @@
-/** Finds the safe defaults (docs/founding.md#safe-defaults) that the rules of a new cluster lack. */
+/** Finds the safe defaults (docs/operating/founding.md#safe-defaults) that the rules of a new cluster lack. */
 import {
   features,
   globCovers,
@@ -53,7 +53,7 @@ export function missingDefaults({
 
 function warning(globs: readonly string[], harm: string, remedy: string): string[] {
   if (globs.length === 0) return []
-  return [`under ${globs.join(', ')}, ${harm}. ${remedy}: docs/founding.md#safe-defaults`]
+  return [`under ${globs.join(', ')}, ${harm}. ${remedy}: docs/operating/founding.md#safe-defaults`]
 }
 
 /** Returns the globs of settings that people may propose on, unless the rules that cover the whole glob are enough. */

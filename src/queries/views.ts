@@ -261,7 +261,7 @@ export interface Explanation {
   readonly next?: { readonly at: Ms; readonly what: 'opens' | 'expires' | 'activates' | 'advances' }
 }
 
-/** The state of an emergency change's ratification (docs/approval-features.md). */
+/** The state of an emergency change's ratification (docs/reference/approval-features.md). */
 export interface ReviewSummary {
   /** `overdue`: it was not ratified in time, and could not be rolled back. */
   readonly state: 'open' | 'overdue' | 'ratified'
@@ -450,7 +450,7 @@ export interface RollbackStep {
   readonly skipsTo?: Revision
 }
 
-/** How a change can be rolled back without new approvals (docs/approval-features.md). */
+/** How a change can be rolled back without new approvals (docs/reference/approval-features.md). */
 export interface RollbackView {
   /** `planned`: available once the change is active. `open`: available now. `closed`: no longer available. */
   readonly state: 'none' | 'planned' | 'open' | 'closed'
@@ -496,7 +496,7 @@ export interface SourceView {
   readonly record?: Omit<UnitRecord, 'revision'> & { readonly counts: UnitCounts; readonly at: Ms }
 }
 
-/** When a change can become active and when it expires, in sentences (docs/timing.md). */
+/** When a change can become active and when it expires, in sentences (docs/guides/timing.md). */
 export interface TimingView {
   readonly notes: readonly string[]
   /** Signed times that will not hold, and ways to expire. They are also among the `warnings` of the change. */

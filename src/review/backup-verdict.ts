@@ -1,4 +1,4 @@
-/** The part of the cluster's verdict that is about its backups (docs/monitoring.md#backups). */
+/** The part of the cluster's verdict that is about its backups (docs/operating/monitoring.md#backups). */
 import { maxOf } from '../base/lists.js'
 import { lengthText } from '../base/time-text.js'
 import type { BackupRecord, MaintenanceView } from '../wire/index.js'
@@ -56,7 +56,7 @@ export function* findBackupConcerns(
       kind: 'no-backup',
       text: 'No scheduled backup is known.',
       detail:
-        'Run `countersign backup FOLDER --max-age 3h --as NAME` every hour. See docs/disaster.md#back-up',
+        'Run `countersign backup FOLDER --max-age 3h --as NAME` every hour. See docs/operating/backup.md#back-up',
       isFault: false,
     }
   }
@@ -64,7 +64,7 @@ export function* findBackupConcerns(
     const { person, verifiedAt, maxAgeMs, failure } = record
     const run =
       failure === '' ? 'No later run has reported.' : `Its last run failed with ${failure}.`
-    const detail = `${run} Its --max-age is ${ageText(maxAgeMs)}. See docs/runbook.md#a-backup-is-overdue`
+    const detail = `${run} Its --max-age is ${ageText(maxAgeMs)}. See docs/operating/runbook.md#a-backup-is-overdue`
     if (isBackupOverdue(record, now)) {
       const text =
         verifiedAt === 0

@@ -134,7 +134,7 @@ function findOutage(
       needed - up === 1 ? missing.join(' or ') : `${needed - up} of ${missing.join(', ')}`
     return reason('no-majority', text, `Bring back ${which}.`)
   }
-  const detail = 'If this lasts, see docs/runbook.md#no-leader'
+  const detail = 'If this lasts, see docs/operating/runbook.md#no-leader'
   return leaderId === null
     ? reason('no-leader', 'No leader: changes wait for an election.', detail)
     : null
@@ -153,7 +153,7 @@ function badSignal({ name, state }: StatusView['badSignals'][number]): Reason {
 }
 
 function* findDamage(view: StatusView, known: readonly StatusView[]): Generator<Reason> {
-  const keep = 'Delete nothing. See docs/runbook.md#a-node-has-diverged'
+  const keep = 'Delete nothing. See docs/operating/runbook.md#a-node-has-diverged'
   if (compareStates(known) === 'differs') {
     yield reason('diverged', 'Nodes at the same index have different states.', keep)
   }
@@ -167,7 +167,7 @@ function* findDamage(view: StatusView, known: readonly StatusView[]): Generator<
     const next = hasFeature(forged.featureLevel, 'safeguards')
       ? `Once you know why: countersign propose --set ${noiseAcknowledgedPath}=${forged.lastNoiseIndex} --title WHY`
       : `To acknowledge them, first raise the cluster to feature level ${features.safeguards}.`
-    const detail = `They had no effect, but a leader may have been tampered with (docs/runbook.md#forged-entries-in-the-log). ${next}`
+    const detail = `They had no effect, but a leader may have been tampered with (docs/operating/runbook.md#forged-entries-in-the-log). ${next}`
     yield reason('forged-entries', 'The log has forged entries.', detail)
   }
   const setBack = new Set(known.flatMap((status) => status.setBack.map(({ nodeId }) => nodeId)))
@@ -190,7 +190,7 @@ function adviseOnOlderDisks(ids: readonly string[], voters: readonly string[]): 
   }
   const detail =
     `Confirmed changes may be lost (MEMBER_SET_BACK). Only ${others.join(', ') || 'a backup'} may still have them. ` +
-    'One node can claim this falsely. Delete and replace nothing yet. See docs/runbook.md#two-histories'
+    'One node can claim this falsely. Delete and replace nothing yet. See docs/operating/runbook.md#two-histories'
   return [reason('set-back', `A majority was set back to older disks: ${ids.join(', ')}.`, detail)]
 }
 

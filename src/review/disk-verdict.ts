@@ -1,4 +1,4 @@
-/** When a disk counts as too full (docs/monitoring.md#disks). */
+/** When a disk counts as too full (docs/operating/monitoring.md#disks). */
 import type { DiskUsage } from '../wire/index.js'
 
 const notedPercent = 90

@@ -1,4 +1,4 @@
-/** Limits of what a reviewer sees at first. See docs/limits.md#reviewing-a-change. */
+/** Limits of what a reviewer sees at first. See docs/reference/limits.md#reviewing-a-change. */
 export const reviewLimits = {
   /** Lines of differing fields in a release. Exceeded: fields that run and grant nothing are only counted. */
   releaseLinesMax: 300,

@@ -64,7 +64,7 @@ function describeDisk({ nodeId, maintenance }: StatusView): readonly Concern[] {
   const shortage = findShortage(maintenance?.disk, maintenance?.isExample)
   if (shortage === undefined) return []
   const { isFault, state, left } = shortage
-  const detail = `${left} The node exits when it cannot write. See docs/runbook.md#a-disk-is-nearly-full`
+  const detail = `${left} The node exits when it cannot write. See docs/operating/runbook.md#a-disk-is-nearly-full`
   return [{ kind: 'disk-full', text: `The disk of ${nodeId} ${state}.`, detail, isFault }]
 }
 
@@ -74,6 +74,6 @@ function describeWarning({ kind, subject }: NodeWarning): Concern {
     return { kind, text: `A node warns of ${kind}.`, detail, isFault: false }
   }
   const [text, entry] = warnings[kind as WarningKind]
-  const detail = `See docs/runbook.md#${entry}`
+  const detail = `See docs/operating/runbook.md#${entry}`
   return { kind, text: text.replace('%', () => subject), detail, isFault: faults.includes(kind) }
 }

@@ -100,7 +100,7 @@ export function nextRevisionOf(
 
 export interface OpenedRisk {
   readonly body: RiskBody
-  /** The findings (docs/risk.md), or undefined if the server did not send them. */
+  /** The findings (docs/reference/risk.md), or undefined if the server did not send them. */
   readonly report: Json | undefined
   /** Computed from the envelope. */
   readonly digest: Hex32

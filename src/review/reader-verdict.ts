@@ -1,11 +1,11 @@
-/** The part of the cluster's verdict that is about its readers (docs/monitoring.md#readers-that-cannot-follow). */
+/** The part of the cluster's verdict that is about its readers (docs/operating/monitoring.md#readers-that-cannot-follow). */
 import { hasFeature } from '../approval/index.js'
 import type { ReaderFinding } from '../wire/index.js'
 import { findShortage } from './disk-verdict.js'
 import { escapeLine } from './escape.js'
 
 export interface Reason {
-  /** Stable, for scripts (docs/monitoring.md#the-verdict). */
+  /** Stable, for scripts (docs/operating/monitoring.md#the-verdict). */
   readonly kind: string
   readonly text: string
   /** The facts behind it, and the next step. */
@@ -102,10 +102,10 @@ function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
 }
 
 const restrictedCure =
-  'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/following.md#skipped-changes).'
+  'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/reference/following.md#skipped-changes).'
 
 const olderCure =
-  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/large-changes.md#if-an-older-reader-has-stopped).'
+  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/guides/large-changes.md#if-an-older-reader-has-stopped).'
 
 function explain(
   { kind, revision = 0, level, disk }: ReaderFinding,
@@ -123,12 +123,12 @@ function explain(
     case 'behind':
       return [
         `stays at index ${revision}, although a later change has reached it`,
-        'Its log says why. See docs/runbook-changes.md#units-are-behind',
+        'Its log says why. See docs/operating/runbook-changes.md#units-are-behind',
       ]
     case 'stopped':
       return [
         `stays at index ${revision}, because newer values have harmed another unit`,
-        '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/rollout-rules.md#turns',
+        '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/reference/rollout-rules.md#turns',
       ]
     case 'skipping':
       return [`cannot verify the change of index ${revision}, and has skipped it`, restrictedCure]
@@ -146,20 +146,23 @@ function explain(
     case 'lost-access':
       return [
         'has lost the right to read some of its paths',
-        'Their values may be out of date. Have it named under /sys/readers/, delete its data folder, and start it with --as (docs/edge.md#restricted-paths).',
+        'Their values may be out of date. Have it named under /sys/readers/, delete its data folder, and start it with --as (docs/operating/edge.md#restricted-paths).',
       ]
     case 'disk-full':
       return [
         `has a disk that ${findShortage(disk)?.state ?? 'is nearly full'}`,
-        'It exits when it cannot write. See docs/runbook.md#a-disk-is-nearly-full',
+        'It exits when it cannot write. See docs/operating/runbook.md#a-disk-is-nearly-full',
       ]
     case 'alarm':
       return [
         'has seen two audit logs that contradict each other',
-        'Delete nothing. See docs/runbook.md#an-edge-has-seen-two-histories',
+        'Delete nothing. See docs/operating/runbook.md#an-edge-has-seen-two-histories',
       ]
     case 'certificate':
-      return ['needs a new certificate', 'See docs/runbook.md#an-edge-certificate-expires']
+      return [
+        'needs a new certificate',
+        'See docs/operating/runbook.md#an-edge-certificate-expires',
+      ]
     case 'older':
       return [
         'runs an older version',
@@ -173,7 +176,7 @@ function explain(
           ]
         : [
             `cannot follow beyond index ${revision}`,
-            'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/following.md#when-a-reader-is-stale',
+            'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/following.md#when-a-reader-is-stale',
           ]
   }
 }

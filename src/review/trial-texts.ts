@@ -120,7 +120,7 @@ export function trialAdvice(change: ChangeView, correction?: string): readonly s
   }
   if (absent.length > 0) {
     advice.push(
-      `Ask the owner of ${servicesText(absent)} to turn trials on, or to look at its log (docs/trials.md).`,
+      `Ask the owner of ${servicesText(absent)} to turn trials on, or to look at its log (docs/guides/trials.md).`,
     )
   }
   if (unreadable.length > 0) advice.push(readingAdvice(change, servicesText(unreadable)))
@@ -132,7 +132,7 @@ export function trialAdvice(change: ChangeView, correction?: string): readonly s
 /** A revision would not help, because only a reader of all revisions sees a change. A lone layout cannot be split. */
 function readingAdvice({ changeId, paths }: ChangeView, services: string): string {
   return paths.every(isLayoutPath)
-    ? `Add ${services} to the readers of this layout (docs/read-access.md).`
+    ? `Add ${services} to the readers of this layout (docs/operating/read-access.md).`
     : `Propose the paths that ${services} may read as a new change, and the rest as another. Then: countersign withdraw ${shortId(changeId)}`
 }
 

@@ -13,7 +13,7 @@ import { fitted } from './fitted.js'
 import { withoutPlainSecrets } from './security/plain-secrets.js'
 import type { Finding, Subject, TriedChoice, TriedChoices } from './subject.js'
 
-/** Combinations of values that are tried for one standing approval. Exceeded: the top risk tier applies, and a runner fails its check. See docs/limits.md#review-of-services. */
+/** Combinations of values that are tried for one standing approval. Exceeded: the top risk tier applies, and a runner fails its check. See docs/reference/limits.md#review-of-services. */
 export const triedChoicesMax = 128
 
 /** Returns undefined unless the ops write a standing approval with choices. */

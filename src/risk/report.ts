@@ -1,4 +1,4 @@
-/** Combines the findings of all analyses into one report with one risk tier (docs/risk.md). */
+/** Combines the findings of all analyses into one report with one risk tier (docs/reference/risk.md). */
 import { auditFromPath, featureLevelPath } from '../approval/index.js'
 import { pushAll } from '../base/lists.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'

@@ -141,7 +141,7 @@ export type Severity = (typeof severities)[number]
 
 /** One result of an analysis, worded so that an approver can act on it. */
 export interface Finding {
-  /** A stable id of the form `family.name`, such as `security.tls-off`. docs/findings.md explains them. */
+  /** A stable id of the form `family.name`, such as `security.tls-off`. docs/reference/findings.md explains them. */
   readonly ruleId: string
   readonly severity: Severity
   /** The configuration path. Absent if the finding concerns the whole change. */

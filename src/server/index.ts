@@ -94,7 +94,7 @@ export { restoredStart } from '../node/index.js'
 
 function runbookOf(code: ErrorCode): string {
   const { runbook } = errorTable[code]
-  return `docs/runbook.md${runbook === undefined ? '' : `#${runbook}`}`
+  return `docs/operating/runbook.md${runbook === undefined ? '' : `#${runbook}`}`
 }
 
 function reportFailure(log: Logger, thrown: unknown): number {

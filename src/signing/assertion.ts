@@ -5,7 +5,7 @@
  *     kind (1) | core (64) | n (2, big-endian) | authenticator data (n) | client data (the rest)
  *
  * The key determines the kind, and the core signs all other bytes, so a signature has only one valid encoding. This is
- * replicated behaviour and must never change (docs/signing.md#passkeys-and-security-keys).
+ * replicated behaviour and must never change (docs/reference/signing.md#passkeys-and-security-keys).
  */
 import { toBase64, toHex, toLatin1 } from './base64.js'
 import { readClientData, type ClientData } from './client-data.js'
@@ -79,7 +79,7 @@ const authenticatorDataBytesMax = 512
 const clientDataBytesMax = 1024
 
 export const assertionBytesMin = dataAt + extensionsAt
-/** Signature of a passkey or security key. Exceeded: `BAD_SIGNATURE`. See docs/limits.md#keys-and-signatures. Unlisted. */
+/** Signature of a passkey or security key. Exceeded: `BAD_SIGNATURE`. See docs/reference/limits.md#keys-and-signatures. Unlisted. */
 export const assertionBytesMax = dataAt + authenticatorDataBytesMax + clientDataBytesMax
 
 /** WebAuthn level 3, 6.1. */

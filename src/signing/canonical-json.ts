@@ -10,7 +10,7 @@ import { decodeUtf8 } from './base64.js'
 import { stringifySorted, writeCanonical } from './canonical-writer.js'
 import type { Json } from './json.js'
 
-/** Nesting of a configuration value. Exceeded: `VALUE_NOT_CANONICAL`. See docs/limits.md#json. */
+/** Nesting of a configuration value. Exceeded: `VALUE_NOT_CANONICAL`. See docs/reference/limits.md#json. */
 export const valueDepthMax = 32
 
 /** Nesting of a signed body, which contains such values. It bounds the recursion. Exceeded: `VALUE_NOT_CANONICAL`. */

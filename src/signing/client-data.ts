@@ -1,7 +1,7 @@
 /**
  * The client data of a passkey's signature: JSON in which the browser names the challenge and the page. General JSON
  * parsers disagree about duplicate names and escapes, so it is accepted in two exactly defined forms. This is
- * replicated behaviour and must never change (docs/signing.md#passkeys-and-security-keys).
+ * replicated behaviour and must never change (docs/reference/signing.md#passkeys-and-security-keys).
  */
 import { malformed, parsed, type Parsed } from './parsed.js'
 

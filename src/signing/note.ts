@@ -33,7 +33,7 @@ export interface NoteVerifier {
 }
 
 /**
- * Signatures of a note. Exceeded: `PROOF_MALFORMED`, HTTP 400. See docs/limits.md#proofs-notes-and-trust-policies.
+ * Signatures of a note. Exceeded: `PROOF_MALFORMED`, HTTP 400. See docs/reference/limits.md#proofs-notes-and-trust-policies.
  * Unlisted.
  */
 // C2SP requires support for at least 16. Go's sumdb/note also stops at 100.

@@ -21,7 +21,7 @@ export type DecodedPersonKey =
   | { readonly kind: 'ok'; readonly publicKey: PublicKey; readonly keyId: string }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** Origins of a passkey. Exceeded: `BODY_INVALID`. See docs/limits.md#keys-and-signatures. */
+/** Origins of a passkey. Exceeded: `BODY_INVALID`. See docs/reference/limits.md#keys-and-signatures. */
 export const originsMax = 16
 /** WebAuthn level 3, 4. */
 const credentialIdBytesMax = 1023

@@ -1,4 +1,4 @@
-/** Encodes and decodes the container of a passphrase-protected key. docs/signing.md has the format. */
+/** Encodes and decodes the container of a passphrase-protected key. docs/reference/signing.md has the format. */
 
 export const sealedLabel = 'COUNTERSIGN SEALED KEY'
 

@@ -1,5 +1,5 @@
 /**
- * Encrypts a private key with a passphrase, in our own container (docs/signing.md). Node's encrypted PKCS#8
+ * Encrypts a private key with a passphrase, in our own container (docs/reference/signing.md). Node's encrypted PKCS#8
  * uses PBKDF2 with 2,048 rounds, so a GPU can try millions of passphrases per second. With scrypt, each try needs 128
  * MiB of memory.
  */

@@ -1,5 +1,5 @@
 /**
- * Checks 1 to 6 of every signed message (docs/approval-model.md), which authenticate the sender. A failure is
+ * Checks 1 to 6 of every signed message (docs/reference/approval-model.md), which authenticate the sender. A failure is
  * "noise": it is counted and changes nothing else. Noise in the log means that the leader appended a message that it
  * should have refused.
  */
@@ -98,7 +98,7 @@ type ParseResult = { readonly kind: 'ok'; readonly parsed: ParsedMessage } | Ref
 
 /**
  * A decoded message with its detached parts and digest. All of it follows from the bytes and the feature level, without
- * the state (checks 1 to 3 of docs/approval-model.md).
+ * the state (checks 1 to 3 of docs/reference/approval-model.md).
  *
  * Signatures are verified on the main thread: passing one to a worker costs more than the check, and pays off only with
  * idle cores. A follower verifies at apply, because doing so before it acknowledges an append would delay the commit.

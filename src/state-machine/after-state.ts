@@ -1,5 +1,5 @@
 /**
- * Checks 14 and 15 (docs/approval-model.md): the documents under /sys/, whether they may replace the current
+ * Checks 14 and 15 (docs/reference/approval-model.md): the documents under /sys/, whether they may replace the current
  * ones, and the state that would result. They run when a change is proposed and again before it is activated.
  */
 import { clockPath, hasFeature } from '../approval/bodies/features.js'

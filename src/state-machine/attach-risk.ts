@@ -1,6 +1,6 @@
 /**
  * Applies an analyser's signed risk report. Reports are computed outside the state machine, so that builds need not
- * agree on a model. The top tier applies until the first report. Later ones can only raise the tier (docs/risk.md).
+ * agree on a model. The top tier applies until the first report. Later ones can only raise the tier (docs/reference/risk.md).
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'

@@ -1,5 +1,5 @@
 /**
- * Check 14 for values (docs/approval-model.md): every value passes all schemas that cover its path. So a value
+ * Check 14 for values (docs/reference/approval-model.md): every value passes all schemas that cover its path. So a value
  * is validated before it is written, and existing values are validated before a schema takes effect.
  */
 import { hasFeature } from '../approval/bodies/features.js'
@@ -144,7 +144,7 @@ function aboutExistingValue({ code, message, details }: Refusal): Refusal {
 }
 
 /**
- * Check 14 (docs/approval-model.md) for sealed values. They are checked only at proposal: a service that
+ * Check 14 (docs/reference/approval-model.md) for sealed values. They are checked only at proposal: a service that
  * changes its recipient later must have all its values sealed again anyway. A rollback is exempt, because it restores
  * the previous value whatever its recipients.
  */

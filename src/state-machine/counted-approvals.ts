@@ -70,7 +70,7 @@ export function whyDecisionFails(
     : whyRejectFails(context, change, row)
 }
 
-/** Checks 10 to 12 of an approval (docs/approval-model.md). */
+/** Checks 10 to 12 of an approval (docs/reference/approval-model.md). */
 export function evaluateApprover(
   context: ReadContext,
   change: ChangeRow,

@@ -1,4 +1,4 @@
-/** Applies approve, reject, revoke, withdraw and activate, with checks 9 to 12 of docs/approval-model.md. */
+/** Applies approve, reject, revoke, withdraw and activate, with checks 9 to 12 of docs/reference/approval-model.md. */
 import { type Refusal, refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { isOpen } from '../approval/change-state.js'

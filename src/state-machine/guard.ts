@@ -1,6 +1,6 @@
 /**
  * The conditions for activating a change. All are evaluated at the index at which the activation would happen. Apply
- * stops at the first obstacle; `show` lists them all, in the order of docs/approval-model.md.
+ * stops at the first obstacle; `show` lists them all, in the order of docs/reference/approval-model.md.
  */
 import { hasFeature } from '../approval/bodies/features.js'
 import { later } from '../approval/forms/duration.js'

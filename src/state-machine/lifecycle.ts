@@ -1,5 +1,5 @@
 /**
- * The state transitions of a change (docs/approval-model.md). The caller has checked that a transition is due.
+ * The state transitions of a change (docs/reference/approval-model.md). The caller has checked that a transition is due.
  */
 import { definedFields } from '../base/defined-fields.js'
 import { type Refusal, refusal } from '../base/errors.js'

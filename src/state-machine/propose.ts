@@ -1,6 +1,6 @@
 /**
  * Applies a proposal. Revision 1 opens a change, and a later revision supersedes the previous one. The checks are
- * numbered as in docs/approval-model.md.
+ * numbered as in docs/reference/approval-model.md.
  */
 import { hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'

@@ -1,5 +1,5 @@
 /**
- * Runs checks 7 and later of a signed message (docs/approval-model.md) in order, and returns the first
+ * Runs checks 7 and later of a signed message (docs/reference/approval-model.md) in order, and returns the first
  * failure. The sender is authenticated by now, so a refusal is recorded, and the same bytes get the same answer again.
  */
 import { hasFeature } from '../approval/bodies/features.js'

@@ -1,5 +1,5 @@
 /**
- * What imports remember on the user's machine (docs/file-formats.md#what-an-import-remembers). It holds no value, only
+ * What imports remember on the user's machine (docs/reference/file-formats.md#what-an-import-remembers). It holds no value, only
  * fingerprints under a random key that never leaves the folder. All of it may be lost: commands then ask or warn more.
  */
 import { createHmac, randomBytes } from 'node:crypto'

@@ -1,4 +1,4 @@
-/** Plans the changes that write the current values again, one for each set of readers (docs/read-access.md). */
+/** Plans the changes that write the current values again, one for each set of readers (docs/operating/read-access.md). */
 import {
   folderOfLayout,
   globMatches,

@@ -1,5 +1,5 @@
 /**
- * Finds plain-text secrets in new values, with the rules of the risk report (docs/findings.md), and masks them for output.
+ * Finds plain-text secrets in new values, with the rules of the risk report (docs/reference/findings.md), and masks them for output.
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../approval/index.js'
@@ -181,8 +181,8 @@ export function secretLines(secrets: ReadonlySet<string>, isRefused = false): re
     ...(isRefused
       ? []
       : [
-          'Once a secret is proposed, sealing is not enough. Rotate it: docs/sealed-values.md#a-secret-that-is-stored-in-plain-text',
-          'A rule can refuse those that it recognises for certain: docs/policies.md#secrets',
+          'Once a secret is proposed, sealing is not enough. Rotate it: docs/guides/secrets.md#a-secret-that-is-stored-in-plain-text',
+          'A rule can refuse those that it recognises for certain: docs/guides/policies.md#secrets',
         ]),
   ]
 }

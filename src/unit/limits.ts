@@ -1,4 +1,4 @@
-/** Limits and timeouts of a unit. See docs/limits.md#reporting-units. */
+/** Limits and timeouts of a unit. See docs/reference/limits.md#reporting-units. */
 
 /** Least time for a node to take a report, and for `health`. Exceeded: another node is tried; the unit is `failing`. */
 // Both may take as long as a heartbeat, if that is longer.

@@ -4,7 +4,7 @@ import { CountersignError } from '../base/errors.js'
 import { addressOf } from './addresses.js'
 
 export interface Failure {
-  /** A code from docs/errors.md, `UNREACHABLE`, or a proxy's status such as `HTTP_401`. */
+  /** A code from docs/reference/errors.md, `UNREACHABLE`, or a proxy's status such as `HTTP_401`. */
   readonly code: string
   readonly message: string
   readonly retryable: boolean

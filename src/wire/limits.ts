@@ -1,4 +1,4 @@
-/** Limits on the wire, in bytes unless the name says otherwise. See docs/limits.md#peer-port. */
+/** Limits on the wire, in bytes unless the name says otherwise. See docs/reference/limits.md#peer-port. */
 
 const KiB = 1024
 const MiB = 1024 * KiB

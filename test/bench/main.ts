@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: prints the main table of figures, or runs the benchmark that an option names (docs/performance.md).
+ * `npm run bench`: prints the main table of figures, or runs the benchmark that an option names (docs/internals/performance.md).
  * Absolute times say little on a shared machine: compare the figures of one run with each other.
  */
 import { readFlags, type BenchFlags } from './command-line.js'

@@ -107,9 +107,9 @@ await t.test('every command has help, and options work before and after its name
 })
 
 await t.test(
-  'every code has the exit code of the table, and docs/cli.md lists each of those',
+  'every code has the exit code of the table, and docs/reference/cli.md lists each of those',
   async (t) => {
-    const docs = readRepositoryFile('docs/cli.md')
+    const docs = readRepositoryFile('docs/reference/cli.md')
     for (const code of errorCodes) {
       const exit = toExitCode(new CountersignError(code, 'x'))
       t.equal(exit, errorTable[code].exit, code)
@@ -119,8 +119,8 @@ await t.test(
   },
 )
 
-await t.test('docs/commands.md describes every command', async (t) => {
-  const docs = readRepositoryFile('docs/commands.md')
+await t.test('docs/reference/commands.md describes every command', async (t) => {
+  const docs = readRepositoryFile('docs/reference/commands.md')
   for (const words of commands.keys()) {
     t.match(docs, new RegExp(`\\bcountersign ${words}\\b`), words)
   }

@@ -33,7 +33,7 @@ async function follow(t: Test, page: string, files: Record<string, string>): Pro
 }
 
 await t.test('the tutorial works as it is written', async (t) => {
-  const page = readRepositoryFile('docs/tutorial.md')
+  const page = readRepositoryFile('docs/guides/tutorial.md')
   const [, name = '', policy = ''] = /Save this as `(.+)`:\n\n```yaml\n([^]*?)```/.exec(page) ?? []
   t.ok(stepsOf(page).length > 20)
   await follow(t, page, { [name]: policy })
@@ -41,7 +41,7 @@ await t.test('the tutorial works as it is written', async (t) => {
 
 await t.test('the first change of the README works as it is written', async (t) => {
   // The trial needs real processes: test/system/process/example-service.test.ts types its commands.
-  const [page = ''] = readRepositoryFile('README.md').split('](docs/trials.md)')
+  const [page = ''] = readRepositoryFile('README.md').split('](docs/guides/trials.md)')
   t.ok(stepsOf(page).length > 3)
   await follow(t, page, {})
 })

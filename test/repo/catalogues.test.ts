@@ -9,7 +9,8 @@ const textOf = (files: readonly string[]): string => files.map(readRepositoryFil
 const source = repositoryFiles().filter((file) =>
   /^(src|cluster|scripts\/build)\/.*\.(tsx?|js)$/.test(file),
 )
-const isPage = (file: string) => /^(README\.md|docs\/[^/]+\.md|cluster\/.*\.(md|yml))$/.test(file)
+const isPage = (file: string) =>
+  /^(README\.md|docs\/(?!decisions\/).+\.md|cluster\/.*\.(md|yml))$/.test(file)
 const pages = repositoryFiles()
   .filter(isPage)
   .map((file) => [file, readRepositoryFile(file)] as const)

@@ -1,4 +1,4 @@
-/** Pins the core (docs/core.md), so that it grows only by a visible decision. */
+/** Pins the core (docs/internals/core.md), so that it grows only by a visible decision. */
 import path from 'node:path'
 import { build } from 'esbuild'
 import t from 'tap'
@@ -38,7 +38,7 @@ const parts = {
   ),
 }
 const coreFiles = [...new Set(Object.values(parts).flatMap(({ files }) => files))].sort()
-const page = readRepositoryFile('docs/core.md')
+const page = readRepositoryFile('docs/internals/core.md')
 
 await t.test('the core loads exactly the files in core-files.txt', async (t) => {
   const found = coreFiles.map((file) => {
@@ -85,7 +85,7 @@ await t.test('the core keeps nothing between calls, except in its caches', async
       'src/signing/ed25519-library.cjs chosen',
       'src/signing/hash.ts scratch',
     ],
-    'get a cache from base/caches.ts, or explain in docs/core.md#caches why this is none',
+    'get a cache from base/caches.ts, or explain in docs/internals/core.md#caches why this is none',
   )
 })
 
@@ -100,7 +100,7 @@ await t.test('hidden state is found in each of its forms', async (t) => {
   t.same(findHiddenState('a.ts', source), ['a', 'b', 'c', 'd', 'e', 'f', 'WeakSet', 'all'])
 })
 
-await t.test('values are written only in the ways that docs/core.md lists', async (t) => {
+await t.test('values are written only in the ways that docs/internals/core.md lists', async (t) => {
   const sources = repositoryFiles().filter((file) => /^src\/.*\.ts$/.test(file))
   const findCalls = (call: RegExp): readonly string[] =>
     sources.flatMap((file) =>

@@ -29,7 +29,10 @@ function repositoryWith(t: Test, pages: Record<string, string>): string {
         scripts.map((name) => [name, readRepositoryFile(`scripts/docs/${name}`)]),
       ),
     },
-    docs: pages,
+    docs: {
+      reference: pages,
+      operating: { 'runbook.md': readRepositoryFile('docs/operating/runbook.md') },
+    },
   })
 }
 
@@ -49,17 +52,22 @@ function check(directory: string): Promise<Run> {
 await t.test('a changed byte, and a page that is missing, are found and named', async (t) => {
   t.ok(inRepository('dist'), 'the build is there: run `npm run build` first')
   const pages = Object.fromEntries(
-    ['errors.md', 'configuration.md', 'limits.md', 'cli.md', 'commands.md', 'runbook.md'].map(
-      (name) => [name, readRepositoryFile(`docs/${name}`)],
-    ),
+    ['errors.md', 'configuration.md', 'limits.md', 'cli.md', 'commands.md'].map((name) => [
+      name,
+      readRepositoryFile(`docs/reference/${name}`),
+    ]),
   )
   const errors = pages['errors.md'] ?? ''
   const changed = await check(
     repositoryWith(t, { ...pages, 'errors.md': errors.replace('canonical', 'cannonical') }),
   )
   t.equal(changed.code, 1)
-  t.match(changed.output, 'docs/errors.md is not what its source makes')
-  t.match(changed.output, 'docs/metrics.md is not what its source makes', 'the missing one')
+  t.match(changed.output, 'docs/reference/errors.md is not what its source makes')
+  t.match(
+    changed.output,
+    'docs/reference/metrics.md is not what its source makes',
+    'the missing one',
+  )
   t.notMatch(changed.output, /configuration|limits|countersign\.(js|d\.ts)/, 'and only those')
 })
 
@@ -72,7 +80,7 @@ const { findLimits, limitsPage } = (await import(generator)) as {
 await t.test('a limit is found in any file, with its value and its comment', async (t) => {
   const text = `
     const KiB = 1024
-    /** One note. This is the reason. Exceeded: HTTP 400. See docs/limits.md#json. */
+    /** One note. This is the reason. Exceeded: HTTP 400. See docs/reference/limits.md#json. */
     const noteBytesMax = (2 + 2) * KiB
     /** Not a limit. */
     const pauseMs = 5`
@@ -90,7 +98,7 @@ await t.test('a limit is found in any file, with its value and its comment', asy
 
 await t.test('an unlisted limit is left out, and the next can refer to its outcome', async (t) => {
   const text = `
-    /** Notes. Exceeded: HTTP 400. See docs/limits.md#json. Unlisted. */
+    /** Notes. Exceeded: HTTP 400. See docs/reference/limits.md#json. Unlisted. */
     const notesMax = 1
     /** Lines. Exceeded: the same. */
     const linesMax = 2`
@@ -111,7 +119,11 @@ await t.test('a limit in a limits.ts needs a description, unless users do not me
 })
 
 await t.test('a limit without a section, and a section without a limit, fail', async (t) => {
-  const text = '/** Notes. Exceeded: `BUSY`. See docs/limits.md#notes. */\nconst notesMax = 1'
+  const text =
+    '/** Notes. Exceeded: `BUSY`. See docs/reference/limits.md#notes. */\nconst notesMax = 1'
   t.throws(() => limitsPage({ 'src/note.ts': text }), /notesMax of src\/note\.ts needs "See/)
-  t.throws(() => limitsPage({}), /"Signed messages and documents" of docs\/limits\.md has no limit/)
+  t.throws(
+    () => limitsPage({}),
+    /"Signed messages and documents" of docs\/reference\/limits\.md has no limit/,
+  )
 })

@@ -13,7 +13,7 @@ interface Alerts {
   }[]
 }
 
-const index = readRepositoryFile('docs/runbook.md')
+const index = readRepositoryFile('docs/operating/runbook.md')
 
 /** As GitHub makes them of headings. */
 const anchorOf = (title: string): string =>
@@ -37,7 +37,7 @@ await t.test('every anchor of the index is on a link to one entry, or on a headi
 
 await t.test('the index lists every symptom under its own anchor', (t) => {
   const lines = ['nodes', 'changes', 'data'].flatMap((part) =>
-    [...readRepositoryFile(`docs/runbook-${part}.md`).matchAll(/^### (.+)$/gm)].map(
+    [...readRepositoryFile(`docs/operating/runbook-${part}.md`).matchAll(/^### (.+)$/gm)].map(
       ([, title = '']) =>
         `<a id="${anchorOf(title)}"></a>[${title}](runbook-${part}.md#${anchorOf(title)})`,
     ),
@@ -57,8 +57,8 @@ await t.test('every alert names its entry of the runbook', (t) => {
   for (const { alert, annotations } of alerts) {
     const [page, entry = ''] = (annotations['runbook_url'] ?? '').split('#')
     t.ok(
-      page === 'docs/runbook.md' && entries.has(entry),
-      `${alert}: add "### <symptom>" with what to do to a page of the runbook, its line to docs/runbook.md, and the annotation runbook_url: 'docs/runbook.md#<symptom-with-hyphens>' to the alert`,
+      page === 'docs/operating/runbook.md' && entries.has(entry),
+      `${alert}: add "### <symptom>" with what to do to a page of the runbook, its line to docs/operating/runbook.md, and the annotation runbook_url: 'docs/operating/runbook.md#<symptom-with-hyphens>' to the alert`,
     )
   }
   t.end()
@@ -70,7 +70,7 @@ await t.test('every error that a node may end with names its entry of the runboo
     if (!endsNode && row.runbook === undefined) continue
     t.ok(
       entries.has(row.runbook ?? ''),
-      `${code}: add "### <symptom>" with what to do to a page of the runbook, its line to docs/runbook.md, and runbook: '<symptom-with-hyphens>' to the row in src/base/error-table.ts`,
+      `${code}: add "### <symptom>" with what to do to a page of the runbook, its line to docs/operating/runbook.md, and runbook: '<symptom-with-hyphens>' to the row in src/base/error-table.ts`,
     )
   }
   t.end()

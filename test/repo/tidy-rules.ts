@@ -231,7 +231,7 @@ const documentedCommands: TidyRule = (tree) => {
     .map((name) => ({
       file: 'src/cli/command-table.ts',
       line: 1,
-      sentence: `No page shows \`countersign ${name}\`; add it to docs/cli.md.`,
+      sentence: `No page shows \`countersign ${name}\`; add it to docs/reference/cli.md.`,
     }))
 }
 
@@ -359,7 +359,7 @@ const plainNames: TidyRule = (tree) =>
 const printedPages: TidyRule = (tree) =>
   linesMatching(
     tree,
-    (file) => /^(src|cluster|proto|scripts\/build)\/|^docker-compose\.yml$/.test(file),
+    (file) => /^(src|cluster|proto|scripts)\/|^docker-compose\.yml$/.test(file),
     (line) => {
       for (const [address, page = '', anchor] of line.matchAll(
         /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g,
@@ -376,10 +376,11 @@ const printedPages: TidyRule = (tree) =>
 
 /** The index links to every page of the manual, and the menu of the site is made from it. */
 const indexedPages: TidyRule = (tree) =>
-  filesWhere(tree, (file) => /^docs\/[a-z-]+\.md$/.test(file))
+  filesWhere(tree, (file) => /^docs\/(?!decisions\/)[a-z/-]+\.md$/.test(file))
     .filter(([, text]) => !text.startsWith('Moved to '))
     .filter(
-      ([file]) => tree.get('docs/README.md')?.includes(`(${path.posix.basename(file)})`) !== true,
+      ([file]) =>
+        tree.get('docs/README.md')?.includes(`(${path.posix.relative('docs', file)})`) !== true,
     )
     .map(([file]) => ({ file, line: 1, sentence: 'Add a link to this page to docs/README.md.' }))
 

@@ -193,8 +193,8 @@ await t.test('pages that released builds name still exist', async (t) => {
   )
 })
 
-await t.test('docs/errors.md and the table of codes name the same codes', async (t) => {
-  const page = repository.get('docs/errors.md') ?? ''
+await t.test('docs/reference/errors.md and the table of codes name the same codes', async (t) => {
+  const page = repository.get('docs/reference/errors.md') ?? ''
   const listed = [...page.matchAll(/^- `([A-Z_]+)`/gm)].map((match) => match[1])
   const rows = Object.entries(errorTable)
   const returned = rows.flatMap(([code, row]) => (row.isReserved === true ? [] : code))
@@ -204,10 +204,10 @@ await t.test('docs/errors.md and the table of codes name the same codes', async 
 await t.test('what is generated is marked for reviewers', async (t) => {
   const marked = repository.get('.gitattributes') ?? ''
   for (const place of [
-    'docs/errors.md',
-    'docs/configuration.md',
-    'docs/metrics.md',
-    'docs/limits.md',
+    'docs/reference/errors.md',
+    'docs/reference/configuration.md',
+    'docs/reference/metrics.md',
+    'docs/reference/limits.md',
   ]) {
     t.match(marked, place, place)
   }

@@ -1,5 +1,5 @@
 // @slow
-/** The rule by which signatures count (docs/signing.md), and that no library decides it. */
+/** The rule by which signatures count (docs/reference/signing.md), and that no library decides it. */
 import { generateKeyPairSync, sign, verify } from 'node:crypto'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import fc from 'fast-check'

@@ -1,6 +1,6 @@
 // @integration
 /**
- * Client sessions (docs/protocol.md#retries): however often the same bytes come, in
+ * Client sessions (docs/reference/protocol.md#retries): however often the same bytes come, in
  * whatever order, before or after a restart from a snapshot, there is one effect and one result.
  */
 import fc from 'fast-check'

@@ -1,5 +1,5 @@
 // @slow
-/** Neither caches nor pacing change what an entry does, so an auditor can ignore both (docs/core.md#caches). */
+/** Neither caches nor pacing change what an entry does, so an auditor can ignore both (docs/internals/core.md#caches). */
 import t from 'tap'
 import { caches } from '../../src/base/caches.js'
 import { paced } from '../../src/base/pacing.js'

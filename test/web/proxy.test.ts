@@ -1,4 +1,4 @@
-/** The page under a path of a real nginx, set up as docs/web.md says. */
+/** The page under a path of a real nginx, set up as docs/guides/web.md says. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { plain, signing } from './signing-harness.js'
 
 const nginx = ['/usr/sbin/nginx', '/opt/homebrew/bin/nginx'].find(existsSync) ?? ''
 const skip = nginx === '' && 'needs nginx (apt-get install nginx-light)'
-const documented = /```nginx\n([^`]+)```/.exec(readFileSync('docs/web.md', 'utf8'))![1]!
+const documented = /```nginx\n([^`]+)```/.exec(readFileSync('docs/guides/web.md', 'utf8'))![1]!
 
 /** Returns the address of the page. Nothing but `location` is served. */
 async function proxyTo(t: Test, url: string, location = documented): Promise<string> {

@@ -36,7 +36,7 @@ const narrator = new Narrator((line) => {
 
 const services = ['shop', 'payments', 'mail'] as const
 const intervalMs = 1000
-/** A change that took effect this shortly before a symptom is suspected first (docs/rollback.md). */
+/** A change that took effect this shortly before a symptom is suspected first (docs/guides/rollback.md). */
 const recentMs = 3 * intervalMs + 10_000
 const waitForPayments = '/prod/shop/payments_timeout_ms'
 const bad = { title: 'Wait less for payments', setting: `${waitForPayments}=5` }

@@ -88,7 +88,7 @@ export class AttackRecord {
   }
 
   /**
-   * Checks that the latest action worked, as docs/security.md says. Otherwise the page or the attack is out of date.
+   * Checks that the latest action worked, as docs/reference/security.md says. Otherwise the page or the attack is out of date.
    */
   limit(holds: boolean, what: string): void {
     this.#latest().outcome = 'limit'

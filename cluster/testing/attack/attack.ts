@@ -6,7 +6,7 @@ export interface Attack {
   readonly name: string
   /** The attacker's goal, in one line. */
   readonly what: string
-  /** One of its actions succeeds, and docs/security.md states that limit in bold. */
+  /** One of its actions succeeds, and docs/reference/security.md states that limit in bold. */
   readonly showsLimit?: true
   /** The attack damages the cluster, so the next attack needs a new one. */
   readonly spoilsTarget?: true

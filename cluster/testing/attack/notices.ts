@@ -4,7 +4,7 @@ import type { Outcome } from '../harness/process-cluster.js'
 
 /** An observer's report that something is wrong. */
 export interface Notice {
-  /** A code from docs/errors.md, or the keyword in the observer's report. */
+  /** A code from docs/reference/errors.md, or the keyword in the observer's report. */
   readonly code: string
   readonly says: string
   /** The observer's raw output: a log line, a response or a file. */

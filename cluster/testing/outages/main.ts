@@ -1,7 +1,7 @@
 /**
  * `npm run outages`: replays public outages on three nodes and twenty units of a shop, with stages and without,
  * and then rollouts on fleets of unmodified programs, with harmful changes and with accidents
- * (docs/accuracy.md#replayed-outages).
+ * (docs/internals/accuracy.md#replayed-outages).
  *
  * Exits with 1 if a harmless change is stopped or does harm, or if an outage that `--only` names is not contained.
  * Harm during an accident counts only if `--only` names that accident.

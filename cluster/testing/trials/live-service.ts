@@ -1,4 +1,4 @@
-/** An invited service with one unit, which runs its program and tries proposals, set up as docs/trials.md says. */
+/** An invited service with one unit, which runs its program and tries proposals, set up as docs/guides/trials.md says. */
 import { cp, mkdtemp, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Outcome, ProcessCluster } from '../harness/process-cluster.js'

@@ -1,6 +1,6 @@
 /**
  * `npm run trials`: proposes mistakes and their harmless twins to real programs on a cluster of three nodes, and counts
- * what the approvers see (docs/accuracy.md#trials).
+ * what the approvers see (docs/internals/accuracy.md#trials).
  *
  * Exits with 1 if a case could not be run, a twin is flagged, or a mistake is missed that the program itself rejects.
  * Times are printed, and never decide the exit code.

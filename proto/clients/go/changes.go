@@ -30,7 +30,7 @@ type Proposal struct {
 	Delete []string
 	// Base has the ModRevision of values that you have read. If one was changed since, Propose fails with STALE_BASE.
 	Base map[string]uint64
-	// Fields are more fields of the body, such as ticket or stages (docs/signing.md#message-bodies).
+	// Fields are more fields of the body, such as ticket or stages (docs/reference/signing.md#message-bodies).
 	Fields map[string]any
 	// RequestedBy has the accounts of those who started this job, such as github:bob. Their owners cannot approve.
 	RequestedBy []string

@@ -7,7 +7,7 @@ import (
 )
 
 // The client data of a passkey's signature, in its two forms
-// (docs/signing.md#passkeys-and-security-keys). encoding/json is not used, because JSON parsers
+// (docs/reference/signing.md#passkeys-and-security-keys). encoding/json is not used, because JSON parsers
 // disagree about duplicate names and escapes.
 
 const (

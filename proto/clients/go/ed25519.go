@@ -10,7 +10,7 @@ import (
 )
 
 // Ed25519 by the rules of the nodes, which are stricter than those of crypto/ed25519
-// (docs/signing.md#signatures-and-keys).
+// (docs/reference/signing.md#signatures-and-keys).
 
 var (
 	fieldPrime  = bigHex("7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffed")

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Error is a refusal of a node or of this client. Match on Code (docs/errors.md), not on Message.
+// Error is a refusal of a node or of this client. Match on Code (docs/reference/errors.md), not on Message.
 type Error struct {
 	Code    string
 	Message string

@@ -99,7 +99,7 @@ func kindOf(written string) string {
 	return ""
 }
 
-// Signed bodies (docs/signing.md#message-bodies).
+// Signed bodies (docs/reference/signing.md#message-bodies).
 var (
 	partForm = record(fields{"salt": hex16, "value": anyValue})
 
@@ -242,7 +242,7 @@ func endFits(proposal object) bool {
 		!some(proposal.column("ops", "path"), isLasting) && durationMs(proposal.text("lasts")) > stagesMs
 }
 
-// Rules (docs/policies.md).
+// Rules (docs/guides/policies.md).
 var (
 	ids    = uniqueListOf(id, 1, 32, "")
 	lines  = uniqueListOf(record(fields{"count": integer(1, 16), "group": id}), 1, 8, "group")
@@ -394,7 +394,7 @@ var (
 	})
 )
 
-// Receipts (docs/audit-formats.md#files).
+// Receipts (docs/reference/audit-formats.md#files).
 var (
 	signatureForm = either(base64Of(64, 64), base64Of(104, 1603))
 	envelopeForm  = record(fields{

@@ -14,7 +14,7 @@ import (
 )
 
 // The registered keys of people: plain ones, passkeys and security keys
-// (docs/signing.md#passkeys-and-security-keys).
+// (docs/reference/signing.md#passkeys-and-security-keys).
 
 const (
 	flagPresent        = 0x01

@@ -11,7 +11,7 @@ import (
 )
 
 // Proofs of the audit log: checkpoints with their signatures, leaves in a tree, records in a state
-// (docs/audit-formats.md).
+// (docs/reference/audit-formats.md).
 
 const (
 	decimalPattern = `(0|[1-9][0-9]{0,15})`

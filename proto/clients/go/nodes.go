@@ -35,7 +35,7 @@ func isPassing(err error) bool {
 }
 
 // call finds the leader, and sends the same bytes again until a node answers
-// (docs/protocol.md#retries). When ctx ends, it returns the last failure, which wraps ctx.Err().
+// (docs/reference/protocol.md#retries). When ctx ends, it returns the last failure, which wraps ctx.Err().
 func (c *Client) call(ctx context.Context, method string, request, response proto.Message) error {
 	return c.callEach(ctx, attemptTimeout, method, request, response)
 }

@@ -2,7 +2,7 @@ package countersign
 
 import "strings"
 
-// What the rules of a change require (docs/approval-model.md#when-an-approval-counts).
+// What the rules of a change require (docs/reference/approval-model.md#when-an-approval-counts).
 
 // A seat is one required approval, as the approvers who could give it.
 type seat []string
@@ -132,7 +132,7 @@ func segmentsMatch(glob, names []string) bool {
 	return fits && segmentsMatch(glob[1:], names[1:])
 }
 
-// coversRollback says whether the approvals of a change also approved its rollback (docs/approval-features.md#rollback).
+// coversRollback says whether the approvals of a change also approved its rollback (docs/reference/approval-features.md#rollback).
 func coversRollback(rules []object, proposal object) bool {
 	own, stages := proposal.object("rollback"), proposal.column("stages", "bake")
 	plans := mapped(rules, func(rule object) string { return rule.object("rollback").text("plan") })

@@ -30,7 +30,7 @@ type VerifiedChange struct {
 	Index  uint64
 	At     time.Time
 	Writes []Write
-	// Proposal is the whole signed body (docs/signing.md#message-bodies).
+	// Proposal is the whole signed body (docs/reference/signing.md#message-bodies).
 	Proposal json.RawMessage
 	// RatifiedBy is empty until enough people have ratified an emergency.
 	RatifiedBy []string
@@ -86,7 +86,7 @@ type Rollback struct {
 	IsEnd bool
 }
 
-// VerifyReceipt verifies a receipt offline, by the steps of docs/receipts.md#receipts. It fails with
+// VerifyReceipt verifies a receipt offline, by the steps of docs/reference/receipts.md#receipts. It fails with
 // PROOF_MALFORMED, PROOF_INVALID or PROOF_UNDECIDED at the first step that does not hold.
 //
 // All trust comes from clusterID. Compute it with ClusterIDOf from a genesis.json that you trust.

@@ -19,13 +19,13 @@ type Review struct {
 	Writes   []Write
 	// RollbackWrites is what a rollback writes, if the author has named that.
 	RollbackWrites []Write
-	// Proposal is the whole signed body, with deploy, stages, schedule and so on (docs/signing.md#message-bodies).
+	// Proposal is the whole signed body, with deploy, stages, schedule and so on (docs/reference/signing.md#message-bodies).
 	Proposal json.RawMessage
 	Rules    json.RawMessage
 	// Risk is the tier: low, medium or high, and empty while there is no report. Show people
 	// the findings of RiskReport too: low only means that the rules found nothing serious.
 	Risk string
-	// RiskReport has the findings (docs/risk.md).
+	// RiskReport has the findings (docs/reference/risk.md).
 	RiskReport json.RawMessage
 	// State and Rejections, people with their reasons, are the node's word.
 	State      string

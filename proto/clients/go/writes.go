@@ -11,7 +11,7 @@ type Write struct {
 	Deleted bool
 }
 
-// Sealed is an encrypted value (docs/sealed-values.md). This client does not open it.
+// Sealed is an encrypted value (docs/guides/secrets.md). This client does not open it.
 type Sealed struct {
 	Ciphertext   string `json:"ciphertext"`
 	KeyReference string `json:"keyReference"`

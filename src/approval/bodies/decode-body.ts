@@ -172,7 +172,7 @@ const stampBody = object<StampBody>({
   lastIndex: required(integer()),
 })
 
-/** A body that passed checks 1 to 3 of docs/approval-model.md. Signature, key and state come later. */
+/** A body that passed checks 1 to 3 of docs/reference/approval-model.md. Signature, key and state come later. */
 export type SignedBody =
   | { readonly word: 'propose'; readonly body: ProposeBody }
   | { readonly word: 'approve' | 'reject' | 'revoke' | 'ratify'; readonly body: DecisionBody }

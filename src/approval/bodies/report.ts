@@ -1,4 +1,4 @@
-/** The forms of what units say of themselves, signed and plain (docs/unit-reports.md). */
+/** The forms of what units say of themselves, signed and plain (docs/reference/unit-reports.md). */
 import type { Refusal } from '../../base/errors.js'
 import type { Json } from '../../signing/json.js'
 import { isPath } from '../forms/path.js'

@@ -20,7 +20,7 @@ import { reportBody } from './report.js'
 
 /**
  * A read token proves a reader's identity to the servers that it names, for a short time
- * (docs/read-access.md).
+ * (docs/operating/read-access.md).
  */
 export const tokenBody = object<ReadTokenBody>({
   v: required(integer({ min: 1, max: 1 })),

@@ -1,4 +1,4 @@
-/** The documents for handling unhealthy nodes (docs/rollback.md). */
+/** The documents for handling unhealthy nodes (docs/guides/rollback.md). */
 import type { Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { features, hasFeature } from '../bodies/features.js'

@@ -1,6 +1,6 @@
 /**
  * The document at `/sys/federation/<name>`: the trusted keys of another cluster, and which of its changes may be
- * proposed here with proof (docs/federation.md). It grants nothing alone, because the rules decide what a
+ * proposed here with proof (docs/operating/federation.md). It grants nothing alone, because the rules decide what a
  * proof is worth.
  */
 import type { Refusal } from '../../base/errors.js'

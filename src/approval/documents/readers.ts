@@ -1,4 +1,4 @@
-/** Read restrictions on paths, at `/sys/readers/<name>` (docs/read-access.md). */
+/** Read restrictions on paths, at `/sys/readers/<name>` (docs/operating/read-access.md). */
 import { features } from '../bodies/features.js'
 import { glob, globCovers, parsedGlobs } from '../forms/path.js'
 import { id, itself, object, required, uniqueListOf } from '../forms/shape.js'

@@ -1,4 +1,4 @@
-/** A schema for the values under some paths, at `/sys/schemas/<name>` (docs/schemas.md). */
+/** A schema for the values under some paths, at `/sys/schemas/<name>` (docs/guides/schemas.md). */
 import { features } from '../bodies/features.js'
 import { schemaDocumentAt } from '../schemas/check-schema.js'
 import type { SchemaDocument } from './types.js'

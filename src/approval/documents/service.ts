@@ -1,4 +1,4 @@
-/** A service, at `/sys/services/<name>`. It restricts nothing, and is input to the risk analysis (docs/risk.md). */
+/** A service, at `/sys/services/<name>`. It restricts nothing, and is input to the risk analysis (docs/reference/risk.md). */
 import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'

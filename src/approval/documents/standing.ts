@@ -1,4 +1,4 @@
-/** A standing approval, at `/sys/standing/<name>`: changes that a quorum has approved in advance (docs/standing-rules.md). */
+/** A standing approval, at `/sys/standing/<name>`: changes that a quorum has approved in advance (docs/reference/standing-rules.md). */
 import type { Refusal } from '../../base/errors.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'

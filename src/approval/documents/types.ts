@@ -168,7 +168,7 @@ export interface SchemaDocument {
 
 export type JsonType = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string'
 
-/** JSON Schema, as every node evaluates it (docs/schemas.md). */
+/** JSON Schema, as every node evaluates it (docs/guides/schemas.md). */
 export type ValueSchema =
   | boolean
   | {

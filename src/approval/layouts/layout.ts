@@ -1,5 +1,5 @@
 /**
- * A layout: what paths and canonical JSON lose of an imported file (docs/files.md#layouts). It is flat, so that a deep
+ * A layout: what paths and canonical JSON lose of an imported file (docs/guides/files.md#layouts). It is flat, so that a deep
  * file does not give a deep value. A place in the file is a JSON Pointer (RFC 6901) of true names, and "" is the top.
  * A place with `*` for each index stands for all items of its lists.
  */

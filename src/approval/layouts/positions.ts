@@ -1,6 +1,6 @@
 /**
  * Names that are added to a file get their position from a small layout of their own, so that two changes that add
- * names write no common path (docs/file-formats.md#added-settings). This one puts `idle` after `timeout`:
+ * names write no common path (docs/reference/file-formats.md#added-settings). This one puts `idle` after `timeout`:
  *
  *     {"order": {"": ["idle"]}, "bareNames": ["/timeout/=then 7"]}
  *

@@ -1,5 +1,5 @@
 /**
- * Checks whether a decision counts (docs/approval-model.md). This runs at every evaluation, because people,
+ * Checks whether a decision counts (docs/reference/approval-model.md). This runs at every evaluation, because people,
  * keys and rules can change.
  */
 import { refusal, type Refusal } from '../../base/errors.js'

@@ -1,4 +1,4 @@
-/** A trial is the check that a service with a scope signs after it has run with proposed values (docs/trials.md). */
+/** A trial is the check that a service with a scope signs after it has run with proposed values (docs/guides/trials.md). */
 import type { Json } from '../../signing/json.js'
 import { hasFeature } from '../bodies/features.js'
 import { standingWrittenBy } from '../documents/standing.js'

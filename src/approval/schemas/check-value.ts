@@ -1,6 +1,6 @@
 /**
  * Validates a value against a schema. Every node must get the same result, so this is our own code for a fixed list of
- * keywords (docs/schemas.md). Steps are counted, because a small schema and a small value can still be
+ * keywords (docs/guides/schemas.md). Steps are counted, because a small schema and a small value can still be
  * expensive. Feature levels differ only in the schemas that they accept, so no result or count here may ever change.
  */
 import { definedFields } from '../../base/defined-fields.js'

@@ -1,6 +1,6 @@
 /**
  * Verifies a receipt again without trusting any node. It replays, from genesis, the approved changes that introduced
- * the receipt's people, keys, groups and rules (docs/receipts.md#lineage). Nodes can omit steps, so this cannot prove that
+ * the receipt's people, keys, groups and rules (docs/reference/receipts.md#lineage). Nodes can omit steps, so this cannot prove that
  * a key was not revoked.
  */
 import { decodeBody } from '../../approval/bodies/decode-body.js'

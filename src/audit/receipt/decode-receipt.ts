@@ -57,7 +57,7 @@ export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
 }
 
 /**
- * Returns the receipts of a set by change id (docs/audit-formats.md#receipt-set). Their common members are the same
+ * Returns the receipts of a set by change id (docs/reference/audit-formats.md#receipt-set). Their common members are the same
  * objects, so a check of those can be remembered. Decode one at a time: each may multiply a large common member.
  */
 export function unpackReceipts(bytes: Uint8Array): Parsed<ReadonlyMap<string, JsonObject>> {

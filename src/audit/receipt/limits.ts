@@ -1,4 +1,4 @@
-/** Limits of a receipt. See docs/limits.md#proofs-notes-and-trust-policies. */
+/** Limits of a receipt. See docs/reference/limits.md#proofs-notes-and-trust-policies. */
 
 /** A receipt. Exceeded: a node answers `TOO_LARGE`; `PROOF_MALFORMED`. */
 // After a rollback it holds every earlier change whose values came back.

@@ -1,6 +1,6 @@
 /**
  * The approved changes since genesis that introduced a receipt's people, keys, groups and rules
- * (docs/receipts.md#lineage). A lineage contains only what people have signed.
+ * (docs/reference/receipts.md#lineage). A lineage contains only what people have signed.
  */
 import type { EffectiveRule } from '../../approval/documents/types.js'
 import type { Hex16, Hex32, Path } from '../../approval/types.js'

@@ -1,5 +1,5 @@
 /**
- * Packs receipt files into a set, which holds their common parts once (docs/audit-formats.md#receipt-set). The receipts
+ * Packs receipt files into a set, which holds their common parts once (docs/reference/audit-formats.md#receipt-set). The receipts
  * of one listing mostly repeat genesis, the lineage, and the proof of the same people against the same state.
  */
 import { tryParseJson } from '../../base/parse-json.js'

@@ -1,6 +1,6 @@
 /**
  * A receipt is one file that proves to an outsider that a change took effect, who approved it, and under which rules.
- * It contains everything except the root of trust (docs/receipts.md).
+ * It contains everything except the root of trust (docs/reference/receipts.md).
  */
 import { toBase64 } from '../../signing/base64.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'

@@ -1,5 +1,5 @@
 /**
- * Decides which restores a verifier trusts (docs/audit.md#after-a-restore). Signatures by genesis keys are not enough,
+ * Decides which restores a verifier trusts (docs/operating/audit.md#after-a-restore). Signatures by genesis keys are not enough,
  * because those keys may have been revoked since.
  */
 import {

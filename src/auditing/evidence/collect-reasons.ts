@@ -6,7 +6,7 @@ import { fromBase64, toBase64 } from '../../signing/index.js'
 import { changeOf, type PeriodWrites, type Write } from './period-writes.js'
 import { objectIn } from './proof-format.js'
 
-/** One reason. Exceeded: its row says that it is not in the proof. See docs/limits.md#evidence. */
+/** One reason. Exceeded: its row says that it is not in the proof. See docs/reference/limits.md#evidence. */
 const reasonBytesMax = 64 * 1024
 
 /** All reasons together. Exceeded: later rows say that theirs is not in the proof. */

@@ -27,7 +27,7 @@ import { standingAtStart, standingInLeaves, type StandingChange } from './standi
 /** Receipts that are fetched at once. Each may take 4 MiB of memory. */
 const receiptsAheadMax = 8
 
-/** The receipts of standing approvals together. Exceeded: the report says that some are missing. See docs/limits.md#evidence. */
+/** The receipts of standing approvals together. Exceeded: the report says that some are missing. See docs/reference/limits.md#evidence. */
 const standingBytesMax = 32 * 1024 * 1024
 
 export interface EvidenceSource extends ReadAccess, ReasonSource {

@@ -1,6 +1,6 @@
 /**
  * Refuses a proof with a path that its exporter may not read. Leaves cannot be cut, and the file is made to be handed
- * on. This prevents a mistake where the leaves come from a mirror, or from a node with an open log (docs/read-access.md).
+ * on. This prevents a mistake where the leaves come from a mirror, or from a node with an open log (docs/operating/read-access.md).
  */
 import { isPath, isRestrictedBy, type Path, type Readers } from '../../approval/index.js'
 import type { LeafFields, Unlisted } from '../../audit/index.js'

@@ -13,7 +13,7 @@ import type { Write } from './period-writes.js'
 import type { StandingRow } from './standing-approvals.js'
 import { WholeDifferences, type PathWrite, type WholeDifference } from './whole-differences.js'
 
-/** Characters of a value, as JSON. Exceeded: the next row lacks it as the old value. See docs/limits.md#evidence. */
+/** Characters of a value, as JSON. Exceeded: the next row lacks it as the old value. See docs/reference/limits.md#evidence. */
 const rememberedLengthMax = 2048
 
 const reasonMissing = '(signed, but not in the proof)'

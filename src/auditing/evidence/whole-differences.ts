@@ -1,7 +1,7 @@
 /** Keeps the old and the new value of every path that a row writes, which the row's own difference only sums up. */
 import { escapeLine, revealingJson, type WrittenContent } from '../../review/index.js'
 
-/** Characters of all values in `differences.csv`. Exceeded: further values are only in the proof. See docs/limits.md#evidence. */
+/** Characters of all values in `differences.csv`. Exceeded: further values are only in the proof. See docs/reference/limits.md#evidence. */
 const valuesLengthMax = 128_000_000
 
 export interface PathWrite {

@@ -71,7 +71,7 @@ export function define(command: Command, open: OpenSession): void {
         old === 'lives'
           ? 'This drill counts only with this cluster.json. Do not hand that file to production.'
           : 'Hand out the new cluster.json: it names this restore. Verifiers that have only genesis.json need --restore with the name above.',
-        'Then follow docs/disaster.md: update the witnesses, take a new backup and look for lost changes.',
+        'Then follow docs/operating/backup.md: update the witnesses, take a new backup and look for lost changes.',
       )
     })
 }

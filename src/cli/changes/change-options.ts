@@ -125,7 +125,10 @@ export function addChangeOptions(command: Command): Command {
       'a path, a prefix or rest-of:CHANGE that --promote does not take; repeatable',
       gather,
     )
-    .option('--file <change.yaml>', 'read the whole change from a YAML file (docs/cli.md)')
+    .option(
+      '--file <change.yaml>',
+      'read the whole change from a YAML file (docs/reference/cli.md)',
+    )
     .option('--title <text>', 'a one-line summary (default: the first line of the reason)')
     .option('--reason <text>', 'why the change is needed; approvers see it')
     .option('--reason-file <file>', 'read the reason from a file')
@@ -352,7 +355,7 @@ function split(text: string, option: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** Parses the value of `--set` as described in docs/files.md. */
+/** Parses the value of `--set` as described in docs/guides/files.md. */
 export function jsonOrString(text: string): Json {
   return valueAt('', typed(text))
 }

@@ -22,5 +22,5 @@ export async function openLogWarning(
   )
   const open = nodes.filter((_, at) => answers[at]?.status === 'fulfilled').map(({ id }) => id)
   if (open.length === 0) return null
-  return `/tlog of ${open.join(', ')} shows restricted values to callers without a key. Set access.auditLog to "readers" in node.json: docs/read-access.md#the-audit-log.`
+  return `/tlog of ${open.join(', ')} shows restricted values to callers without a key. Set access.auditLog to "readers" in node.json: docs/operating/read-access.md#the-audit-log.`
 }

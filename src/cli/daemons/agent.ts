@@ -154,16 +154,16 @@ const remarks = `
 It writes only verified values. If the plan's check or the service rejects them,
 the previous files stay. With --json each event is one line; result.event is placed,
 kept, failing, reverted, resuming or fresh. With --as it reports to the cluster.
-Plan and templates: docs/file-agent.md
+Plan and templates: docs/guides/file-agent.md
 
 A plan with release applies a target's release with kubectl; result.event is
 applying, deleted, applied, refused, failing, idle, resuming or fresh.
-See docs/releases.md#apply-it
+See docs/guides/releases.md#apply-it
 
-A plan with trial also tries proposed changes, isolated. See docs/trials.md
+A plan with trial also tries proposed changes, isolated. See docs/guides/trials.md
 
 With --check it signs pass or fail for each open change whose rule requires the
-check; result.event is checked, unchecked, idle or resuming. See docs/checks.md`
+check; result.event is checked, unchecked, idle or resuming. See docs/guides/checks.md`
 
 function printEvent(output: Output, plan: Plan, event: AgentEvent): void {
   if (!('error' in event)) {

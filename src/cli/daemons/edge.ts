@@ -35,7 +35,7 @@ The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
 The edge keeps serving when no upstream answers. SIGTERM or SIGINT stops it.
 With --as, it reports which index its units have applied.
 To read a value: curl http://127.0.0.1:7500/config/prod/payments/timeout_ms
-More: docs/edge.md`
+More: docs/operating/edge.md`
 
 async function runEdge(session: Session, options: Options): Promise<void> {
   const { output, environment } = session

@@ -189,7 +189,7 @@ Running it again is safe: it finds the same change. Exit codes:
 For a hotfix, a person runs:
   countersign propose --like CHANGE --emergency --reason "..."
 
-See docs/deployments.md and docs/releases.md.`
+See docs/guides/deployments.md and docs/guides/releases.md.`
 
 async function requestOf(
   session: Session,

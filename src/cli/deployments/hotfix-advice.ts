@@ -67,7 +67,7 @@ function ruleAdvice(governed: Governed): string {
     [...governed.policies()].some(({ name }) => name === hotfixPolicyName)
   const policy = isTaken ? undefined : hotfixPolicy(rules)
   if (policy === undefined)
-    return 'Write one that fits your rules: docs/deployments.md#the-rule-for-hotfixes'
+    return 'Write one that fits your rules: docs/guides/deployments.md#the-rule-for-hotfixes'
   const setting = shellWord(`/sys/policies/${hotfixPolicyName}=${JSON.stringify(policy)}`)
   return `Adding one needs the usual approvals: countersign propose --title "Allow hotfixes" --set ${escapeLine(setting)}`
 }

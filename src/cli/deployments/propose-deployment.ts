@@ -94,7 +94,7 @@ export async function proposeDeployment(
   } catch (thrown) {
     const error = explainUnsatisfiable(thrown, asked)
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
-    const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
+    const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/guides/deployments.md#set-it-up.`
     throw withAdvice(error, next, plainWords(error.message))
   }
 }

@@ -71,7 +71,10 @@ function failureOf(
     )
   }
   if (killed === true || code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') {
-    return badInput(`${text} is too large to read, or took too long.`, 'See docs/limits.md.')
+    return badInput(
+      `${text} is too large to read, or took too long.`,
+      'See docs/reference/limits.md.',
+    )
   }
   const said = /Error: .*/.exec(stderr)?.[0] ?? `exit code ${String(code)}`
   return badInput(

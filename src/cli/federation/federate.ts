@@ -66,7 +66,7 @@ Run it next to this cluster. It polls the other clusters; they never connect to
 this one. The folder of another cluster needs its cluster.json, genesis.json and
 ca.pem, and no keys. It keeps no state: you can restart it or run several.
 It can sign as a service whose key has the use "propose". Such a key can propose
-only verified changes (docs/federation.md).
+only verified changes (docs/operating/federation.md).
 With --json each event is one line. result.event is brought, noted, outdated,
 refused or unreachable.`
 

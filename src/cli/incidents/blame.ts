@@ -29,7 +29,10 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<service>', 'the unhealthy service, as named under /sys/services/')
     .option('--at <moment>', 'when the alert was raised (default: now)')
     .option('--within <time>', 'how far back to look for changes', '1d')
-    .option('--samples <file>', 'measurements of the signal; see docs/rollback.md for the format')
+    .option(
+      '--samples <file>',
+      'measurements of the signal; see docs/guides/rollback.md for the format',
+    )
     .option('--local', 'read from any node, without a majority; may be out of date')
     .action(async (service: string, options: Options) => {
       if (service.startsWith('/')) {

@@ -92,7 +92,7 @@ export async function choose(
   if (!isAsked && given.founders === undefined) {
     throw usage(
       'The founders are missing. Use --invite, or --person for each founder, or --genesis-file, or --example.',
-      'To try it out: `countersign init --example`. For a real cluster see docs/founding.md.',
+      'To try it out: `countersign init --example`. For a real cluster see docs/operating/founding.md.',
     )
   }
   const chosen: InitSettings = isAsked

@@ -105,5 +105,5 @@ export function genesisFileText(answers: InitSettings): string {
     schema: 'core',
     aliasDuplicateObjects: false,
   })
-  return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/founding.md#the-genesis-file.\n${text}`
+  return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating/founding.md#the-genesis-file.\n${text}`
 }

@@ -66,7 +66,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option(
       '--genesis-file <file>',
-      'read people, keys, groups and policies from this file (docs/founding.md#the-genesis-file)',
+      'read people, keys, groups and policies from this file (docs/operating/founding.md#the-genesis-file)',
     )
     .option(
       '--node <request | id=host>',
@@ -323,7 +323,7 @@ async function planInit(
   if (stages && genesisFile !== undefined) {
     throw usage(
       '--stages does not apply to a genesis file.',
-      'Add `stages` and `bake.reports` to its rules: docs/rollouts.md#set-it-up.',
+      'Add `stages` and `bake.reports` to its rules: docs/guides/rollouts.md#set-it-up.',
     )
   }
   if (

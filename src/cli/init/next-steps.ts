@@ -9,7 +9,10 @@ import { escapeLine, flatLines, shellWord, shortPath } from '../terminal-text.js
 export function pipelineSteps({ genesis }: CreatedCluster): string[] {
   const hasRule = genesis.policies.some(({ name }) => name === 'deployments')
   if (!hasRule || genesis.people.some(({ kind }) => kind === 'agent')) return []
-  return ['', 'Each pipeline needs an identity of its own: see docs/deployments.md#set-it-up']
+  return [
+    '',
+    'Each pipeline needs an identity of its own: see docs/guides/deployments.md#set-it-up',
+  ]
 }
 
 /** Tells the founder how to make units report, because no change gets past its first stage before that. */
@@ -36,7 +39,7 @@ export function carriedSteps(
     .filter(({ id }) => given.some((place) => place.id === id))
     .map(
       ({ id, folder, enrolment = folder }) =>
-        `  Bring ${escapeLine(shortPath(environment, enrolment))} to the machine of ${id}: see docs/founding.md#with-files`,
+        `  Bring ${escapeLine(shortPath(environment, enrolment))} to the machine of ${id}: see docs/operating/founding.md#with-files`,
     )
 }
 
@@ -79,11 +82,11 @@ export function nextSteps(
         '  mv NAME.key.pem .countersign/people/',
       ],
       'To run the nodes on separate machines, and to move ca.key.pem offline,',
-      'see docs/founding.md',
+      'see docs/operating/founding.md',
     ])
   }
   return flatLines([
-    'Next (see docs/founding.md):',
+    'Next (see docs/operating/founding.md):',
     enrolments.length > 0 && [
       '  Send each of these files to the operator of its node. They contain no secret:',
       enrolments.map((file) => `    ${escapeLine(file)}`),

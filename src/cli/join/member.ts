@@ -225,6 +225,6 @@ function programSteps(
       : ['  2. Put the public files into the repository, and commit them:', `     ${copy}`]),
     '  3. In the job, with the secret in the file $KEY:',
     `     countersign gate --dir ${committed} --as ${id} --key "$KEY" --for TARGET -- "$IMAGE"`,
-    'Whole jobs for GitHub, GitLab and Jenkins: docs/deployments.md#set-it-up',
+    'Whole jobs for GitHub, GitLab and Jenkins: docs/guides/deployments.md#set-it-up',
   ].map(escapeLine)
 }

@@ -159,7 +159,7 @@ export async function finishService(
   if (addsOnlyTrialKey(terms)) {
     const keyFile = escapeLine(trialKeyFileOf(folder, name))
     output.note(
-      `Next: copy ${keyFile} to the replicas that try changes (docs/trials.md). Keep it secret.`,
+      `Next: copy ${keyFile} to the replicas that try changes (docs/guides/trials.md). Keep it secret.`,
     )
     return
   }

@@ -20,13 +20,13 @@ const whenStale = {
 
 const remarks = `
 --running asks the nodes for the approvals, and never calls Kubernetes. It exits with 0 whatever it lists.
-More: docs/kubernetes-admission.md#adopt-it-in-a-full-cluster`
+More: docs/operating/kubernetes-admission.md#adopt-it-in-a-full-cluster`
 
 export function define(command: Command, open: OpenSession): void {
   command
     .argument(
       '[file]',
-      'an admission policy in YAML or JSON (docs/kubernetes-admission.md#the-policy)',
+      'an admission policy in YAML or JSON (docs/operating/kubernetes-admission.md#the-policy)',
     )
     .option(
       '--running <file>',
@@ -69,7 +69,7 @@ async function readDraft(session: Session, file: string): Promise<Policy> {
   throw failure(
     'SCHEMA_INVALID',
     `${file}: ${faults.join('; ')}.`,
-    'Correct the file. docs/kubernetes-admission.md#the-policy lists its fields.',
+    'Correct the file. docs/operating/kubernetes-admission.md#the-policy lists its fields.',
     { findings: faults },
   )
 }

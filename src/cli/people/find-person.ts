@@ -139,7 +139,7 @@ export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyR
 
 const prefix = '/sys/readers/'
 
-/** Returns the names of the reader lists that contain this person (docs/read-access.md). */
+/** Returns the names of the reader lists that contain this person (docs/operating/read-access.md). */
 export async function readerListsOf(
   client: CountersignClient,
   person: string,

@@ -106,7 +106,7 @@ const remarks = `
 Works offline and without a cluster. It writes a private key and a key request;
 with --from-ssh, only the request; with --node, a folder with keys and a request.
 The request contains no secret: send it to the person who adds you.
-See docs/people.md.`
+See docs/guides/people.md.`
 
 /** Returns the ssh key in the form that `--key` takes, or undefined if a new key is to be generated. */
 export function sshKeyNamed(

@@ -68,7 +68,7 @@ function refusedPolicy(
   return failure(
     refusal.code,
     `${file}: ${why}`,
-    'Correct this field. docs/policies.md lists all fields.',
+    'Correct this field. docs/guides/policies.md lists all fields.',
     { ...refusal.details, ...(faults.length > 1 && { faults }) },
   )
 }

@@ -38,7 +38,7 @@ interface Finding {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<file>', 'a schema document, or a plain JSON Schema (docs/schemas.md)')
+    .argument('<file>', 'a schema document, or a plain JSON Schema (docs/guides/schemas.md)')
     .option('--value <file>', 'also check the value in this file; repeatable', gather)
     .option('--offline', 'check only the format and the --value files, without a cluster')
     .action(async (file: string, options: Options) => {

@@ -62,7 +62,7 @@ function textOf(bytes: Uint8Array): string {
   } catch {
     throw badInput(
       'The secret is binary, not UTF-8 text.',
-      'Open it with the age program: see docs/sealed-values.md.',
+      'Open it with the age program: see docs/guides/secrets.md.',
     )
   }
 }

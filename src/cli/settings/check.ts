@@ -41,7 +41,7 @@ export function define(command: Command, open: OpenSession): void {
         const [odd] = file.odd
         throw badInput(
           `${name} contains no settings that this command can read.${odd === undefined ? '' : ` Line ${odd.line}: ${odd.why}.`}`,
-          'See docs/risk.md for the supported formats.',
+          'See docs/reference/risk.md for the supported formats.',
         )
       }
       const known =

@@ -85,4 +85,4 @@ Values that already wait for approval are skipped, so you can run an interrupted
 If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
 --prune deletes no sealed setting. With --yes and no new edit, it proposes to undo what others have changed, or fails.
 With --pull-request, the default ticket is the pull request, and --wait waits for the approvals:
-see docs/pull-requests.md.`
+see docs/guides/pull-requests.md.`

@@ -91,7 +91,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 A standing approval needs the approvals for its paths and for /sys/, once. After that, \`countersign propose\`
 sets one of its values without a review. Without a name, all are listed, and --renew takes all that are
-out of force or expire soon. See docs/standing-approvals.md.`
+out of force or expire soon. See docs/guides/standing-approvals.md.`
 
 async function act(session: Session, name: string, options: Options): Promise<void> {
   const { title, reason, renew, suspend, remove } = options
@@ -125,7 +125,7 @@ async function proposeTerms(
     throw failure(
       'FEATURE_LEVEL',
       `Standing approvals need feature level ${features.standingApprovals}.`,
-      'Raise the level: docs/operating.md#upgrade.',
+      'Raise the level: docs/operating/install.md#upgrade.',
     )
   }
   const document = await readTerms(session, options, earlier)

@@ -33,7 +33,7 @@ export async function writePaths(
   }
   if (sealed.length > 0) {
     output.warn(
-      `the file has ${counted(sealed.length, 'value')} only encrypted, for ${[...services].join('; ')}. Add --identity <file> for each service. A binary secret needs the age program: docs/sealed-values.md.`,
+      `the file has ${counted(sealed.length, 'value')} only encrypted, for ${[...services].join('; ')}. Add --identity <file> for each service. A binary secret needs the age program: docs/guides/secrets.md.`,
     )
   }
   return `{\n  "set": ${objectOf(set)},\n  "sealed": ${objectOf(sealed)}\n}\n`

@@ -18,7 +18,7 @@ import { writePaths } from './get-all.js'
 import { warnOfUnreadable } from './unreadable.js'
 import { noteExport } from './note-export.js'
 
-/** Reads of a prefix until two in a row are equal. Exceeded: `BUSY`. See docs/limits.md#printing-a-file. */
+/** Reads of a prefix until two in a row are equal. Exceeded: `BUSY`. See docs/reference/limits.md#printing-a-file. */
 const readsMax = 6
 
 export interface FileOptions extends ReaderOptions {

@@ -1,4 +1,4 @@
-/** The times by which readers follow a cluster. See docs/limits.md#library. */
+/** The times by which readers follow a cluster. See docs/reference/limits.md#library. */
 
 /** Time without a message from a node or edge. They send one every 3 s. Exceeded: the reader is stale. */
 export const unconfirmedMsMax = 10_000

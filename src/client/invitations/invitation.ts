@@ -1,4 +1,4 @@
-/** What an invitation holds (docs/people.md#invite-a-person). Digests and key ids are lower-case hex. */
+/** What an invitation holds (docs/guides/people.md#invite-a-person). Digests and key ids are lower-case hex. */
 import type { KeyUse, Person } from '../../approval/index.js'
 import type { ClusterNode } from '../cluster-directory.js'
 

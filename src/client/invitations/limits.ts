@@ -1,4 +1,4 @@
-/** Limits of invitations and of the mailbox in which each node keeps their requests. See docs/limits.md#invitations. */
+/** Limits of invitations and of the mailbox in which each node keeps their requests. See docs/reference/limits.md#invitations. */
 export const invitationLimits = {
   /** How long an invitation is valid. Exceeded: `BODY_INVALID`. */
   lifeMsMax: 7 * 86_400_000,

@@ -99,7 +99,7 @@ export function certificateOf(pem: Uint8Array | string, nowMs: number): EdgeStat
   return { endsAtMs, problem }
 }
 
-/** Listed in docs/edge.md. */
+/** Listed in docs/operating/edge.md. */
 const gauges: readonly GaugeRow<EdgeStatus>[] = [
   [
     'view_age_seconds',

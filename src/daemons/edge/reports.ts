@@ -1,4 +1,4 @@
-/** Takes the reports of an edge's units, and sends them upstream (docs/edge.md#reports-through-an-edge). */
+/** Takes the reports of an edge's units, and sends them upstream (docs/operating/edge.md#reports-through-an-edge). */
 import type { Id } from '../../approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'

@@ -1,4 +1,4 @@
-/** What an edge lacks because it has skipped changes, and how its readers learn of that (docs/edge.md#skipped-changes). */
+/** What an edge lacks because it has skipped changes, and how its readers learn of that (docs/operating/edge.md#skipped-changes). */
 import { epochStartIndex, isAtOrBelow, type Path } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
 import { skipKey, Skips, type Skip } from '../../client/follow/index.js'
@@ -112,7 +112,7 @@ export class SkippedChanges {
     throw failure(
       'UNPROVEN',
       `This edge cannot verify ${path}: its change also writes paths that the edge may not read.`,
-      'Write the path again with `countersign propose --rewrite PREFIX`, or have the edge named under /sys/readers/ (docs/edge.md#skipped-changes).',
+      'Write the path again with `countersign propose --rewrite PREFIX`, or have the edge named under /sys/readers/ (docs/operating/edge.md#skipped-changes).',
       { path },
     )
   }

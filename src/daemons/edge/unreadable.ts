@@ -1,4 +1,4 @@
-/** An edge hears of no write to a path that it may not read, so it must not confirm it (docs/edge.md#restricted-paths). */
+/** An edge hears of no write to a path that it may not read, so it must not confirm it (docs/operating/edge.md#restricted-paths). */
 import type { Id, Path, Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { covers } from '../../base/prefixes.js'

@@ -5,7 +5,7 @@
 import { isLayoutPath } from '../../approval/index.js'
 import type { UnitSource } from '../../library/open-config.js'
 
-/** Time for staged new values to reach a first start. Exceeded: it starts without them. See docs/limits.md#exec. */
+/** Time for staged new values to reach a first start. Exceeded: it starts without them. See docs/reference/limits.md#exec. */
 export const selectionWaitMsMax = 15_000
 
 /** True if the unit lacks a value for which a stage may be about to select it. */

@@ -1,4 +1,4 @@
-/** Reads `trial` of a plan, with which the service tries proposed changes (docs/trials.md). */
+/** Reads `trial` of a plan, with which the service tries proposed changes (docs/guides/trials.md). */
 import path from 'node:path'
 import { badInput } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'

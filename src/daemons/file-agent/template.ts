@@ -1,5 +1,5 @@
 /**
- * The template language of the file agent (docs/file-agent.md). Parsing finds every path that a
+ * The template language of the file agent (docs/guides/file-agent.md). Parsing finds every path that a
  * template reads, so the agent fetches nothing else. This file does no I/O.
  */
 import { isPath, listOfPart, type FileInput } from '../../approval/index.js'

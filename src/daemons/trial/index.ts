@@ -1,4 +1,4 @@
-/** Lets a service try a proposed change with its own program, isolated, before people sign it (docs/trials.md). */
+/** Lets a service try a proposed change with its own program, isolated, before people sign it (docs/guides/trials.md). */
 export { followTrials, listDueTrials } from './dispatch/index.js'
 export { programOfExec } from './exec-program.js'
 export { observerOf } from './observe.js'

@@ -8,7 +8,7 @@ import type { HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import type { HostView } from './sandbox/index.js'
 
-/** Default time for a tried program to become healthy. Exceeded: the trial fails. See docs/limits.md#trials. */
+/** Default time for a tried program to become healthy. Exceeded: the trial fails. See docs/reference/limits.md#trials. */
 export const trialStartMs = 30_000
 /** Default memory of all processes of a trial. Exceeded: the trial cannot tell. */
 export const trialMemoryBytes = 2 * 1024 * 1024 * 1024

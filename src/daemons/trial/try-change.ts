@@ -30,7 +30,7 @@ import type { TrialOptions, TrialResult } from './trial.js'
 import { tryRevision } from './try-revision.js'
 import { cannotTell } from './verdict.js'
 
-/** Time for all runs of one trial. Exceeded: the trial cannot tell. See docs/limits.md#trials. */
+/** Time for all runs of one trial. Exceeded: the trial cannot tell. See docs/reference/limits.md#trials. */
 export const trialMsMax = 600_000
 /** A slow trial says after this time what it knows so far. */
 const interimMs = 6000

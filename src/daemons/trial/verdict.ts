@@ -43,7 +43,7 @@ const missingFile =
 const missingFileNote = {
   level: 'note',
   message:
-    'A trial lacks private files, data, the files of other services and most of /etc. If the program needs one, name it in "copy" or --trial-copy (docs/trials.md).',
+    'A trial lacks private files, data, the files of other services and most of /etc. If the program needs one, name it in "copy" or --trial-copy (docs/guides/trials.md).',
 } as const
 
 export function verdictOn(comparison: Comparison): Verdict {

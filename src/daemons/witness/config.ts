@@ -14,7 +14,7 @@ import { badInput } from '../../base/failures.js'
 import { Fields, readDocument, readJsonBytes } from '../../formats/index.js'
 import { createMachine } from '../../queries/index.js'
 
-/** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/limits.md#witness-port. */
+/** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/reference/limits.md#witness-port. */
 // The whole state is rewritten for each cosignature.
 const logsMax = 256
 

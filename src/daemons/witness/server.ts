@@ -18,7 +18,7 @@ import { renderNote, sha256OfText, toHex } from '../../signing/index.js'
 import type { WitnessState } from '../../storage/index.js'
 import { badInput } from '../../base/failures.js'
 
-/** Connections. Enough for many logs. Exceeded: the new one is closed. See docs/limits.md#witness-port. */
+/** Connections. Enough for many logs. Exceeded: the new one is closed. See docs/reference/limits.md#witness-port. */
 const connectionsMax = 256
 /** Body of a request. It fits a note of 1 MiB, 63 hash lines and the line with the old size. Exceeded: HTTP 413. */
 const bodyBytesMax = 1024 * 1024 + 4096

@@ -27,7 +27,7 @@ import { layoutsIn, withSide, type Values } from './delivery.js'
 import { changedPlaces, layoutFields } from './idle-entries.js'
 import { layoutPathOf } from '../../approval/index.js'
 
-/** Values that are read to show what layouts do in one change. Exceeded: the review says so. See docs/limits.md#printing-a-file. */
+/** Values that are read to show what layouts do in one change. Exceeded: the review says so. See docs/reference/limits.md#printing-a-file. */
 export const comparedValuesMax = 2000
 
 /** Asks for the values at these paths, or for the first ones under a prefix. */

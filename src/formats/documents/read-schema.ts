@@ -1,4 +1,4 @@
-/** Reads a schema document as people have it, and makes it fit a signed body (docs/schemas.md). */
+/** Reads a schema document as people have it, and makes it fit a signed body (docs/guides/schemas.md). */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import {
@@ -153,7 +153,7 @@ function refuseFaults(name: string, faults: readonly { readonly message: string 
   throw failure(
     'BODY_INVALID',
     `${name}: ${said}`,
-    'Correct the file. docs/schemas.md lists the supported keywords.',
+    'Correct the file. docs/guides/schemas.md lists the supported keywords.',
     { findings },
   )
 }

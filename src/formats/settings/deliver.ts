@@ -1,5 +1,5 @@
 /**
- * Turns values into what a reader gets (docs/delivery.md). `exec`, the file agent, `get --format` and the review all ask
+ * Turns values into what a reader gets (docs/reference/delivery.md). `exec`, the file agent, `get --format` and the review all ask
  * this one function, so a review knows before anybody signs what a service will refuse. It does no I/O.
  */
 import { isLayoutPath, pathOfName, placesOf } from '../../approval/index.js'
@@ -29,7 +29,7 @@ export {
 export { variablesOf } from './write/write-env.js'
 export { Undeliverable }
 
-/** One variable, with its name. Linux takes no more. Exceeded: the change is held back. See docs/limits.md#exec. */
+/** One variable, with its name. Linux takes no more. Exceeded: the change is held back. See docs/reference/limits.md#exec. */
 export const variableBytesMax = 128 * 1024
 /** All variables, or less if `ulimit -s` is low. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
 const environmentBytesMax = 1024 * 1024

@@ -1,6 +1,6 @@
 /**
  * A value as written in a file, before the type of its unquoted scalars is decided. Options, imports and change files
- * share one rule (docs/files.md): text is a number only if that number prints as exactly this text.
+ * share one rule (docs/guides/files.md): text is a number only if that number prints as exactly this text.
  */
 import { numberIn } from '../../base/numbers.js'
 import { isObject } from '../../base/unknown-json.js'

@@ -54,7 +54,7 @@ export async function readValues(
     const where = error.line === undefined ? shown : `${shown}, line ${error.line}`
     throw badInput(
       `${where}: ${error.message}.`,
-      'docs/files.md says how files are read. `import --format text` stores a file as it is.',
+      'docs/guides/files.md says how files are read. `import --format text` stores a file as it is.',
     )
   }
 }

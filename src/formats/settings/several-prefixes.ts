@@ -1,5 +1,5 @@
 /**
- * Joins the values of several prefixes into one set of names (docs/shared-values.md). No prefix takes precedence, because
+ * Joins the values of several prefixes into one set of names (docs/guides/shared-values.md). No prefix takes precedence, because
  * the one that did could be the one with the laxer rules. The library imports this file, so it must not import a parser.
  */
 import { flattenPath, isLayoutPath, limits, pathOfName } from '../../approval/index.js'

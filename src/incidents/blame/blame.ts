@@ -55,7 +55,7 @@ const weights: Readonly<Record<Vote['kind'], number>> = {
 /** Units with a change must be unhealthy at least this many times as often as units without it. */
 const liftMin = 1.5
 
-/** The score and lead that make a change the culprit. docs/accuracy.md gives the resulting accuracy. */
+/** The score and lead that make a change the culprit. docs/internals/accuracy.md gives the resulting accuracy. */
 const scoreMin = 450_000
 const leadMin = 100_000
 

@@ -1,6 +1,6 @@
 /**
  * Detects anomalies in a signal online, one sample at a time. The same samples give the same verdicts on every machine.
- * docs/signals.md has the design notes.
+ * docs/guides/signals.md has the design notes.
  */
 import type { Direction, Sample } from '../statistics.js'
 import {

@@ -1,5 +1,5 @@
 /**
- * Says whether the failures of one service are evidence against a change (docs/unit-reports.md). There are two kinds of
+ * Says whether the failures of one service are evidence against a change (docs/reference/unit-reports.md). There are two kinds of
  * evidence. Anything else is a doubt, about which people decide.
  */
 import type { Ms } from '../../approval/index.js'

@@ -1,4 +1,4 @@
-/** A unit that holds a change back refuses that one change, and is an ordinary unit for all others (docs/delivery.md). */
+/** A unit that holds a change back refuses that one change, and is an ordinary unit for all others (docs/reference/delivery.md). */
 import { gapsIn, type Revision, type UnitReport } from '../../approval/index.js'
 import type { KnownUnit, Problem } from './types.js'
 

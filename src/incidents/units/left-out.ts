@@ -1,4 +1,4 @@
-/** Finds the changes that running replicas leave out. A new one cannot always find those by itself (docs/delivery.md). */
+/** Finds the changes that running replicas leave out. A new one cannot always find those by itself (docs/reference/delivery.md). */
 import { gapsIn, type Hex16, type Revision } from '../../approval/index.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'

@@ -1,4 +1,4 @@
-/** Limits of what a node or an edge remembers of units. See docs/limits.md#known-units. */
+/** Limits of what a node or an edge remembers of units. See docs/reference/limits.md#known-units. */
 
 /** Units of one signer. One with long names counts more, so this also bounds memory. Exceeded: `TOO_MANY_UNITS`. */
 export const unitsPerSignerMax = 50_000

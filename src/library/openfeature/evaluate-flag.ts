@@ -115,7 +115,7 @@ function sharesOf(rules: readonly Rule[], matching: readonly Rule[]): Share[] {
 }
 
 /**
- * Assigns a user to a share, identically in every process and version (docs/reader-reference.md#flags has
+ * Assigns a user to a share, identically in every process and version (docs/reference/readers.md#flags has
  * the algorithm). Two shares grow from opposite ends of the hash range, so that neither takes users from the other
  * while there is room. Each further pair of variants divides the remaining users by a hash of its own.
  */

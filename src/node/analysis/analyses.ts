@@ -31,7 +31,7 @@ import {
   withReleasesAsSettings,
 } from '../../risk/rules.js'
 
-/** Lists the checks (docs/findings.md). `secrets` are the scanner's findings in the values that the change writes. */
+/** Lists the checks (docs/reference/findings.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
     (subject) => checkExtent(withoutMoves(withoutImageApprovals(subject))),

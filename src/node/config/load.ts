@@ -223,7 +223,7 @@ function invalid(key: string, rule: string): CountersignError {
   const name = key === '' ? 'The configuration' : `\`${key}\``
   return new CountersignError(
     'CONFIG_INVALID',
-    `${name} ${rule}. docs/configuration.md lists every key.`,
+    `${name} ${rule}. docs/reference/configuration.md lists every key.`,
     { details: { key } },
   )
 }

@@ -1,4 +1,4 @@
-/** Generates docs/configuration.md from the schema, so that the two cannot differ. */
+/** Generates docs/reference/configuration.md from the schema, so that the two cannot differ. */
 import { environmentName, settingKeys, settingOf, type Setting } from './schema.js'
 
 export function renderConfigurationDocs(): string {

@@ -226,13 +226,13 @@ const settings = {
     isOptional: true,
     pattern: pageUrl,
     description:
-      'URL at which people open the [web page](web.md#behind-a-reverse-proxy) of this node. Notices and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
+      'URL at which people open the [web page](docs/guides/web.md#behind-a-reverse-proxy) of this node. Notices and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
   },
   tunnel: {
     type: 'boolean',
     default: false,
     description:
-      'Lets anybody who reaches `listen.client` also reach the client ports and audit logs of all members that have this set. [`--via`](cli.md#through-one-address) needs it.',
+      'Lets anybody who reaches `listen.client` also reach the client ports and audit logs of all members that have this set. [`--via`](docs/reference/cli.md#through-one-address) needs it.',
   },
   peers: {
     type: 'object',
@@ -267,7 +267,7 @@ const settings = {
     maxItems: 16,
     typeText: 'list of witnesses',
     description:
-      'External [witnesses](witnesses.md) of the audit log: a list of `{key, url}`, the same on every node. `key` is the verifier key that `countersign witness init` prints. `url` is the address without `/add-checkpoint`.',
+      'External [witnesses](docs/operating/witnesses.md) of the audit log: a list of `{key, url}`, the same on every node. `key` is the verifier key that `countersign witness init` prints. `url` is the address without `/add-checkpoint`.',
   },
   signals: {
     type: 'array',
@@ -275,7 +275,7 @@ const settings = {
     maxItems: 256,
     typeText: 'list of sources',
     description:
-      'Sources of [signals](signals.md): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
+      'Sources of [signals](docs/guides/signals.md): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
   },
   webhooks: {
     type: 'array',
@@ -283,42 +283,42 @@ const settings = {
     maxItems: 16,
     typeText: 'list of webhooks',
     description:
-      '[Webhooks](notices.md) that the leader notifies about changes, incidents and nodes: a list of `{url, format, secretFile, events, channel, mentions, values}`, the same on every node.',
+      '[Webhooks](docs/operating/notices.md) that the leader notifies about changes, incidents and nodes: a list of `{url, format, secretFile, events, channel, mentions, values}`, the same on every node.',
   },
   'response.mode': {
     type: 'string',
     enum: ['act', 'watch'],
     default: 'act',
     description:
-      'What this node’s [detector](rollback.md) does about a bad signal or an unhealthy node. `act`: it signs a statement that names the change or the node. `watch`: it only logs what it would sign.',
+      'What this node’s [detector](docs/guides/rollback.md) does about a bad signal or an unhealthy node. `act`: it signs a statement that names the change or the node. `watch`: it only logs what it would sign.',
   },
   'http.config': {
     type: 'string',
     enum: configCallers,
     default: 'loopback',
     description:
-      'Who can read the configuration [over HTTP](reading-configuration.md#http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
+      'Who can read the configuration [over HTTP](docs/guides/reading-configuration.md#http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
   },
   'http.messages': {
     type: 'string',
     enum: configCallers,
     default: 'loopback',
     description:
-      'Who can submit signed messages over HTTP at `listen.status`, as the [web page](web.md) does. Same values as `http.config`.',
+      'Who can submit signed messages over HTTP at `listen.status`, as the [web page](docs/guides/web.md) does. Same values as `http.config`.',
   },
   'access.audience': {
     type: 'string',
     pattern: audience,
     default: 'countersign',
     description:
-      'Audience that [reader tokens](read-access.md) must be issued for. Servers that trust each other share it.',
+      'Audience that [reader tokens](docs/operating/read-access.md) must be issued for. Servers that trust each other share it.',
   },
   'access.auditLog': {
     type: 'string',
     enum: ['readers', 'open'],
     isOptional: true,
     description:
-      'Who gets the entries of [the audit log](read-access.md#the-audit-log) once a path is restricted. `readers`: those who may read everything. `open`: everybody who reaches `listen.status`. Default: `readers`, or `open` in a cluster that was founded below feature level 15.',
+      'Who gets the entries of [the audit log](docs/operating/read-access.md#the-audit-log) once a path is restricted. `readers`: those who may read everything. `open`: everybody who reaches `listen.status`. Default: `readers`, or `open` in a cluster that was founded below feature level 15.',
   },
   'raft.tickMs': {
     type: 'integer',
@@ -372,7 +372,7 @@ const settings = {
     minimum: 2,
     maximum: 100_000,
     description:
-      'The election timeout [adapts](monitoring.md#election-timing) down to this when heartbeats arrive regularly and a client waits. Set it to `raft.electionTicksMin` or more to turn that off.',
+      'The election timeout [adapts](docs/operating/monitoring.md#election-timing) down to this when heartbeats arrive regularly and a client waits. Set it to `raft.electionTicksMin` or more to turn that off.',
   },
   'raft.electionTicksCeiling': {
     type: 'integer',
@@ -497,14 +497,14 @@ const settings = {
     default: 500,
     minimum: 1,
     maximum: 1_000_000,
-    description: 'The same for [authenticated reads](read-access.md).',
+    description: 'The same for [authenticated reads](docs/operating/read-access.md).',
   },
   'tracing.url': {
     type: 'string',
     isOptional: true,
     pattern: '^https?://[^\\s?#@]+$',
     description:
-      'OpenTelemetry collector (HTTP) for [traces](monitoring.md), with its path: `http://127.0.0.1:4318/v1/traces`. Without it, tracing is off and not loaded.',
+      'OpenTelemetry collector (HTTP) for [traces](docs/operating/monitoring.md), with its path: `http://127.0.0.1:4318/v1/traces`. Without it, tracing is off and not loaded.',
   },
   'tracing.share': {
     type: 'integer',
@@ -537,7 +537,7 @@ const settings = {
     type: 'boolean',
     default: false,
     description:
-      'For the [chaos tests](fault-testing.md#chaos), which load a simulated disk into the node, so that SIGKILL acts as a power cut. The package does not contain that disk: without it, the key only logs a warning. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
+      'For the [chaos tests](docs/internals/fault-testing.md#chaos), which load a simulated disk into the node, so that SIGKILL acts as a power cut. The package does not contain that disk: without it, the key only logs a warning. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
   },
 } as const satisfies Record<string, Setting>
 

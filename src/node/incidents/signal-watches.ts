@@ -154,7 +154,7 @@ interface ComparisonInput {
 
 /**
  * Compares units (instances of a service) that have a staged change with those that do not. It uses every signal that
- * may roll the change back and has values per unit (docs/rollback.md).
+ * may roll the change back and has values per unit (docs/guides/rollback.md).
  */
 export class CanaryWatch {
   readonly #signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>

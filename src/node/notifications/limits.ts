@@ -1,4 +1,4 @@
-/** Limits and timeouts of notices. See docs/limits.md#webhooks. */
+/** Limits and timeouts of notices. See docs/reference/limits.md#webhooks. */
 
 /** Time from the event until delivery. Exceeded: the notification is dropped. */
 export const noticeLifeMs = 60 * 60 * 1000

@@ -132,7 +132,7 @@ export interface NodePort {
    */
   receipt(changeId: string, options: ReceiptOptions): Promise<Uint8Array>
   /**
-   * Returns the risk report (docs/risk.md) that a proposal would get; null for other messages. Rejects as `read` does.
+   * Returns the risk report (docs/reference/risk.md) that a proposal would get; null for other messages. Rejects as `read` does.
    */
   previewRisk(command: Command): Promise<Json | null>
   status(): NodeStatus
@@ -143,7 +143,7 @@ export interface NodePort {
   leaderSilent(clientAddress: string): Promise<void>
 }
 
-/** The review of what services will get (docs/services-review.md). */
+/** The review of what services will get (docs/guides/services-review.md). */
 export interface ServiceReviewPort {
   /** Learns from a verified report how its units read. */
   hear(report: ReportBody): void

@@ -1,4 +1,4 @@
-/** Limits of the signals on each node. See docs/limits.md#signals. */
+/** Limits of the signals on each node. See docs/reference/limits.md#signals. */
 
 /** Signals. With eight sources each, full buffers take 24 MB. Exceeded: the last by name are not collected. */
 export const signalsMax = 256

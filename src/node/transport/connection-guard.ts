@@ -7,7 +7,7 @@ import net from 'node:net'
 import { CountersignError } from '../../base/errors.js'
 import { parseAddress } from '../../base/address.js'
 
-/** Connections without a valid Hello yet. Exceeded: the oldest is closed. See docs/limits.md#peer-port. Unlisted. */
+/** Connections without a valid Hello yet. Exceeded: the oldest is closed. See docs/reference/limits.md#peer-port. Unlisted. */
 const strangersMax = 64
 /** The time for a refusal to reach the peer before its socket is destroyed. It must outlast a stall of either side. */
 const dismissAfterMs = 1000

@@ -1,4 +1,4 @@
-/** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/promotion.md). */
+/** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/guides/promotion.md). */
 import type { Ms, UnitCounts, UnitRecord } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'

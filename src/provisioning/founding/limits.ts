@@ -1,4 +1,4 @@
-/** Limits of the listener that `init --invite` runs. See docs/limits.md#creating-a-cluster-by-invitation. */
+/** Limits of the listener that `init --invite` runs. See docs/reference/limits.md#creating-a-cluster-by-invitation. */
 export const foundingLimits = {
   /** Requests of people and nodes. Exceeded: `CALLER_REFUSED`. */
   arrivalsMax: 64,

@@ -120,7 +120,7 @@ function exactTime(ms: number): string {
   return timeText(ms).replace(/Z$/, `.${String(ms % 1000).padStart(3, '0')}Z`)
 }
 
-/** This statement is signed with the document, and old nodes act on it (docs/disaster.md). */
+/** This statement is signed with the document, and old nodes act on it (docs/operating/backup.md). */
 const oldNodesText: Readonly<Record<OldCluster, string>> = {
   gone: 'declared GONE; any that still runs SHUTS DOWN when it learns of this restore',
   silent: 'none answered; any that comes back SHUTS DOWN when it learns of this restore',

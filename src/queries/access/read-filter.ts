@@ -1,5 +1,5 @@
 /**
- * The one filter for restricted values and all that is derived from them (docs/read-access.md). Nodes, edges, notices
+ * The one filter for restricted values and all that is derived from them (docs/operating/read-access.md). Nodes, edges, notices
  * and risk reports ask it. It answers for the moment at which it was made.
  */
 import {

@@ -1,5 +1,5 @@
 /**
- * Selects the approved changes that a verifier needs to get from genesis to one activation (docs/receipts.md#lineage).
+ * Selects the approved changes that a verifier needs to get from genesis to one activation (docs/reference/receipts.md#lineage).
  *
  * For each document it takes the oldest version that has been sufficient ever since: for example the change that added
  * the approvers to a group, and none of the group's later edits. Any later version that another step writes is

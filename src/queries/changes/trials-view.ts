@@ -1,4 +1,4 @@
-/** What readers learn about the trials of a change (docs/trials.md). */
+/** What readers learn about the trials of a change (docs/guides/trials.md). */
 import {
   hasFeature,
   isOpen,

@@ -1,4 +1,4 @@
-/** JSON of the list of services. Exceeded: the healthiest are left out, and can be asked for by name. See docs/limits.md#large-answers. */
+/** JSON of the list of services. Exceeded: the healthiest are left out, and can be asked for by name. See docs/reference/limits.md#large-answers. */
 export const serviceListBytesMax = 3 * 1024 * 1024
 /** Configurations, changes of one kind, or standing approvals in one cell of that list. Exceeded: the rest is counted. */
 export const cellItemsMax = 5

@@ -1,4 +1,4 @@
-/** What is known of a service in trouble, and what the person on call is told of it (docs/on-call.md). */
+/** What is known of a service in trouble, and what the person on call is told of it (docs/guides/on-call.md). */
 import type {
   AllowedValues,
   Hex16,

@@ -1,4 +1,4 @@
-/** What a report had to go by, and the rating that follows from it (docs/risk.md#what-a-report-went-by). */
+/** What a report had to go by, and the rating that follows from it (docs/reference/risk.md#what-a-report-went-by). */
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import type { Severity } from '../subject.js'
 

@@ -1,4 +1,4 @@
-/** The one walk of a change. It sorts the nodes that differ by their kind, for all rules (docs/findings.md). */
+/** The one walk of a change. It sorts the nodes that differ by their kind, for all rules (docs/reference/findings.md). */
 import type { Json, JsonObject } from '../../signing/index.js'
 import { wordsOf } from '../values/names.js'
 import {

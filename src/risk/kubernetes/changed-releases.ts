@@ -1,4 +1,4 @@
-/** Reads the releases that a change writes (docs/releases.md), for the rules about them. */
+/** Reads the releases that a change writes (docs/guides/releases.md), for the rules about them. */
 import { deploymentsPrefix, isDeploymentPath } from '../../approval/index.js'
 import {
   builtInKinds,

@@ -1,4 +1,4 @@
-/** Runs the rules about releases (docs/findings.md#releases). Their work is linear in the size of the values. */
+/** Runs the rules about releases (docs/reference/findings.md#releases). Their work is linear in the size of the values. */
 import { releaseTargetAt, type Release } from '../../kubernetes/index.js'
 import { shortId } from '../../base/short-id.js'
 import { lookBack } from '../look-back.js'

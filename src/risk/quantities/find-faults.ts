@@ -1,4 +1,4 @@
-/** Runs the rules about numbers, switches, versions, schedules and patterns (docs/findings.md). */
+/** Runs the rules about numbers, switches, versions, schedules and patterns (docs/reference/findings.md). */
 import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
 import {

@@ -1,4 +1,4 @@
-/** Finds what held between the values around a change, and reports what the change breaks (docs/findings.md). */
+/** Finds what held between the values around a change, and reports what the change breaks (docs/reference/findings.md). */
 import { isSystemPath } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { differencesOf } from '../changes/compare.js'

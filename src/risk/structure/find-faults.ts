@@ -1,4 +1,4 @@
-/** The rules about collections, records, texts and targets (docs/findings.md). */
+/** The rules about collections, records, texts and targets (docs/reference/findings.md). */
 import { differencesOf } from '../changes/compare.js'
 import type { Differences, Place } from '../changes/differences.js'
 import type { Compared } from '../changes/tree.js'

@@ -12,7 +12,7 @@ import type { Finding, Subject } from '../subject.js'
 
 const schemasFolder = '/sys/schemas/'
 
-/** Reports names that the change sets or modifies and that a schema marks as deprecated (docs/schemas.md). */
+/** Reports names that the change sets or modifies and that a schema marks as deprecated (docs/guides/schemas.md). */
 export function findDeprecatedNames({
   edits,
   configuration,

@@ -1,4 +1,4 @@
-/** Authentication of callers, and control of read access (docs/read-access.md). */
+/** Authentication of callers, and control of read access (docs/operating/read-access.md). */
 export {
   activeKeyOf,
   activeOwnerOf,

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../base/error-table.js'
 
 /**
- * Noise is a message without an authenticated sender: it fails checks 1 to 6 of docs/approval-model.md, or
+ * Noise is a message without an authenticated sender: it fails checks 1 to 6 of docs/reference/approval-model.md, or
  * cannot be parsed at all.
  */
 const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([

@@ -1,4 +1,4 @@
-/** Limits of the status port. See docs/limits.md#status-port. */
+/** Limits of the status port. See docs/reference/limits.md#status-port. */
 
 /** Connections. They are enough for all pages, scrapers and probes of a cluster. Exceeded: the new one is closed. */
 export const connectionsMax = 256

@@ -1,4 +1,4 @@
-/** All of Countersign's own metrics, and how each gets its value. docs/metrics.md is generated from this list. */
+/** All of Countersign's own metrics, and how each gets its value. docs/reference/metrics.md is generated from this list. */
 import { performance } from 'node:perf_hooks'
 import { maxOf } from '../../base/lists.js'
 import { commit } from '../../base/version.js'

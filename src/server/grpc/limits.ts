@@ -1,4 +1,4 @@
-/** Limits of the client port. See docs/limits.md#client-port. */
+/** Limits of the client port. See docs/reference/limits.md#client-port. */
 
 /** Tests may override any of these. */
 export const defaultLimits = {

@@ -1,4 +1,4 @@
-/** Answers CONNECT on the client port, so that a caller who reaches one node reaches all (docs/protocol.md#tunnels). */
+/** Answers CONNECT on the client port, so that a caller who reaches one node reaches all (docs/reference/protocol.md#tunnels). */
 import type net from 'node:net'
 import {
   headOf,

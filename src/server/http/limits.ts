@@ -1,4 +1,4 @@
-/** Limits of reading configuration over HTTP. See docs/limits.md#configuration-over-http. */
+/** Limits of reading configuration over HTTP. See docs/reference/limits.md#configuration-over-http. */
 
 export const nodeConfigLimits = {
   /** Streams and waiting requests of a node. Some connections are left for probes and scrapers. Exceeded: `BUSY`. */

@@ -1,2 +1,2 @@
-/** What a node knows of its disk, of backups, and of other things that need an operator soon (docs/monitoring.md). */
+/** What a node knows of its disk, of backups, and of other things that need an operator soon (docs/operating/monitoring.md). */
 export { Maintenance } from './maintenance.js'

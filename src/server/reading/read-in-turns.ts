@@ -6,7 +6,7 @@ import { arrivals, turns, type Turns } from '../../base/turns.js'
 import type { Consistency } from '../../node/ports/index.js'
 import { LargeAnswers, type Caller } from './large-answers.js'
 
-/** An answer that never waits for others. Exceeded: it is a large one. See docs/limits.md#large-answers. */
+/** An answer that never waits for others. Exceeded: it is a large one. See docs/reference/limits.md#large-answers. */
 const smallAnswerBytesMax = 256 * 1024
 /** Large answers that are being made or sent at one time. Exceeded: the next one waits. */
 export const largeAnswersMax = 32

@@ -5,7 +5,7 @@ import type { StandingList, TemporaryListed } from '../../queries/index.js'
 import { differenceOf } from './differences.js'
 import { paced } from '../../base/pacing.js'
 
-/** Temporary changes in one list. Exceeded: those that end last are left out. See docs/limits.md#large-answers. */
+/** Temporary changes in one list. Exceeded: those that end last are left out. See docs/reference/limits.md#large-answers. */
 const temporaryListedMax = 1000
 
 export function* listStanding(now: () => ConfigReads, nowMs: number): Steps<StandingList> {

@@ -1,4 +1,4 @@
-/** How the reports of units reach the nodes (docs/unit-reports.md). */
+/** How the reports of units reach the nodes (docs/reference/unit-reports.md). */
 export { adoptionsOf, noUnits, type Fleet } from './adoptions.js'
 export { ReportIntake } from './intake.js'
 export { reportTickMs } from './listening.js'

@@ -1,4 +1,4 @@
-/** Decides which reports a node or an edge believes (docs/unit-reports.md). */
+/** Decides which reports a node or an edge believes (docs/reference/unit-reports.md). */
 import {
   decodePlainReport,
   decodeReport,
@@ -183,7 +183,7 @@ export class ReportIntake {
       throw failure(
         'KEY_USE',
         `The key of ${key.person} cannot relay reports.`,
-        'Give an edge a key of its own: docs/edge.md',
+        'Give an edge a key of its own: docs/operating/edge.md',
       )
     }
     const { present } = this.#options

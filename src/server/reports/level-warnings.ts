@@ -33,7 +33,7 @@ const consequences: readonly Consequence[] = [
         promote?.to.startsWith(deploymentsPrefix),
       ),
     text: (names) =>
-      `The promotion rules in ${names} begin to hold for digests and for the images of releases. First add exceptions for plans, and for targets without staging (docs/promotion.md#deployments).`,
+      `The promotion rules in ${names} begin to hold for digests and for the images of releases. First add exceptions for plans, and for targets without staging (docs/guides/promotion.md#deployments).`,
   },
   {
     feature: 'fileSchemas',
@@ -43,14 +43,14 @@ const consequences: readonly Consequence[] = [
         (glob) => !isPath(glob) || reads.list(`${glob}/`, { limit: 1 }).length > 0,
       ),
     text: (names) =>
-      `A schema whose path matches a folder begins to check that folder as one file. Run \`countersign schema check\` on ${names} after the raise (docs/schemas.md#imported-files).`,
+      `A schema whose path matches a folder begins to check that folder as one file. Run \`countersign schema check\` on ${names} after the raise (docs/guides/schemas.md#imported-files).`,
   },
   {
     feature: 'sameReaders',
     folder: '/sys/readers/',
     concerns: () => true,
     text: (names) =>
-      `A change can no longer mix the paths that are restricted by ${names} with others, and only its readers can approve it. Check the pull-request imports, releases and followed clusters that write there (docs/read-access.md#one-change-one-set-of-readers).`,
+      `A change can no longer mix the paths that are restricted by ${names} with others, and only its readers can approve it. Check the pull-request imports, releases and followed clusters that write there (docs/operating/read-access.md#one-change-one-set-of-readers).`,
   },
 ]
 

@@ -1,4 +1,4 @@
-/** Limits of the reports that a node or an edge takes. See docs/limits.md#reports-of-units. */
+/** Limits of the reports that a node or an edge takes. See docs/reference/limits.md#reports-of-units. */
 
 /** Reported units per second and signer, at a node. Exceeded: `RATE_LIMITED`. */
 export const nodeUnitsPerSecond = 25_000

@@ -135,7 +135,7 @@ function connectionsThatFit(log: Logger): ConnectionsMax {
     const facts = {
       filesMax,
       clients: client,
-      runbook: 'docs/runbook.md#the-open-file-limit-is-too-low',
+      runbook: 'docs/operating/runbook.md#the-open-file-limit-is-too-low',
     }
     log.warn(facts, 'the open file limit is low: fewer clients can connect')
   }

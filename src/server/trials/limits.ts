@@ -1,4 +1,4 @@
-/** Limits of the leases under which units try changes. See docs/limits.md#trials. */
+/** Limits of the leases under which units try changes. See docs/reference/limits.md#trials. */
 
 /** Silence of the unit that tries the changes of its service. Exceeded: another unit takes over. */
 export const leaseMs = 10_000

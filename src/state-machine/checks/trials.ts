@@ -1,4 +1,4 @@
-/** Decides who may sign a trial. It needs no rule, and blocks nothing without one (docs/approval-features.md#trials). */
+/** Decides who may sign a trial. It needs no rule, and blocks nothing without one (docs/reference/approval-features.md#trials). */
 import { limits } from '../../approval/limits.js'
 import { isTrialOf, reachOf } from '../../approval/rules/trials.js'
 import { trialName } from '../../approval/service-scope.js'

@@ -1,7 +1,7 @@
 /**
  * Verifies a proposal's proof from another cluster. A majority of that cluster's nodes certifies the change's
  * activation and current state, and its approvers have signed with keys that are known here. So neither those nodes nor
- * the proposer can forge it (docs/federation.md).
+ * the proposer can forge it (docs/operating/federation.md).
  *
  * This runs at apply, so its result for given bytes is part of feature level 8 and never changes. It therefore uses
  * audit/frozen/, and not the receipt verifier, which evolves.
@@ -290,6 +290,6 @@ export function pathHere(path: Path, carry: FederatedCluster['carry']): Path | n
   return found === undefined ? null : found.to + path.slice(found.from.length)
 }
 
-/** Age of a proof of origin. Exceeded: `ORIGIN_STALE`. See docs/limits.md#proofs-notes-and-trust-policies. */
+/** Age of a proof of origin. Exceeded: `ORIGIN_STALE`. See docs/reference/limits.md#proofs-notes-and-trust-policies. */
 // The nodes of an idle cluster cosign their last tree again every two minutes.
 export const proofAgeMaxMs = 10 * 60 * 1000

@@ -1,4 +1,4 @@
-/** Says whose reports count while the second of two linked changes waits for the first (docs/promotion.md). */
+/** Says whose reports count while the second of two linked changes waits for the first (docs/guides/promotion.md). */
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { limits } from '../../approval/limits.js'
 import { linkMark, markIn } from '../../approval/linked-change.js'

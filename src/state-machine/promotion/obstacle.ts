@@ -1,4 +1,4 @@
-/** Holds a change until its values have stood elsewhere (docs/promotion.md). */
+/** Holds a change until its values have stood elsewhere (docs/guides/promotion.md). */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { isOpen } from '../../approval/change-state.js'
 import { deploymentsPrefix, isDeploymentPath } from '../../approval/deployment-path.js'

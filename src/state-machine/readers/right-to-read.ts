@@ -1,6 +1,6 @@
 /**
  * The answer to a message can confirm a guess at whatever its checks compare it with. So the sender must be allowed to
- * read all that before any such check runs (docs/access-rules.md#answers-to-messages). Writing a path needs no such
+ * read all that before any such check runs (docs/reference/access-rules.md#answers-to-messages). Writing a path needs no such
  * right.
  */
 import { hasFeature } from '../../approval/bodies/features.js'

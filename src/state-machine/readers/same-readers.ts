@@ -1,6 +1,6 @@
 /**
  * A receipt shows a whole change, so somebody who may read only a part of it can verify none of its values. These checks
- * keep such a change from arising (docs/access-rules.md#the-same-readers).
+ * keep such a change from arising (docs/reference/access-rules.md#the-same-readers).
  */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { decodeDocuments } from '../../approval/documents/registry.js'

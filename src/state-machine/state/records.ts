@@ -39,7 +39,7 @@ export interface MetaRow {
   readonly lastTickIndex: Revision
   /** The number of authenticated messages that were refused. */
   readonly refusals: number
-  /** The number of entries that failed authentication (checks 1 to 6 of docs/approval-model.md). */
+  /** The number of entries that failed authentication (checks 1 to 6 of docs/reference/approval-model.md). */
   readonly noise: number
   /** The index of the last such entry, from feature level 11 on. */
   readonly lastNoiseIndex?: Revision

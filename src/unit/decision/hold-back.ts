@@ -1,5 +1,5 @@
 /**
- * Chooses the changes that a unit leaves out because its program cannot take them (docs/delivery.md). It leaves out the
+ * Chooses the changes that a unit leaves out because its program cannot take them (docs/reference/delivery.md). It leaves out the
  * newest suspects until the check passes, and then takes the harmless ones again, oldest first. That follows from the
  * cluster's history, so a new replica chooses as a unit does that has run all along.
  */

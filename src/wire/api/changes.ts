@@ -256,7 +256,7 @@ export const changesMethods = {
     submitRequest,
     answer(() => v1.PreviewResponse, {
       preview: joined(preview),
-      /** The risk report that a proposal would get (docs/risk.md). */
+      /** The risk report that a proposal would get (docs/reference/risk.md). */
       riskJson: as('risk', risk),
       revision: uint64,
     }),

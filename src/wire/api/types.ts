@@ -55,7 +55,7 @@ export interface StatusView {
   readonly watchers: number
   /** Authenticated attempts that were refused and recorded. */
   readonly refusals: number
-  /** Log entries that the leader should have refused ("noise", docs/approval-model.md). */
+  /** Log entries that the leader should have refused ("noise", docs/reference/approval-model.md). */
   readonly noise: number
   /** The index that `/sys/cluster/noiseAcknowledged` has to name. */
   readonly lastNoiseIndex: number

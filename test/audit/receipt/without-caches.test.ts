@@ -1,5 +1,5 @@
 // @slow
-/** No cache changes the verdict on a receipt, whether it is honest or forged (docs/core.md#caches). */
+/** No cache changes the verdict on a receipt, whether it is honest or forged (docs/internals/core.md#caches). */
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import {

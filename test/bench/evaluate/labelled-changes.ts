@@ -1,4 +1,4 @@
-/** Reads changes that are labelled as bad or good, one JSON object a line (docs/accuracy.md#risk-reports). */
+/** Reads changes that are labelled as bad or good, one JSON object a line (docs/internals/accuracy.md#risk-reports). */
 import { readFileSync } from 'node:fs'
 import { membersOf, textOf } from '../../../src/base/unknown-json.js'
 import type { Json } from '../../../src/signing/index.js'

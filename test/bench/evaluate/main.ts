@@ -1,6 +1,6 @@
 /**
  * `npm run evaluate -- [--data DIR] [--json]`: measures the accuracy of the analyses on public data that is not part of
- * this repository (docs/risk.md and docs/rollback.md say where to get it). Each folder of DIR is evaluated by its own
+ * this repository (docs/reference/risk.md and docs/guides/rollback.md say where to get it). Each folder of DIR is evaluated by its own
  * protocol, which is printed with the figures. Missing folders are skipped. Without DIR, only the synthetic evaluations
  * run.
  *
@@ -42,7 +42,7 @@ const { values: flags } = parseArgs({
 if (![flags.data ?? [], flags.changes].flat().every((given) => existsSync(given))) {
   console.error(`npm run evaluate -- [--data DIR | --changes FILE.jsonl ...] [--json]
   DIR holds some of the folders ${Object.keys(evaluations).join(', ')}
-  FILE holds labelled changes (docs/accuracy.md#risk-reports)`)
+  FILE holds labelled changes (docs/internals/accuracy.md#risk-reports)`)
   process.exit(2)
 }
 

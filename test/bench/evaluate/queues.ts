@@ -1,6 +1,6 @@
 /**
  * Compares the queueing model of src/risk/ with long simulations: `node dist/test/bench/evaluate/queues.js [requests]
- * [graph]`. It prints the largest error over all services, averaged over three seeds, for docs/risk.md. There is no
+ * [graph]`. It prints the largest error over all services, averaged over three seeds, for docs/reference/risk.md. There is no
  * public data of this kind.
  */
 import { compareQueues } from '../../risk/impact/compare-queues.js'

@@ -1,4 +1,4 @@
-/** A temporary cluster of three Vault servers with Raft, TLS and an audit file. docs/performance.md gives the reasons. */
+/** A temporary cluster of three Vault servers with Raft, TLS and an audit file. docs/internals/performance.md gives the reasons. */
 import { spawnSync } from 'node:child_process'
 import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

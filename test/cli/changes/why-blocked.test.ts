@@ -1,5 +1,5 @@
 // @slow
-/** `countersign show` says why a change is blocked or closed, and who can help (docs/policies.md). */
+/** `countersign show` says why a change is blocked or closed, and who can help (docs/guides/policies.md). */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'

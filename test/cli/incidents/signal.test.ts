@@ -150,24 +150,29 @@ await t.test('post: one message for every node', async (t) => {
   t.equal(await json('signal post errors=1'), 'UNKNOWN_SIGNAL', 'there is no document to look into')
 })
 
-await t.test('the documents of docs/rollback.md and docs/signals.md are good', (t) => {
-  const page = ['docs/rollback.md', 'docs/signals.md'].map(readRepositoryFile).join('')
-  const documents = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, text = '']) => {
-    const parsed = parseYaml(text)
-    return parsed.kind === 'ok' ? parsed.value : null
-  })
-  const [signal, policy, autopilot, sources, units, ...more] = documents
-  const put = (at: string, value: Json = null) =>
-    decodeDocument({ action: 'put', path: at, value }).kind
-  t.equal(put('/sys/signals/error-rate', signal), 'ok')
-  for (const part of [sources, units]) {
-    t.equal(put('/sys/signals/error-rate', { ...(signal as object), ...(part as object) }), 'ok')
-  }
-  t.equal(put('/sys/policies/payments', policy), 'ok')
-  t.equal(put('/sys/cluster/autopilot', autopilot), 'ok')
-  t.same(more, [])
-  t.end()
-})
+await t.test(
+  'the documents of docs/guides/rollback.md and docs/guides/signals.md are good',
+  (t) => {
+    const page = ['docs/guides/rollback.md', 'docs/guides/signals.md']
+      .map(readRepositoryFile)
+      .join('')
+    const documents = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, text = '']) => {
+      const parsed = parseYaml(text)
+      return parsed.kind === 'ok' ? parsed.value : null
+    })
+    const [signal, policy, autopilot, sources, units, ...more] = documents
+    const put = (at: string, value: Json = null) =>
+      decodeDocument({ action: 'put', path: at, value }).kind
+    t.equal(put('/sys/signals/error-rate', signal), 'ok')
+    for (const part of [sources, units]) {
+      t.equal(put('/sys/signals/error-rate', { ...(signal as object), ...(part as object) }), 'ok')
+    }
+    t.equal(put('/sys/policies/payments', policy), 'ok')
+    t.equal(put('/sys/cluster/autopilot', autopilot), 'ok')
+    t.same(more, [])
+    t.end()
+  },
+)
 
 await t.test('a value as people read it, and a plot with its gaps', (t) => {
   const texts = [0, 0.123456, 12.5, 123456.7, 1e-9].map((value) => valueText(value, ''))

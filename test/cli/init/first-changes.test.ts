@@ -95,7 +95,7 @@ const need2 = '[{count: 2, group: operators}]'
 const rule = (id: string, paths: string, need: string): string =>
   `{id: ${id}, paths: [${paths}], propose: {groups: [operators]}, need: ${need}}`
 
-/** What `docs/cli.md` shows, and the means to bend it. */
+/** What `docs/reference/cli.md` shows, and the means to bend it. */
 const file = (
   more: string,
   rules = rule('prod', '/prod/**', need2),

@@ -125,7 +125,7 @@ await t.test('Enter takes what is usual, and the shown command says the same', a
     .replaceAll("'", '')
     .split(/[\s\\]+/)
     .slice(1)
-  t.match(ran.stderr, /separate machines.*ca\.key\.pem offline,\nsee docs\/founding\.md/)
+  t.match(ran.stderr, /separate machines.*ca\.key\.pem offline,\nsee docs\/operating\/founding\.md/)
   const again = await run([...words, '--dir', 'again', '--json'], { workingDirectory: folder })
   t.equal(again.exit, 0, again.stdout)
   const decided = ({ name, people, keys, policies, groups, coolOff }: Genesis) => ({
@@ -219,9 +219,9 @@ await t.test('three people with keys of their own change something', async (t) =
 })
 
 await t.test(
-  'docs/founding.md founds a cluster with files, and its first change goes through',
+  'docs/operating/founding.md founds a cluster with files, and its first change goes through',
   async (t) => {
-    const page = readRepositoryFile('docs/founding.md').replaceAll(' \\\n', '')
+    const page = readRepositoryFile('docs/operating/founding.md').replaceAll(' \\\n', '')
     const { folder } = await setup(t)
     await handIn(folder, 'dave')
     const [, file = ''] = /```yaml\n(.*?)```/s.exec(page) ?? []

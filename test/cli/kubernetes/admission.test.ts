@@ -71,7 +71,9 @@ await t.test('the pod of the manifest starts, and is probed where it listens', a
 
 await t.test('the policy of the manual passes `check`, and the printed schema', async (t) => {
   const [, example = ''] =
-    /```yaml\n(format: 1\n.*?)```/s.exec(readRepositoryFile('docs/kubernetes-admission.md')) ?? []
+    /```yaml\n(format: 1\n.*?)```/s.exec(
+      readRepositoryFile('docs/operating/kubernetes-admission.md'),
+    ) ?? []
   write('policy.yaml', example)
   t.match(await cs('admission check policy.yaml'), { exit: 0, stdout: /valid\n.*exceptions: 1/ })
   write('schema.yaml', (await cs('admission schema')).stdout)

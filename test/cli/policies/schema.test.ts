@@ -1,5 +1,5 @@
 // @integration
-/** The example of docs/schemas.md, from the file to the refusal. */
+/** The example of docs/guides/schemas.md, from the file to the refusal. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
@@ -8,7 +8,8 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
-const [, example = ''] = /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/schemas.md')) ?? []
+const [, example = ''] =
+  /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/guides/schemas.md')) ?? []
 const described = Object.fromEntries(
   Array.from({ length: 50 }, (_, i) => [
     `p${i}`,

@@ -118,8 +118,8 @@ await t.test('a trust policy can be had from genesis, with and without outsiders
   t.match(twice, { exit: 2, stderr: /The trust policy would not be valid/ })
 })
 
-await t.test('the example of docs/receipts.md gives what stands there', async (t) => {
-  const page = readRepositoryFile('docs/receipts.md')
+await t.test('the example of docs/reference/receipts.md gives what stands there', async (t) => {
+  const page = readRepositoryFile('docs/reference/receipts.md')
   const example = page.slice(page.indexOf('$ countersign audit verify change.receipt.json'))
   const [command = '', ...said] = (example.split('```', 1)[0] ?? '').trimEnd().split('\n')
   const ran = await run(command.split(' ').slice(2), { workingDirectory })

@@ -1,5 +1,5 @@
 // @integration
-/** A secret on its way from the author's machine to the file of a service; docs/sealed-values.md tells it. */
+/** A secret on its way from the author's machine to the file of a service; docs/guides/secrets.md tells it. */
 import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Readable } from 'node:stream'

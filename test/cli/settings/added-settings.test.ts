@@ -1,5 +1,5 @@
 // @integration
-/** Changes that add different settings to one file: docs/file-formats.md#added-settings. */
+/** Changes that add different settings to one file: docs/reference/file-formats.md#added-settings. */
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'

@@ -1,5 +1,5 @@
 // @integration
-/** Files go in as paths and a layout, and come back as they were: docs/files.md#layouts. */
+/** Files go in as paths and a layout, and come back as they were: docs/guides/files.md#layouts. */
 import { Readable } from 'node:stream'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

@@ -9,7 +9,7 @@ const setReplicas = (count: number): string =>
 
 await t.test('the commands of the manual work', async (t) => {
   const { carry, json, valueOf } = await shopTeam(t)
-  const page = readRepositoryFile('docs/standing-approvals.md').replaceAll('\\\n', '')
+  const page = readRepositoryFile('docs/guides/standing-approvals.md').replaceAll('\\\n', '')
   const lines = [...page.matchAll(/```sh\n([^]*?)\n```/g)].flatMap(([, block = '']) =>
     block.split('\n'),
   )

@@ -1,4 +1,4 @@
-/** `npm run model`: plays many histories, and tells the first one of each kind of fault (docs/fault-testing.md). */
+/** `npm run model`: plays many histories, and tells the first one of each kind of fault (docs/internals/fault-testing.md). */
 import { createHash } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { featureLevelMax } from '../../../src/approval/index.js'

@@ -1,6 +1,6 @@
 // Raft with approvals, at the granularity of src/raft: an action is one event of the core, followed
 // by taking its output. Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014).
-// For the scope see docs/fault-testing.md#formal-model. replay.ts replays traces against the core.
+// For the scope see docs/internals/fault-testing.md#formal-model. replay.ts replays traces against the core.
 
 module countersign {
   // ---- vocabulary --------------------------------------------------------------------------

@@ -130,7 +130,7 @@ export const surroundingMutants: readonly Mutant[] = [
   {
     name: 'log time may go back',
     breaks: 'what has expired is open again, on the nodes that apply the late Tick',
-    source: 'docs/approval-model.md, Log time',
+    source: 'docs/reference/approval-model.md, Log time',
     file: 'src/state-machine/log-time.ts',
     level: 'cluster',
     find: '  if (smallest <= state.logTime) {',
@@ -139,7 +139,7 @@ export const surroundingMutants: readonly Mutant[] = [
   {
     name: 'message counts after its notAfter',
     breaks: 'an approval that its signer has let lapse is put to use by whoever kept it',
-    source: 'docs/approval-model.md, check 7',
+    source: 'docs/reference/approval-model.md, check 7',
     file: 'src/state-machine/submit.ts',
     level: 'cluster',
     find: '  if (notAfter < logTime) {',

@@ -35,7 +35,7 @@ export function soakPage({ figures, parts, ...about }: SoakResult): string {
   )
   return `# Soak report
 
-\`npm run soak -- --minutes ${about.minutes} --seed ${about.seed}\` on ${about.date}, at commit ${about.commit}, on ${about.machine}. What the parts do: docs/testing.md.
+\`npm run soak -- --minutes ${about.minutes} --seed ${about.seed}\` on ${about.date}, at commit ${about.commit}, on ${about.machine}. What the parts do: docs/internals/testing.md.
 
 | goal for this time | reached | wanted | |
 |---|---|---|---|

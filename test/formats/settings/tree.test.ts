@@ -1,4 +1,4 @@
-/** How paths come back as a tree: docs/files.md. */
+/** How paths come back as a tree: docs/guides/files.md. */
 import t from 'tap'
 import { isPath, nameOfSegment, segmentsOfName } from '../../../src/approval/index.js'
 import { isRawMap, Plain, type RawValue } from '../../../src/formats/settings/raw-value.js'

@@ -1,4 +1,4 @@
-/** How files and options of people become values: docs/files.md. */
+/** How files and options of people become values: docs/guides/files.md. */
 import fc from 'fast-check'
 import { stringify as stringifyProperties } from 'dot-properties'
 import t from 'tap'

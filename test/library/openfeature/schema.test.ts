@@ -1,4 +1,4 @@
-/** The schema of flags that docs/reader-reference.md#flags shows lets through what the provider can read. */
+/** The schema of flags that docs/reference/readers.md#flags shows lets through what the provider can read. */
 import t from 'tap'
 import { parse } from 'yaml'
 import {
@@ -11,7 +11,7 @@ import { evaluateFlag } from '../../../src/library/openfeature/evaluate-flag.js'
 import type { Json } from '../../../src/signing/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
 
-const page = ['docs/reading-configuration.md', 'docs/reader-reference.md']
+const page = ['docs/guides/reading-configuration.md', 'docs/reference/readers.md']
   .map(readRepositoryFile)
   .join('')
 const document = parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '') as {

@@ -651,7 +651,8 @@ await t.test(
 
 await t.test('the manual has an example of each event, with the fields that it has', (t) => {
   const [, examples = ''] =
-    /event by event:\n\n```json\n(.*?)```/s.exec(readRepositoryFile('docs/notices.md')) ?? []
+    /event by event:\n\n```json\n(.*?)```/s.exec(readRepositoryFile('docs/operating/notices.md')) ??
+    []
   const shown = JSON.parse(examples) as Record<string, object>
   t.same(Object.keys(shown).sort(), [...webhookEvents].sort())
   t.ok(fieldsTold.size > 10)

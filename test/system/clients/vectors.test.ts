@@ -54,8 +54,8 @@ await t.test('digests, and the signed message of the manual', (t) => {
   const signer = signerFromSeed(Buffer.from(message.seed, 'hex'))
   const body = JSON.parse(message.body) as JsonObject
   t.equal(toHex(signBody(payloadType(message.word), body, signer).signature), message.signature)
-  t.match(readRepositoryFile('docs/signing.md'), message.body)
-  t.match(readRepositoryFile('docs/signing.md'), message.signature)
+  t.match(readRepositoryFile('docs/reference/signing.md'), message.body)
+  t.match(readRepositoryFile('docs/reference/signing.md'), message.signature)
   t.end()
 })
 

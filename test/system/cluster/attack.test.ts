@@ -162,7 +162,8 @@ const page = (name: string) =>
   readFileSync(path.join(path.dirname(programPath), '../../../docs', name), 'utf8')
 
 await t.test('the table of the threat model and the attacks agree', (t) => {
-  const [, section = ''] = /### Who can do what\n([^]*?)\n#/.exec(page('security.md')) ?? []
+  const [, section = ''] =
+    /### Who can do what\n([^]*?)\n#/.exec(page('reference/security.md')) ?? []
   const rows = section
     .split('\n')
     .filter((line) => line.startsWith('| ') && !line.startsWith('| *'))
@@ -197,7 +198,7 @@ await t.test('the table of the threat model and the attacks agree', (t) => {
 })
 
 await t.test('the page on attacks names only attacks that exist', (t) => {
-  const names = [...page('attacks.md').matchAll(/^\| `([a-z-]+)`: .*$/gm)].map(
+  const names = [...page('internals/attacks.md').matchAll(/^\| `([a-z-]+)`: .*$/gm)].map(
     ([, name = '']) => name,
   )
   t.not(names.length, 0)

@@ -1,4 +1,4 @@
-/** `npm run test:released -- [WORD ...]`: runs the last release's tests against this build (docs/testing.md#compatibility). */
+/** `npm run test:released -- [WORD ...]`: runs the last release's tests against this build (docs/internals/testing.md#compatibility). */
 import { distPath } from '../../../cluster/testing/harness/program.js'
 import { differences } from './differences.js'
 import { buildRelease, changesSinceRelease, lastRelease } from './last-release.js'

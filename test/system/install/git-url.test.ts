@@ -42,7 +42,11 @@ async function send(from: string, to: string): Promise<void> {
 
 await t.test('the line of the README installs the command and the libraries', async (t) => {
   const [line = ''] = /npm install [^`\n]*git\+URL/.exec(readRepositoryFile('README.md')) ?? []
-  t.match(readRepositoryFile('docs/operating.md'), `\n${line}\n`, 'the manual has the same line')
+  t.match(
+    readRepositoryFile('docs/operating/install.md'),
+    `\n${line}\n`,
+    'the manual has the same line',
+  )
   await shell('office', line.replace('URL', pathToFileURL(repositoryRoot).href)).catch(
     (error: unknown) => {
       const { stderr } = error as { readonly stderr: string }

@@ -113,7 +113,7 @@ for (const major of npmVersions) {
       await shell(filled(locally), project, env)
       t.equal(await shell(load, project, env), 'built\n')
       const [setting = ''] =
-        /(?<=`)allow-git=\w+/.exec(readRepositoryFile('docs/operating.md')) ?? []
+        /(?<=`)allow-git=\w+/.exec(readRepositoryFile('docs/operating/install.md')) ?? []
       await writeFile(path.join(project, '.npmrc'), `${setting}\n`)
       await rm(path.join(project, 'node_modules'), { recursive: true })
       await shell('npm ci', project, env)

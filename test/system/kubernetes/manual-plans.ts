@@ -1,4 +1,4 @@
-/** Runs the agent with a plan from docs/releases.md. Only the namespace and the programs' environment are the test's. */
+/** Runs the agent with a plan from docs/guides/releases.md. Only the namespace and the programs' environment are the test's. */
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Test } from 'tap'
@@ -14,7 +14,7 @@ export interface ManualPlan {
   timeout?: string
 }
 
-const blocks = (await readFile('docs/releases.md', 'utf8')).split(/^```\w*\n/m)
+const blocks = (await readFile('docs/guides/releases.md', 'utf8')).split(/^```\w*\n/m)
 
 /** Returns the start of a command line in which the manual's context is the test's API server. */
 async function environmentOf({ api, isolated }: Platform): Promise<readonly string[]> {

@@ -31,7 +31,7 @@ const get = async (what: string): Promise<string> =>
   (await run(`kubectl get -n countersign ${what}`)).stdout.trim()
 
 const manual = ['kubernetes-nodes', 'scheduled-backups']
-  .map((page) => readRepositoryFile(`docs/${page}.md`))
+  .map((page) => readRepositoryFile(`docs/operating/${page}.md`))
   .join('')
   .replaceAll('\\\n', '')
 

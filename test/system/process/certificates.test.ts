@@ -1,6 +1,6 @@
 // @slow
 /**
- * Certificates on three running nodes. The CA is replaced by the steps of docs/founding.md while
+ * Certificates on three running nodes. The CA is replaced by the steps of docs/operating/founding.md while
  * changes and reads continue. A node whose certificate has expired is repaired without a restart.
  */
 import { readFile, writeFile } from 'node:fs/promises'

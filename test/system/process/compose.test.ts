@@ -39,7 +39,7 @@ function serviceOf(name: string): Service {
   return service
 }
 
-await t.test('the file says what docs/operating.md promises', async (t) => {
+await t.test('the file says what docs/operating/install.md promises', async (t) => {
   t.same(nodeNames, ['node-1', 'node-2', 'node-3'])
   for (const name of nodeNames) {
     const { depends_on, volumes, healthcheck } = serviceOf(name)

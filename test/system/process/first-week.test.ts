@@ -1,5 +1,5 @@
 // @slow
-/** Types every command of docs/first-week.md, with its files, and then tries what the page says beside them. */
+/** Types every command of docs/guides/first-week.md, with its files, and then tries what the page says beside them. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
@@ -7,7 +7,7 @@ import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
-const page = readRepositoryFile('docs/first-week.md')
+const page = readRepositoryFile('docs/guides/first-week.md')
 const homes = await openHomes(t)
 const [steps = [], optionalSteps = []] = page.split('## Optional').map((part) =>
   [...part.matchAll(/^([\w-]+)\$ countersign (.*)$/gm)].map(([, who = '', line = '']) => ({

@@ -1,5 +1,5 @@
 // @slow
-/** The commands of docs/founding.md as real processes, each with a home folder of its own. */
+/** The commands of docs/operating/founding.md as real processes, each with a home folder of its own. */
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { readRepositoryFile } from '../../support/repository.js'
@@ -10,7 +10,7 @@ await t.test('seven commands create a cluster that takes a change', async (t) =>
   const replaced = new Map(
     ['5', '11', '12', '13'].map((n) => [`10.0.0.${n}`, loopbackHosts(1).join()]),
   )
-  const page = readRepositoryFile('docs/founding.md')
+  const page = readRepositoryFile('docs/operating/founding.md')
 
   /** Runs the first command of the page that starts so, at the home of `who`. */
   const type = (who: string, start: string, ...more: string[]) => {

@@ -26,7 +26,7 @@ function containerOf(file: string, kind: string, ...above: readonly string[]): C
 }
 
 const manual = ['kubernetes-nodes', 'scheduled-backups']
-  .map((page) => readRepositoryFile(`docs/${page}.md`))
+  .map((page) => readRepositoryFile(`docs/operating/${page}.md`))
   .join('')
   .replaceAll('\\\n', '')
 const typed = (command: string): string =>

@@ -89,7 +89,10 @@ await t.test('a node starts only once somebody has brought its folder', async (t
 
 await t.test('a node may check a large store before it answers', (t) => {
   const { periodSeconds = 0, failureThreshold = 0 } = node?.startupProbe ?? {}
-  t.ok(periodSeconds * failureThreshold >= 3600, 'for an hour, as docs/kubernetes-nodes.md says')
+  t.ok(
+    periodSeconds * failureThreshold >= 3600,
+    'for an hour, as docs/operating/kubernetes-nodes.md says',
+  )
   t.end()
 })
 

@@ -1,5 +1,5 @@
 // @slow
-/** Runs each command of docs/on-call.md in its situation, on three real nodes with units that report. */
+/** Runs each command of docs/guides/on-call.md in its situation, on three real nodes with units that report. */
 import t from 'tap'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { approve, run } from '../../../cluster/testing/outages/shop-cluster.js'
@@ -15,7 +15,7 @@ const { harness } = services
 
 /** The commands of each section that have not been run yet. */
 const unused = new Map(
-  readRepositoryFile('docs/on-call.md')
+  readRepositoryFile('docs/guides/on-call.md')
     .split(/^#+ /m)
     .map((section) => [section.split('\n')[0], [...(section.match(/^countersign .*/gm) ?? [])]]),
 )

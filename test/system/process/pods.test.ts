@@ -37,7 +37,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
 }
 
 const manual = ['kubernetes-services', 'trials-in-pods']
-  .map((page) => readRepositoryFile(`docs/${page}.md`).replaceAll('\\\n', ''))
+  .map((page) => readRepositoryFile(`docs/guides/${page}.md`).replaceAll('\\\n', ''))
   .join('')
 
 function filesOfSecret(name: string): readonly string[] {

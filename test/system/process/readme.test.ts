@@ -54,7 +54,10 @@ await t.test('a program proposes and approves, before and after a node is killed
   }
   await started.printed('countersign node --config .countersign/nodes/node-3/node.json')
 
-  await writeFile(path.join(cwd, 'change.mjs'), codeIn(readRepositoryFile('docs/client.md')))
+  await writeFile(
+    path.join(cwd, 'change.mjs'),
+    codeIn(readRepositoryFile('docs/reference/client.md')),
+  )
   t.match(await shell('node change.mjs'), 'The value is 5.', "the manual's program")
   started.child.kill('SIGINT')
   t.equal(await started.ended, 0)

@@ -1,5 +1,5 @@
 // @slow
-/** Clusters that are lost and made again, by the commands that docs/disaster.md names, some of them killed. */
+/** Clusters that are lost and made again, by the commands that docs/operating/backup.md names, some of them killed. */
 import { spawn } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'

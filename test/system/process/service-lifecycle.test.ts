@@ -1,5 +1,5 @@
 // @slow
-/** Renames a running service with secrets, rules and a standing approval, and then retires it (docs/service-lifecycle.md). */
+/** Renames a running service with secrets, rules and a standing approval, and then retires it (docs/guides/service-lifecycle.md). */
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

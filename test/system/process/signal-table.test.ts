@@ -1,5 +1,5 @@
 // @slow
-/** The table of docs/processes.md#signals, on real processes. */
+/** The table of docs/reference/processes.md#signals, on real processes. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -73,7 +73,7 @@ await t.test('SIGHUP does not end a node, and a second one says who has its data
   t.equal(second.code, errorTable.STORE_LOCKED.exit)
   const { error } = JSON.parse(second.stdout) as { error: { details: object } }
   const pid = process.platform === 'linux' ? { pid: node.child.pid } : {}
-  const runbook = 'docs/runbook.md#the-data-directory-is-locked'
+  const runbook = 'docs/operating/runbook.md#the-data-directory-is-locked'
   t.match(error, { code: 'STORE_LOCKED', details: { ...pid, runbook } })
 
   node.child.kill('SIGTERM')

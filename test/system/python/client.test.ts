@@ -37,7 +37,7 @@ const client = copyClient(folder, 'python')
 const installed = path.join(folder, 'installed')
 const directory = path.join(folder, '.countersign')
 const [shortExample = '', leaderChannel = '', byHand = ''] = [
-  ...['docs/protocol.md', 'docs/signing.md']
+  ...['docs/reference/protocol.md', 'docs/reference/signing.md']
     .map(readRepositoryFile)
     .join('')
     .matchAll(/^```python\n(.*?)^```$/gms),

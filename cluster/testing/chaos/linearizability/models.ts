@@ -54,7 +54,7 @@ export const registerModel: Model = {
   },
 }
 
-/** The transitions that a signed message can cause (docs/approval-model.md). Closed states are final. */
+/** The transitions that a signed message can cause (docs/reference/approval-model.md). Closed states are final. */
 const following: Readonly<Record<string, readonly string[]>> = {
   null: ['"OPEN"', '"APPROVED"', '"ACTIVE"'],
   '"OPEN"': ['"APPROVED"', '"ACTIVE"', '"REJECTED"', '"WITHDRAWN"'],

@@ -30,7 +30,7 @@ type GetReceiptRequest struct {
 	Level string `protobuf:"bytes,2,opt,name=level,proto3" json:"level,omitempty"`
 	// Answer from this node's applied state without asking the leader.
 	Local bool `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`
-	// Include the lineage (docs/receipts.md#lineage). Clusters created at feature level 11 or later always do.
+	// Include the lineage (docs/reference/receipts.md#lineage). Clusters created at feature level 11 or later always do.
 	Lineage bool `protobuf:"varint,4,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	// Further changes whose receipts the node may add to its answer.
 	MoreChangeIds []string `protobuf:"bytes,5,rep,name=more_change_ids,json=moreChangeIds,proto3" json:"more_change_ids,omitempty"`
@@ -126,11 +126,11 @@ type GetReceiptResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The receipt file: JSON, as described in docs/audit.md. Always verify it.
+	// The receipt file: JSON, as described in docs/operating/audit.md. Always verify it.
 	Receipt []byte `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// The receipts of the first few of `more_change_ids`, or of none. Ask again for the others.
 	MoreReceipts [][]byte `protobuf:"bytes,2,rep,name=more_receipts,json=moreReceipts,proto3" json:"more_receipts,omitempty"`
-	// With `as_set`: those receipts, with their common parts once (docs/audit-formats.md#receipt-set).
+	// With `as_set`: those receipts, with their common parts once (docs/reference/audit-formats.md#receipt-set).
 	ReceiptSet []byte `protobuf:"bytes,3,opt,name=receipt_set,json=receiptSet,proto3" json:"receipt_set,omitempty"`
 	// True if `receipt_set` is compressed with raw DEFLATE (RFC 1951).
 	IsDeflated bool `protobuf:"varint,4,opt,name=is_deflated,json=isDeflated,proto3" json:"is_deflated,omitempty"`
@@ -271,7 +271,7 @@ func (x *GetCheckpointRequest) GetReaders() []*ReaderFinding {
 	return nil
 }
 
-// A reader that cannot follow, or is old (docs/monitoring.md#readers-that-cannot-follow). It names no path.
+// A reader that cannot follow, or is old (docs/operating/monitoring.md#readers-that-cannot-follow). It names no path.
 type ReaderFinding struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache

@@ -1206,7 +1206,7 @@ func (x *ReturningWrite) GetRevision() uint64 {
 	return 0
 }
 
-// A standing approval, by the answering node's clock (docs/standing-rules.md).
+// A standing approval, by the answering node's clock (docs/reference/standing-rules.md).
 type StandingApproval struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -1853,7 +1853,7 @@ func (x *ChangeSummary) GetTrials() []*Trial {
 	return nil
 }
 
-// A check that the rules require (docs/policies.md#checks). A name appears twice if two rules accept different
+// A check that the rules require (docs/guides/policies.md#checks). A name appears twice if two rules accept different
 // services for it.
 type Check struct {
 	state         protoimpl.MessageState
@@ -1929,7 +1929,7 @@ func (x *Check) GetResults() []*CheckResult {
 	return nil
 }
 
-// What a service has found when it ran with the proposed values (docs/trials.md).
+// What a service has found when it ran with the proposed values (docs/guides/trials.md).
 type Trial struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -2208,7 +2208,7 @@ func (x *CheckResult) GetInterim() bool {
 	return false
 }
 
-// The progress of a staged rollout (docs/policies.md). Times are log time.
+// The progress of a staged rollout (docs/guides/policies.md). Times are log time.
 type Rollout struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -2817,7 +2817,7 @@ func (x *Pause) GetStanding() string {
 	return ""
 }
 
-// The ratification of an emergency change (docs/approval-model.md).
+// The ratification of an emergency change (docs/reference/approval-model.md).
 type Review struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -2933,7 +2933,7 @@ type Change struct {
 
 	Summary *ChangeSummary `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
 	// Digest of the current effective rules. `rules_json` has these rules as canonical JSON, with their
-	// notes. A signer computes the digest from it, without the notes (docs/signing.md#digests).
+	// notes. A signer computes the digest from it, without the notes (docs/reference/signing.md#digests).
 	RulesDigest string `protobuf:"bytes,2,opt,name=rules_digest,json=rulesDigest,proto3" json:"rules_digest,omitempty"`
 	RulesJson   []byte `protobuf:"bytes,3,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
 	// Digest of the risk report that counts; `none` if there is none.
@@ -3242,7 +3242,7 @@ func (x *Change) GetArrival() []string {
 	return nil
 }
 
-// When a change can become active and when it expires, by the answering node's clock (docs/timing.md).
+// When a change can become active and when it expires, by the answering node's clock (docs/guides/timing.md).
 type Timing struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -3308,7 +3308,7 @@ func (x *Timing) GetRefusal() *Refusal {
 	return nil
 }
 
-// A change whose values are promoted, and how they have stood (docs/promotion.md).
+// A change whose values are promoted, and how they have stood (docs/guides/promotion.md).
 type PromotionSource struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -3625,7 +3625,7 @@ func (x *Challenge) GetRoot() string {
 	return ""
 }
 
-// How a change can be rolled back without new approvals (docs/approval-model.md).
+// How a change can be rolled back without new approvals (docs/reference/approval-model.md).
 type WayBack struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -3979,7 +3979,7 @@ func (x *GrantLine) GetGroup() string {
 	return ""
 }
 
-// An analyser's rating of a revision. The report itself is a detached part (docs/risk.md).
+// An analyser's rating of a revision. The report itself is a detached part (docs/reference/risk.md).
 type RiskReport struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -5113,7 +5113,7 @@ type PreviewResponse struct {
 	// States that changes would enter, in order.
 	Transitions []*PreviewedTransition `protobuf:"bytes,6,rep,name=transitions,proto3" json:"transitions,omitempty"`
 	Revision    uint64                 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"`
-	// The risk report that a proposal would get, JSON (docs/risk.md); empty when it would be refused, and
+	// The risk report that a proposal would get, JSON (docs/reference/risk.md); empty when it would be refused, and
 	// for another message.
 	RiskJson []byte   `protobuf:"bytes,8,opt,name=risk_json,json=riskJson,proto3" json:"risk_json,omitempty"`
 	WayBack  *WayBack `protobuf:"bytes,9,opt,name=way_back,json=wayBack,proto3" json:"way_back,omitempty"`

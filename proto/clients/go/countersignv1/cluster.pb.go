@@ -103,7 +103,7 @@ type StatusResponse struct {
 	ClientAddress string `protobuf:"bytes,22,opt,name=client_address,json=clientAddress,proto3" json:"client_address,omitempty"`
 	// Authenticated attempts that were refused and recorded.
 	Refusals uint64 `protobuf:"varint,23,opt,name=refusals,proto3" json:"refusals,omitempty"`
-	// Log entries that the leader of their term should have refused ("noise", docs/approval-model.md).
+	// Log entries that the leader of their term should have refused ("noise", docs/reference/approval-model.md).
 	Noise uint64 `protobuf:"varint,24,opt,name=noise,proto3" json:"noise,omitempty"`
 	// The index that /sys/cluster/noiseAcknowledged has to name: 0 without noise, 1 if all is from before feature level 11.
 	LastNoiseIndex uint64 `protobuf:"varint,95,opt,name=last_noise_index,json=lastNoiseIndex,proto3" json:"last_noise_index,omitempty"`
@@ -752,7 +752,7 @@ type NodeWarning struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// See docs/monitoring.md#other-warnings. More may be added.
+	// See docs/operating/monitoring.md#other-warnings. More may be added.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The node, witness, webhook or change that it is about.
 	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`

@@ -349,7 +349,7 @@ func (x *Entry) GetRollout() *EntryRollout {
 }
 
 // The name of the process or host that reads. It decides which stage of a rollout reaches the reader
-// (docs/policies.md). A reader without a name gets the new value with the last stage.
+// (docs/guides/policies.md). A reader without a name gets the new value with the last stage.
 type Reader struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -894,7 +894,7 @@ type ListEntriesResponse struct {
 	Revision uint64   `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Set when there is more: pass it as `after`.
 	Next string `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
-	// The receipts of some or all of the entries' changes (docs/audit-formats.md#receipt-set), if this page is the whole
+	// The receipts of some or all of the entries' changes (docs/reference/audit-formats.md#receipt-set), if this page is the whole
 	// list. Ask GetReceipt for the others.
 	ReceiptSet []byte `protobuf:"bytes,4,opt,name=receipt_set,json=receiptSet,proto3" json:"receipt_set,omitempty"`
 	// As in GetReceiptResponse.
@@ -992,7 +992,7 @@ type WatchRequest struct {
 	// stage or selection of units, whomever that reaches. `reader` is ignored. The receipt says who is reached.
 	EveryStage bool `protobuf:"varint,7,opt,name=every_stage,json=everyStage,proto3" json:"every_stage,omitempty"`
 	// How a reader that sends no reports takes its values, such as "environment". The review of a change then warns of
-	// values that it could not take (docs/services-review.md). May be empty.
+	// values that it could not take (docs/guides/services-review.md). May be empty.
 	ReadMode string `protobuf:"bytes,8,opt,name=read_mode,json=readMode,proto3" json:"read_mode,omitempty"`
 	// With `receipts`: a change whose receipt this reader may not see comes as a batch with `restricted`, and the watch
 	// goes on. Otherwise, and for a change under /sys/, the watch ends there with UNPROVEN.
@@ -1859,7 +1859,7 @@ type ReportRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// A signed message of type `report` (docs/signing.md).
+	// A signed message of type `report` (docs/reference/signing.md).
 	Envelope *Envelope `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	// The units report at least this often. After three times as long and one second they count as silent.
 	EveryMs uint32        `protobuf:"varint,2,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
@@ -2662,7 +2662,7 @@ type Straggler struct {
 	Unit string `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
 	// Who reports for it.
 	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
-	// refused, failing, reverted, silent, died, pending, unknown or unreporting (docs/rollouts.md#reports-of-units).
+	// refused, failing, reverted, silent, died, pending, unknown or unreporting (docs/guides/rollouts.md#reports-of-units).
 	State    string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	// On the node's clock, in ms since the Unix epoch.

@@ -30,7 +30,7 @@ type Envelope struct {
 	// Full payload type, e.g. "application/vnd.countersign.propose.v1+json".
 	PayloadType string `protobuf:"bytes,1,opt,name=payload_type,json=payloadType,proto3" json:"payload_type,omitempty"`
 	Body        []byte `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
-	// 64 bytes of Ed25519, or 104 to 1603 of a passkey or security key (docs/protocol.md).
+	// 64 bytes of Ed25519, or 104 to 1603 of a passkey or security key (docs/reference/protocol.md).
 	Signature []byte `protobuf:"bytes,3,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The id of the signer's key, in lower-case hex. It must equal the `keyId` in the body.
 	KeyId string `protobuf:"bytes,4,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`

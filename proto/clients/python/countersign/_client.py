@@ -183,7 +183,7 @@ class Client:
         """Proposes new values for paths: JSON, Sealed or DELETED.
 
         `base` has the `mod_revision` of values that you have read. If one was changed since, this raises STALE_BASE.
-        `fields` are more fields of the body, such as `ticket` or `stages` (docs/signing.md#message-bodies).
+        `fields` are more fields of the body, such as `ticket` or `stages` (docs/reference/signing.md#message-bodies).
         Without `stages`, the change gets those that its rules require at low risk.
         `requested_by` has the accounts of those who started this job, such as `github:bob`. Their owners cannot approve.
         `standing` names the standing approval that covers the change. With `lasts`, such as `2h`, the change ends by itself.

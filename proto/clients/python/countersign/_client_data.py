@@ -1,4 +1,4 @@
-"""The client data of a passkey's signature, in its two forms (docs/signing.md#passkeys-and-security-keys).
+"""The client data of a passkey's signature, in its two forms (docs/reference/signing.md#passkeys-and-security-keys).
 
 The module `json` is not used, because JSON parsers disagree about duplicate names and escapes.
 """

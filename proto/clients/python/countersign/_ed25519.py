@@ -1,4 +1,4 @@
-"""Ed25519 by the rules of the nodes, which are stricter than OpenSSL's (docs/signing.md#signatures-and-keys)."""
+"""Ed25519 by the rules of the nodes, which are stricter than OpenSSL's (docs/reference/signing.md#signatures-and-keys)."""
 from functools import lru_cache
 
 from cryptography.exceptions import InvalidSignature

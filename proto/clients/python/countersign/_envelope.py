@@ -1,4 +1,4 @@
-"""Signed messages (DSSE), their digests, and the keys that sign them (docs/signing.md)."""
+"""Signed messages (DSSE), their digests, and the keys that sign them (docs/reference/signing.md)."""
 import base64
 import codecs
 import hashlib
@@ -105,7 +105,7 @@ def _plain_lines(data: bytes) -> bytes:
 
 
 def _open_key(pem: bytes, passphrase: bytes | None) -> Any:
-    """PKCS#8, OpenSSH, or the sealed format of docs/signing.md#key-files."""
+    """PKCS#8, OpenSSH, or the sealed format of docs/reference/signing.md#key-files."""
     ssh = re.search(rb'-----BEGIN OPENSSH PRIVATE KEY-----([^-]*)-----END', pem)
     if ssh is not None:
         return _open_ssh_key(pem, base64.b64decode(ssh[1]), passphrase)

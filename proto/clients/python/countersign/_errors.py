@@ -2,7 +2,7 @@ from typing import Any
 
 
 class CountersignError(Exception):
-    """A refusal of a node or of this client. Match on `code` (docs/errors.md), not on the message."""
+    """A refusal of a node or of this client. Match on `code` (docs/reference/errors.md), not on the message."""
 
     def __init__(self, code: str, message: str, details: dict[str, Any] | None = None):
         super().__init__(code, message, details)

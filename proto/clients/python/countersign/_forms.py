@@ -106,7 +106,7 @@ def kind_of(written: str) -> str | None:
     return next((kind for kind, rest in _SYSTEM_KINDS.items() if re.fullmatch(f'/sys/({rest})', written)), None)
 
 
-# Signed bodies (docs/signing.md#message-bodies)
+# Signed bodies (docs/reference/signing.md#message-bodies)
 
 part = record({'salt': hex16, 'value': any_value})
 
@@ -224,7 +224,7 @@ _bodies = {
     }),
 }
 
-# Rules (docs/policies.md)
+# Rules (docs/guides/policies.md)
 
 _names = unique_list_of(name, 1, 32)
 _lines = unique_list_of(record({'count': integer(1, 16), 'group': name}), 1, 8, by='group')
@@ -383,7 +383,7 @@ genesis = record({
     ), 1, 64, by='id'),
 }, is_open=True)
 
-# Receipts (docs/audit-formats.md#files)
+# Receipts (docs/reference/audit-formats.md#files)
 
 
 def _leaf(type_: Form, body: dict[str, Form]) -> Form:

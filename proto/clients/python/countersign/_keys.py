@@ -1,4 +1,4 @@
-"""The registered keys of people: plain ones, passkeys and security keys (docs/signing.md#passkeys-and-security-keys)."""
+"""The registered keys of people: plain ones, passkeys and security keys (docs/reference/signing.md#passkeys-and-security-keys)."""
 import base64
 import hashlib
 import re

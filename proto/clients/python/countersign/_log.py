@@ -1,4 +1,4 @@
-"""Proofs of the audit log: checkpoints with their signatures, leaves in a tree, records in a state (docs/audit-formats.md)."""
+"""Proofs of the audit log: checkpoints with their signatures, leaves in a tree, records in a state (docs/reference/audit-formats.md)."""
 import base64
 import hashlib
 import re

@@ -1,4 +1,4 @@
-"""Calls to the nodes: finds the leader, and sends the same bytes again until one answers (docs/protocol.md#retries)."""
+"""Calls to the nodes: finds the leader, and sends the same bytes again until one answers (docs/reference/protocol.md#retries)."""
 import itertools
 import json
 import math

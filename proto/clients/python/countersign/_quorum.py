@@ -1,4 +1,4 @@
-"""What the rules of a change require (docs/approval-model.md#when-an-approval-counts)."""
+"""What the rules of a change require (docs/reference/approval-model.md#when-an-approval-counts)."""
 import re
 from collections.abc import Callable
 from typing import Any
@@ -58,7 +58,7 @@ def granted_paths(rules: list[dict[str, Any]], proposal: dict[str, Any], foundin
 
 
 def _covers_rollback(rules: list[dict[str, Any]], proposal: dict[str, Any]) -> bool:
-    """Whether the approvals of a change also approved its rollback (docs/approval-features.md#rollback)."""
+    """Whether the approvals of a change also approved its rollback (docs/reference/approval-features.md#rollback)."""
     own = proposal.get('rollback', {})
     bakes = [rule['bake']['for'] for rule in rules if 'bake' in rule]
     bakes += [stage['bake'] for stage in proposal.get('stages', [])[-1:]]

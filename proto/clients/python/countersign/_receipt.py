@@ -1,4 +1,4 @@
-"""Verifies a receipt offline, by the steps of docs/receipts.md#receipts. It follows src/audit/receipt/."""
+"""Verifies a receipt offline, by the steps of docs/reference/receipts.md#receipts. It follows src/audit/receipt/."""
 import base64
 import hashlib
 import json
@@ -82,7 +82,7 @@ class VerifiedChange:
     at: int
     #: Paths with their values: JSON, Sealed or DELETED.
     writes: dict[str, Any]
-    #: The whole signed body (docs/signing.md#message-bodies). Its `kind` tells an emergency.
+    #: The whole signed body (docs/reference/signing.md#message-bodies). Its `kind` tells an emergency.
     proposal: dict[str, Any]
     #: Of an emergency. Empty until enough people have ratified it.
     ratified_by: list[str]

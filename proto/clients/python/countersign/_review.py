@@ -29,13 +29,13 @@ class Review:
     writes: dict[str, Any]
     #: What a rollback writes, if the author has named that.
     rollback_writes: dict[str, Any]
-    #: The whole signed body, with `deploy`, `stages`, `schedule`, `lasts`, `standing` and so on (docs/signing.md#message-bodies).
+    #: The whole signed body, with `deploy`, `stages`, `schedule`, `lasts`, `standing` and so on (docs/reference/signing.md#message-bodies).
     proposal: dict[str, Any]
     rules: list[dict[str, Any]]
     #: The tier: low, medium or high. None while there is no report. Show people `rating` of `risk_report`
     #: instead, and "unknown" for a low tier without one.
     risk: str | None
-    #: The findings (docs/risk.md).
+    #: The findings (docs/reference/risk.md).
     risk_report: Any
     content_digest: str
     rules_digest: str

@@ -11,7 +11,7 @@ from ._envelope import digest
 
 @dataclass(frozen=True)
 class Sealed:
-    """An encrypted value (docs/sealed-values.md). This client does not open it."""
+    """An encrypted value (docs/guides/secrets.md). This client does not open it."""
 
     ciphertext: str
     key_reference: str

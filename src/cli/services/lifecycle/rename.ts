@@ -1,4 +1,4 @@
-/** `countersign services rename` (docs/service-lifecycle.md). */
+/** `countersign services rename` (docs/guides/service-lifecycle.md). */
 import type { Command } from 'commander'
 import type { Id } from '../../../approval/index.js'
 import { exists } from '../../../base/durable-files.js'
@@ -160,7 +160,7 @@ async function proposeRename(
       'This command has made the new signing keys, in place of `join`. Tell the approvers their short codes.',
       ...[...identities.keys()].map(
         (id) =>
-          `The new name keeps the identity of ${id}, which this machine has now seen. To replace it later: docs/sealed-values.md#rotate-an-identity`,
+          `The new name keeps the identity of ${id}, which this machine has now seen. To replace it later: docs/guides/secrets.md#rotate-an-identity`,
       ),
       ...elsewhere.map(
         (id) => `The new name keeps the identity of ${id}, which is not in the new key folder.`,

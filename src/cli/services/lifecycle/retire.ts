@@ -1,4 +1,4 @@
-/** `countersign services retire` (docs/service-lifecycle.md). */
+/** `countersign services retire` (docs/guides/service-lifecycle.md). */
 import type { Command } from 'commander'
 import type { OpenSession } from '../../command-module.js'
 import { findLeaverSecrets, type LeaverSecrets } from '../../people/leaver-secrets.js'

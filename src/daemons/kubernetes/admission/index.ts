@@ -1,4 +1,4 @@
-/** A validating webhook for Kubernetes that admits only approved images (docs/kubernetes-admission.md). */
+/** A validating webhook for Kubernetes that admits only approved images (docs/operating/kubernetes-admission.md). */
 export { startAdmission, type AdmissionEvent, type AdmissionOptions } from './admission.js'
 export { admissionLimits } from './limits.js'
 export { listedObjects } from './listed-objects.js'

@@ -1,4 +1,4 @@
-/** Limits and timeouts of the admission webhook. See docs/limits.md#kubernetes-admission. */
+/** Limits and timeouts of the admission webhook. See docs/reference/limits.md#kubernetes-admission. */
 export const admissionLimits = {
   /** One review, with the old and the new object. Exceeded: HTTP 413. */
   // The API server accepts objects of up to 3 MiB, and the review of an update contains two.

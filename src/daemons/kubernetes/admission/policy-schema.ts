@@ -1,5 +1,5 @@
 /**
- * The schema of an admission policy, using only keywords that nodes can check (docs/schemas.md). The webhook
+ * The schema of an admission policy, using only keywords that nodes can check (docs/guides/schemas.md). The webhook
  * uses the same schema, so it never rejects a whole policy that the nodes have accepted.
  */
 import type { SchemaDocument, ValueSchema } from '../../../approval/index.js'

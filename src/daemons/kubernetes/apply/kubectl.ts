@@ -9,7 +9,7 @@ import { listOf, membersOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../signing/index.js'
 import { killGroup, type Reload } from '../../file-agent/index.js'
 
-/** Output of one run of kubectl. Exceeded: the run counts as failed. See docs/limits.md#applying-releases. Unlisted. */
+/** Output of one run of kubectl. Exceeded: the run counts as failed. See docs/reference/limits.md#applying-releases. Unlisted. */
 const kubectlOutputBytesMax = 128 * 1024 * 1024
 
 export const fieldManager = 'countersign'

@@ -8,7 +8,7 @@ import type { LiveObject } from './kubectl.js'
 import { at, kindOf, nameOf } from './objects.js'
 import { countAt, holds, isObserved, partitionOf, waitsForDeletion } from './rollout-state.js'
 
-/** Pods of a StatefulSet. Exceeded: a later one is not deleted if it is stuck. See docs/limits.md#applying-releases. */
+/** Pods of a StatefulSet. Exceeded: a later one is not deleted if it is stuck. See docs/reference/limits.md#applying-releases. */
 export const statefulPodsMax = 1_000
 
 /** Returns references to the pods that can hold up this workload. */

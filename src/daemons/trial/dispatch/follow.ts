@@ -23,7 +23,7 @@ export interface FollowOptions {
   readonly signal: AbortSignal
 }
 
-/** Trials in a row that break off on one unit. Exceeded: another unit takes over. See docs/limits.md#trials. */
+/** Trials in a row that break off on one unit. Exceeded: another unit takes over. See docs/reference/limits.md#trials. */
 const troublesMax = 1
 
 /** Runs until the signal aborts and the last trial has ended. Never rejects. */
@@ -178,6 +178,6 @@ class Follower {
 function explained(thrown: unknown): CountersignError {
   const error = CountersignError.from(thrown)
   if (error.code !== 'MALFORMED_REQUEST' && error.code !== 'FEATURE_LEVEL') return error
-  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating.md#upgrade).`
+  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating/install.md#upgrade).`
   return new CountersignError('FEATURE_LEVEL', message, { cause: error })
 }

@@ -2,7 +2,7 @@
 import { troubledTrialsMax, type DueTrial, type TriedRevision } from '../../../wire/index.js'
 import { nextInTurn } from '../../next-in-turn.js'
 
-/** Time for which a unit tries one author's changes without a pause. Exceeded: they get a quarter of the time. See docs/limits.md#trials. */
+/** Time for which a unit tries one author's changes without a pause. Exceeded: they get a quarter of the time. See docs/reference/limits.md#trials. */
 export const busyMsMax = 120_000
 const restFactor = 4
 /** Even a trial that is cut short starts processes. */

@@ -1,4 +1,4 @@
-/** Changes the values in a settings file, and keeps the rest of its text. See docs/file-formats.md#editing. */
+/** Changes the values in a settings file, and keeps the rest of its text. See docs/reference/file-formats.md#editing. */
 import { CountersignError } from '../../../base/errors.js'
 import { badInput } from '../../../base/failures.js'
 import { looksLikeJson } from '../../documents/read-document.js'

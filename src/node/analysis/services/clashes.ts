@@ -1,4 +1,4 @@
-/** Says what a change does to the names that a service gets from two prefixes (docs/shared-values.md). */
+/** Says what a change does to the names that a service gets from two prefixes (docs/guides/shared-values.md). */
 import {
   isAtOrBelow,
   placesOf,

@@ -1,4 +1,4 @@
-/** Limits of the review of what services will get. See docs/limits.md#review-of-services. */
+/** Limits of the review of what services will get. See docs/reference/limits.md#review-of-services. */
 
 /** Time for which a node remembers how a service read, after its last report. Exceeded: that is unknown again. */
 export const readModeKeptMs = 24 * 60 * 60 * 1000

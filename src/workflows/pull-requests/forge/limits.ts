@@ -1,4 +1,4 @@
-/** Limits of the calls to GitHub, GitLab and Gitea. See docs/limits.md#pull-requests. */
+/** Limits of the calls to GitHub, GitLab and Gitea. See docs/reference/limits.md#pull-requests. */
 export const forgeLimits = {
   /** The comment. Exceeded: it says how many lines are left out. */
   // GitHub takes 65,536 characters, and the other two take more.

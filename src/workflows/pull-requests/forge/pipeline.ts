@@ -96,6 +96,6 @@ export function forgeOf(
   }
   throw usage(
     'This is not a job of GitHub Actions, GitLab CI or Gitea Actions.',
-    'Run the command in a pipeline: see docs/pull-requests.md.',
+    'Run the command in a pipeline: see docs/guides/pull-requests.md.',
   )
 }

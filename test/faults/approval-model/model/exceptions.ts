@@ -8,13 +8,13 @@ export interface Exception {
   readonly sentence: string
 }
 
-/** These are granted in docs/security.md. */
+/** These are granted in docs/reference/security.md. */
 const since = (level: number, sentence: string): Exception => ({
   levels: [level, Infinity],
   sentence,
 })
 const always = (sentence: string): Exception => since(1, sentence)
-/** These are granted under "Feature levels" in docs/approval-features.md. */
+/** These are granted under "Feature levels" in docs/reference/approval-features.md. */
 const below = (level: number, sentence: string): Exception => ({ levels: [1, level - 1], sentence })
 
 const noFreezeStops =

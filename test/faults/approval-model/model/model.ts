@@ -1,5 +1,5 @@
 /**
- * The promises of docs/security.md, as properties of a log. Start reading here. The model objects unless:
+ * The promises of docs/reference/security.md, as properties of a log. Start reading here. The model objects unless:
  *
  * 1. every setting that a reader gets was shown as such to, and signed by, the people whom its rules demand (quorum.ts,
  *    shown.ts);

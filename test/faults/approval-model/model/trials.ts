@@ -1,4 +1,4 @@
-/** A service speaks only for itself, and a program only for itself (docs/approval-features.md#trials). */
+/** A service speaks only for itself, and a program only for itself (docs/reference/approval-features.md#trials). */
 import { pathsOf, standingIn } from './choices.js'
 import type { Government } from './government.js'
 import type { Case, Change, Signature } from './ledger.js'

@@ -1,4 +1,4 @@
-/** Each of these mutants breaks a promise of docs/security.md. `source` names its guarantee, or its row of the table. */
+/** Each of these mutants breaks a promise of docs/reference/security.md. `source` names its guarantee, or its row of the table. */
 import type { Mutant } from '../mutant.js'
 import { activationMutants } from './activation.js'
 import { rollbackMutants } from './rollbacks.js'

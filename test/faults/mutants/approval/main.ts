@@ -1,6 +1,6 @@
 /**
  * `npm run mutants:approval`: plants faults in the approval rules, one at a time, and fails unless the model finds each
- * (docs/fault-testing.md).
+ * (docs/internals/fault-testing.md).
  * - `--only NAME`: only mutants whose name contains NAME.
  * - `--search`: begins each search at the first history, and records where it ended.
  */

@@ -1,4 +1,4 @@
-/** The real level's services and readers, and what each can give its program, as docs/delivery.md says. */
+/** The real level's services and readers, and what each can give its program, as docs/reference/delivery.md says. */
 import type { Settings } from '../sim-log.js'
 
 export interface Reader {
