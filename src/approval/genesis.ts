@@ -6,7 +6,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import { approvalText } from '../base/refusals/approval-texts.js'
 import { decodeCanonical } from '../signing/canonical-json.js'
 import { messageDigest, payloadType } from '../signing/envelope.js'
-import { compareCodeUnits, type Json } from '../signing/json.js'
+import { asJson, compareCodeUnits, type Json } from '../signing/json.js'
 import { decodePublicKey } from '../signing/verify.js'
 import { featureLevelMax, featureLevelPath, features, hasFeature } from './bodies/features.js'
 import { group } from './documents/group.js'
@@ -245,7 +245,7 @@ function checkNodes({ nodes, featureLevel }: Genesis): string | null {
     return `${voters.length} nodes are voters, and the limit is ${limits.votersMax}`
   }
   for (const one of nodes) {
-    const fault = node(one as unknown as Json, `node ${one.id}`)
+    const fault = node(asJson(one), `node ${one.id}`)
     if (fault !== null) return fault.message
   }
   return null
@@ -293,14 +293,13 @@ function refused(why: string, cause?: Refusal): DecodedGenesis {
 export function genesisDocuments(
   genesis: Genesis,
 ): readonly (readonly [path: Path, value: Json])[] {
-  const json = (document: object): Json => document as unknown as Json
   return [
-    ...genesis.people.map((one) => [`/sys/people/${one.id}`, json(one)] as const),
-    ...genesis.keys.map((one) => [`/sys/keys/${one.keyId}`, json(one)] as const),
-    ...genesis.groups.map((one) => [`/sys/groups/${one.name}`, json(one)] as const),
-    ...genesis.policies.map((one) => [`/sys/policies/${one.name}`, json(one.document)] as const),
-    ...genesis.schemas.map((one) => [`/sys/schemas/${one.name}`, json(one.document)] as const),
-    ...genesis.nodes.map((one) => [`/sys/nodes/${one.id}`, json(one)] as const),
+    ...genesis.people.map((one) => [`/sys/people/${one.id}`, asJson(one)] as const),
+    ...genesis.keys.map((one) => [`/sys/keys/${one.keyId}`, asJson(one)] as const),
+    ...genesis.groups.map((one) => [`/sys/groups/${one.name}`, asJson(one)] as const),
+    ...genesis.policies.map((one) => [`/sys/policies/${one.name}`, asJson(one.document)] as const),
+    ...genesis.schemas.map((one) => [`/sys/schemas/${one.name}`, asJson(one.document)] as const),
+    ...genesis.nodes.map((one) => [`/sys/nodes/${one.id}`, asJson(one)] as const),
     [featureLevelPath, genesis.featureLevel],
   ]
 }

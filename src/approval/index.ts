@@ -310,3 +310,4 @@ export {
 } from './rules/standing.js'
 export { isStandingPath, standingPathOf, standingPrefix } from './standing-path.js'
 export { usualPromotionOf } from './usual-promotion.js'
+export { asDocument, documentIn, documentPutBy, documentsIn } from './documents/stored.js'

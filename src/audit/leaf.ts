@@ -7,7 +7,7 @@ import { fromBase64, fromHex } from '../signing/base64.js'
 import { decodeCanonical, encodeCanonical } from '../signing/canonical-json.js'
 import { isSignatureLength, type SignatureForms } from '../signing/envelope.js'
 import { sha256Hex } from '../signing/hash.js'
-import type { Json, JsonObject } from '../signing/json.js'
+import { asJson, type Json, type JsonObject } from '../signing/json.js'
 import { malformed, parsed, type Parsed } from '../signing/parsed.js'
 import { leafBytesMax } from './limits.js'
 import { hashBytes } from './merkle/hash.js'
@@ -95,7 +95,7 @@ export function encodeLeaf(
   place: Pick<LeafFields, 'origin' | 'post' | 'k' | 'n'>,
 ): Uint8Array {
   const fields = completeLeaf(draft, place)
-  const bytes = encodeCanonical(fields as unknown as Json)
+  const bytes = encodeCanonical(asJson(fields))
   if (bytes.length <= leafBytesMax) return bytes
   const { cmd, cmdType, parts, ...rest } = fields.body
   const kept = { cmd, cmdType, parts } as Readonly<Record<string, Json | undefined>>

@@ -1,9 +1,9 @@
 /** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
 import {
+  documentsIn,
   isRestrictedBy,
   Readership,
   type Path,
-  type Person,
   type Readers,
 } from '../approval/index.js'
 import type { CountersignClient, ReadOptions } from '../client/index.js'
@@ -13,9 +13,7 @@ export async function readRestrictions(
   read: Pick<ReadOptions, 'local'> = {},
 ): Promise<readonly Readers[]> {
   const { value } = await client.list('/sys/readers/', read)
-  return value.flatMap(({ content }) =>
-    content.kind === 'value' ? [content.value as unknown as Readers] : [],
-  )
+  return documentsIn('readers', value)
 }
 
 /** Reports whether everybody who may read a change of the paths `to` may also read one of the paths `from`. */
@@ -37,8 +35,6 @@ const isWithin = (inner: Readers, outer: Readers): boolean =>
 export async function readReadership(client: Pick<CountersignClient, 'list'>): Promise<Readership> {
   const restrictions = await readRestrictions(client)
   const entries = restrictions.length === 0 ? [] : (await client.list('/sys/people/')).value
-  const people = entries.flatMap(({ content }) =>
-    content.kind === 'value' ? [content.value as unknown as Person] : [],
-  )
+  const people = documentsIn('person', entries)
   return new Readership(restrictions, people)
 }

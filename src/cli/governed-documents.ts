@@ -1,4 +1,5 @@
 import {
+  asDocument,
   decodeDocuments,
   featureLevelMax,
   governedBy,
@@ -116,7 +117,7 @@ export async function readFreezes(client: CountersignClient): Promise<readonly N
     const decoded = decodeDocuments([put], featureLevelMax)
     const [document] = decoded.kind === 'ok' ? decoded.documents : []
     if (document?.kind !== 'freeze') return []
-    return [{ ...(content.value as unknown as Freeze), id: path.slice(freezePrefix.length) }]
+    return [{ ...asDocument('freeze', content.value), id: path.slice(freezePrefix.length) }]
   })
   return found.sort((a, b) => a.from - b.from)
 }

@@ -45,7 +45,7 @@ import { standingPrefix, standingWrittenBy } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import { isInRange } from '../base/prefixes.js'
 import type { StandingView } from '../queries/index.js'
-import type { Json } from '../signing/index.js'
+import { asJson } from '../signing/index.js'
 
 const defaults = {
   deadlineMs: 10_000,
@@ -477,6 +477,6 @@ const leavesUnknown: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 
 /** The names and paths of a valid document are safe to print. */
 function checkDocument({ document }: StandingView): void {
-  if (standingWrittenBy([{ path: standingPrefix, value: document as unknown as Json }])) return
+  if (standingWrittenBy([{ path: standingPrefix, value: asJson(document) }])) return
   throw new CountersignError('CONTENT_MISMATCH', 'The node sent a malformed standing approval.')
 }

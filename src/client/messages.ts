@@ -459,7 +459,7 @@ function composed<Body extends object>(
   detached: readonly Uint8Array[],
 ): Composed<Body> {
   const type = payloadType(word)
-  const bytes = encodeCanonical(body as unknown as Json)
+  const bytes = encodeCanonical(body as Json)
   return { type, body, bytes, digest: messageDigest(type, bytes), detached }
 }
 

@@ -19,7 +19,7 @@ import {
 import type { Receipt } from '../audit/receipt/receipt.js'
 import type { RestoreTrust } from '../audit/receipt/restores.js'
 import { canonicalText } from '../signing/canonical-json.js'
-import type { Json, JsonObject } from '../signing/json.js'
+import { asJson, type Json, type JsonObject } from '../signing/json.js'
 import type { WatchResponse } from '../wire/index.js'
 import type { TrustOptions } from './types.js'
 
@@ -296,7 +296,7 @@ function isSameContent(one: ProvenWrite['content'], other: ProvenWrite['content'
 }
 
 function same(one: object, other: object): boolean {
-  return canonicalText(one as unknown as Json) === canonicalText(other as unknown as Json)
+  return canonicalText(asJson(one)) === canonicalText(asJson(other))
 }
 
 function toBytes(file: Uint8Array | string): Uint8Array {

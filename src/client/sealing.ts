@@ -6,6 +6,7 @@
  */
 import {
   binaryMark,
+  documentIn,
   isBinary,
   isSealedJson,
   jsonMark,
@@ -17,7 +18,6 @@ import {
   writeSealedFor,
   type Id,
   type Path,
-  type Service,
 } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import { canonicalText, fromBase64, toBase64, type Json } from '../signing/index.js'
@@ -76,8 +76,7 @@ export async function recipientsOf(
   const paths = names.map((name) => `/sys/services/${name}`)
   const entries = await entriesAt(client, paths)
   return names.map((name, i) => {
-    const content = entries.get(paths[i] ?? '')?.content
-    const service = content?.kind === 'value' ? (content.value as unknown as Service) : undefined
+    const service = documentIn('service', entries.get(paths[i] ?? ''))
     if (service?.recipient !== undefined) return { name, recipient: service.recipient }
     throw new CountersignError(
       'INPUT_INVALID',

@@ -1,5 +1,6 @@
 /** Chooses the services that get a secret, in the same way for commands and the page. */
 import {
+  documentIn,
   isWithin,
   ownsPlace,
   serviceRecordOf,
@@ -64,8 +65,8 @@ export async function verifyRecipients(
 ): Promise<readonly SealTarget[]> {
   const names = [...kept]
   for (const id of added) {
-    const { content } = (await documents.get(`/sys/people/${id}`)).value
-    if (ownsPlace(serviceRecordOf(valueOf(content) as unknown as Person), place)) names.push(id)
+    const person = documentIn('person', (await documents.get(`/sys/people/${id}`)).value)
+    if (ownsPlace(serviceRecordOf(person), place)) names.push(id)
   }
   return recipientsOf(documents, names)
 }

@@ -40,13 +40,7 @@ import {
   type Sentence,
 } from './sentence.js'
 import { describeStanding } from './standing.js'
-import {
-  features,
-  isTrialKey,
-  type Person,
-  type PersonKey,
-  readersLevel,
-} from '../approval/index.js'
+import { asDocument, features, isTrialKey, readersLevel } from '../approval/index.js'
 
 export interface DocumentEdit extends Sides<Json> {
   readonly path: Path
@@ -68,17 +62,19 @@ export function describeDocuments(
   const policies = documents.filter(({ kind }) => kind === 'policy') as unknown as PolicyEdit[]
   const ofPolicies = describePolicies(policies, context, globs)
   const newPeople = new Map(
-    documents
-      .filter(({ kind, before }) => kind === 'person' && before === undefined)
-      .map(({ name, after }) => [name, after as unknown as Person]),
+    documents.flatMap(({ kind, name, before, after }) =>
+      kind === 'person' && before === undefined && after !== undefined
+        ? [[name, asDocument(kind, after)]]
+        : [],
+    ),
   )
   return new Map(
     documents.map((edit) => {
       const { path, kind, name } = edit
       if (kind === 'policy') return [path, ofPolicies.get(name) ?? []]
       const key =
-        kind === 'key' && edit.before === undefined
-          ? (edit.after as unknown as PersonKey)
+        kind === 'key' && edit.before === undefined && edit.after !== undefined
+          ? asDocument('key', edit.after)
           : undefined
       if (key !== undefined && isTrialKey(key, newPeople.get(key.person)))
         return [path, describeFirstTrialKey(key)]

@@ -1,5 +1,5 @@
 /** Finds the rules of a valid policy that a cluster at a lower feature level does not know. */
-import type { Json } from '../signing/index.js'
+import { asJson } from '../signing/index.js'
 import { featureLevelMax } from '../approval/bodies/features.js'
 import type { Id } from '../approval/types.js'
 import { decodePolicy } from '../approval/documents/policy.js'
@@ -24,7 +24,7 @@ export function laterFieldsOf({ rules }: PolicyDocument, level: number): readonl
 }
 
 function unknownField(rule: Rule, level: number): string | undefined {
-  const decoded = decodePolicy({ format: 1, rules: [rule] } as unknown as Json, level)
+  const decoded = decodePolicy(asJson({ format: 1, rules: [rule] }), level)
   if (decoded.kind === 'ok') return undefined
   return String(decoded.refusal.details?.['field']).replace('rules[0].', '')
 }

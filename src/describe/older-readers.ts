@@ -1,11 +1,11 @@
 /** Says what older readers cannot verify (docs/guides/large-changes.md#older-readers). */
 import { featureLevelPath, features } from '../approval/bodies/features.js'
-import type { EffectiveRule, PolicyDocument } from '../approval/documents/types.js'
+import type { EffectiveRule } from '../approval/documents/types.js'
 import { limits } from '../approval/limits.js'
 import { ruleMatches } from '../approval/rules/effective.js'
 import type { Op, ProposeBody } from '../approval/types.js'
 import { laterFieldsOf } from './later-fields.js'
-import { isStandingPath, isSystemPath, serviceScopeOf, type Person } from '../approval/index.js'
+import { asDocument, isStandingPath, isSystemPath, serviceScopeOf } from '../approval/index.js'
 
 /** The highest feature level that they know. */
 export const olderReadersLevel = features.largeChanges - 1
@@ -60,9 +60,9 @@ const raisesBeyondThem = (op: Op): boolean =>
 const hasLaterRule = (op: Op): boolean =>
   op.path.startsWith('/sys/policies/') &&
   'value' in op &&
-  laterFieldsOf(op.value as unknown as PolicyDocument, olderReadersLevel).length > 0
+  laterFieldsOf(asDocument('policy', op.value), olderReadersLevel).length > 0
 
 const hasScopedService = (op: Op): boolean =>
   op.path.startsWith('/sys/people/') &&
   'value' in op &&
-  serviceScopeOf(op.value as unknown as Person) !== undefined
+  serviceScopeOf(asDocument('person', op.value)) !== undefined

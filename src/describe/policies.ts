@@ -4,7 +4,7 @@
  * left out: a signer has no proof of them.
  */
 import { groupedBy } from '../base/grouped-by.js'
-import { canonicalText, type Json } from '../signing/index.js'
+import { asJson, canonicalText } from '../signing/index.js'
 import type { EffectiveRule, PolicyDocument, Rule } from '../approval/documents/types.js'
 import { ruleKindOf } from '../approval/rules/effective.js'
 import type { Glob, Id } from '../approval/types.js'
@@ -90,7 +90,7 @@ function originClauses(old: EffectiveRule, now: EffectiveRule): readonly Clause[
   ]
 }
 
-const contentOf = (rule: Rule): string => canonicalText({ ...rule, id: '' } as unknown as Json)
+const contentOf = (rule: Rule): string => canonicalText(asJson({ ...rule, id: '' }))
 
 /** The ways to recognise a rule, the surest first. */
 const identities: readonly ((one: EffectiveRule) => string)[] = [

@@ -15,7 +15,7 @@ import {
 } from '../deployments/index.js'
 import { openRevision, type CountersignClient } from '../client/index.js'
 import { isClosedAsTwin, revocationIn } from '../review/index.js'
-import type { Json } from '../signing/index.js'
+import { asJson } from '../signing/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../queries/index.js'
 import {
   entryIn,
@@ -149,7 +149,7 @@ async function readStatus(
     attempt: changes.find(({ updatedIndex }) => updatedIndex > (earlier?.approvedAt ?? 0)),
     isRenewal: isCurrent,
     writes: [
-      { path, value: asked.release as unknown as Json, modRevision: revisionOf(write) },
+      { path, value: asJson(asked.release), modRevision: revisionOf(write) },
       ...missing.flatMap(({ writes }) => writes),
     ],
     asserts: needs.map((need) => ({ path: need.path, modRevision: need.revision })),

@@ -21,7 +21,7 @@ import { laterFieldsOf } from '../describe/index.js'
 import { isLoopback } from '../base/address.js'
 import { CountersignError, type Refusal } from '../base/errors.js'
 import { decodeLeniently } from '../base/text.js'
-import { encodeCanonical, toBase64, type Json, type Signer } from '../signing/index.js'
+import { asJson, encodeCanonical, toBase64, type Signer } from '../signing/index.js'
 import { generateSigner, writeKeyFile } from '../signing/key-file.js'
 import { initialiseDataDirectory, noteFeatureLevel } from '../storage/index.js'
 import type { ClusterFile } from '../client/index.js'
@@ -128,7 +128,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
     nodes.map(({ place, keys }) => nodeDocument(place, keys, { owner: 'founder', role: 'voter' })),
     request.wallMs,
   )
-  const bytes = encodeCanonical(genesis as unknown as Json)
+  const bytes = encodeCanonical(asJson(genesis))
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') throw invalidGenesis(decoded.refusal)
   refuseLaterFields(decoded.genesis)

@@ -1,5 +1,5 @@
 /** The cluster's nodes, read from the documents under `/sys/nodes/`. */
-import type { Id, Hex16, Revision, GenesisNode } from '../approval/index.js'
+import { asDocument, type Hex16, type Id, type Revision } from '../approval/index.js'
 import type { State } from '../state-machine/state/state.js'
 import { decodePublicKey, compareCodeUnits } from '../signing/index.js'
 import { invariant } from '../base/invariant.js'
@@ -69,7 +69,7 @@ export function lastDocument(state: State, id: Id): Membership['departed'] {
   for (const revision of state.writeIndex.revisions(path).toReversed()) {
     const content = state.writes.get(writeRowId(path, revision))?.content
     if (content?.kind !== 'value') continue
-    const { address, incarnation } = content.value as unknown as GenesisNode
+    const { address, incarnation } = asDocument('node', content.value)
     return [{ id, address, incarnation }]
   }
   return []

@@ -1,5 +1,5 @@
 /** Lets the rules see a value that moves to a shared prefix as its service does: it stays, or it changes. */
-import { defaultPrefixesIn, type Service } from '../approval/index.js'
+import { asDocument, defaultPrefixesIn } from '../approval/index.js'
 import { readsCovering } from '../base/prefixes.js'
 import { membersOf } from '../base/unknown-json.js'
 import { afterChanges, isSame, type Edit, type Subject } from './subject.js'
@@ -11,7 +11,7 @@ export function withoutMoves(subject: Subject): Subject {
   const sharedBy = new Map<string, readonly string[]>()
   for (const [, document] of configuration.under('/sys/services/')) {
     if (!Array.isArray(membersOf(document)['reads'])) continue
-    const [own, ...shared] = defaultPrefixesIn(document as unknown as Service)
+    const [own, ...shared] = defaultPrefixesIn(asDocument('service', document))
     if (own !== undefined && shared.length > 0) sharedBy.set(own, shared)
   }
   if (sharedBy.size === 0) return subject

@@ -54,7 +54,7 @@ export {
   encodeCanonical,
   valueDepthMax,
 } from './canonical-json.js'
-export { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
+export { asJson, compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
 export { sha256, sha256Hex, sha256Latin1, sha256OfText, shortCode } from './hash.js'
 export {
   decodeVerifierKey,

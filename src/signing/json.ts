@@ -3,6 +3,29 @@ export interface JsonObject {
   readonly [name: string]: Json
 }
 
+/** `T` itself if all of its members are JSON. A member such as a function, a map or bytes has no match in it. */
+type JsonShaped<T> = T extends Json
+  ? T
+  : T extends (...parameters: never) => unknown
+    ? never
+    : T extends object
+      ? { readonly [Name in keyof T]: JsonShaped<T[Name]> }
+      : never
+
+/**
+ * Gives a typed document the type of plain JSON. TypeScript does not do that for an interface, and unlike a cast, this
+ * compiles only if every member is JSON.
+ */
+export function asJson<T>(document: T & JsonShaped<T>): JsonOf<T> {
+  return document as JsonOf<T>
+}
+
+type JsonOf<T> = T extends readonly unknown[]
+  ? readonly Json[]
+  : T extends object
+    ? JsonObject
+    : Json
+
 /** Checks that the text has no lone surrogate. */
 export function isWellFormed(text: string): boolean {
   for (let i = 0; i < text.length; i++) {

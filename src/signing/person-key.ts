@@ -13,7 +13,7 @@ import {
 import { fromBase64 } from './base64.js'
 import { encodeCanonical } from './canonical-json.js'
 import { messageDigest } from './envelope.js'
-import { compareCodeUnits, type Json } from './json.js'
+import { asJson, compareCodeUnits } from './json.js'
 import { isP256Key } from './p256.js'
 import { decodePublicKey, type PublicKey } from './verify.js'
 
@@ -46,7 +46,7 @@ export function decodePersonKey(description: KeyDescription): DecodedPersonKey {
   const key = isEs256(algorithm) ? decodeP256Key(publicKey) : decodePublicKey(publicKey)
   if (key.kind === 'refused') return key
   const { rpId, origins = [], deviceBound } = authenticator
-  const named = encodeCanonical({ algorithm, authenticator, publicKey } as unknown as Json)
+  const named = encodeCanonical(asJson({ algorithm, authenticator, publicKey }))
   return {
     kind: 'ok',
     keyId: messageDigest(keyType, named),

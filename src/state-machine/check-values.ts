@@ -3,6 +3,7 @@
  * is validated before it is written, and existing values are validated before a schema takes effect.
  */
 import { hasFeature } from '../approval/bodies/features.js'
+import { asDocument } from '../approval/documents/stored.js'
 import type { SchemaDocument, Service } from '../approval/documents/types.js'
 import { isLayoutPath } from '../approval/layout-path.js'
 import { limits } from '../approval/limits.js'
@@ -16,7 +17,7 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import { isObject } from '../base/unknown-json.js'
 import { encodeCanonical } from '../signing/canonical-json.js'
 import { sha256Hex } from '../signing/hash.js'
-import type { Json } from '../signing/json.js'
+import { asJson } from '../signing/json.js'
 import type { EntryContent } from './events.js'
 import { contentAfter, valueIn, type Parts, type Write } from './state/config-tree.js'
 import type { EntryRow } from './state/records.js'
@@ -88,7 +89,7 @@ const isSchema = (path: Path): boolean => path.startsWith(folder)
 function pendingSchema({ path, content }: PendingValue): readonly NamedSchema[] {
   // The document was validated by an earlier check.
   return isSchema(path) && content?.kind === 'value'
-    ? [[path.slice(folder.length), content.value as unknown as SchemaDocument]]
+    ? [[path.slice(folder.length), asDocument('schema', content.value)]]
     : []
 }
 
@@ -123,7 +124,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
       const fault = checkAgainstSchemas(state, only, { path, content: row?.content }, work)
       return fault && aboutExistingValue(fault)
     }
-    const digest = sha256Hex(encodeCanonical(document as unknown as Json))
+    const digest = sha256Hex(encodeCanonical(asJson(document)))
     for (const glob of document.paths) {
       // The level is in the name, because it decides what a range costs.
       const values = {

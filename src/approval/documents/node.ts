@@ -3,7 +3,7 @@ import { features } from '../bodies/features.js'
 import type { Refusal } from '../../base/errors.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { sha256Hex } from '../../signing/hash.js'
-import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { asJson, compareCodeUnits } from '../../signing/json.js'
 import { decodePublicKey } from '../../signing/verify.js'
 import {
   base64,
@@ -118,7 +118,7 @@ export function holdsKey(nodes: Iterable<GenesisNode>, publicKey: string): boole
 /** The audit log records this digest with each membership change, so a verifier notices an omitted change. */
 export function nodesDigest(nodes: Iterable<GenesisNode>): Hex32 {
   const documents = [...nodes].sort((a, b) => compareCodeUnits(a.id, b.id))
-  return sha256Hex(encodeCanonical(documents as unknown as Json))
+  return sha256Hex(encodeCanonical(asJson(documents)))
 }
 
 /** The order is not defined. */

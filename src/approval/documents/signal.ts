@@ -5,7 +5,7 @@
 import type { Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
-import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { asJson, compareCodeUnits } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {
@@ -153,7 +153,7 @@ function sourcesText(sources: Signal['sources']): string {
   const sorted = sources
     .map((one) => (one.posters ? { ...one, posters: one.posters.toSorted(compareCodeUnits) } : one))
     .sort((a, b) => compareCodeUnits(a.id, b.id))
-  return canonicalText(sorted as unknown as Json)
+  return canonicalText(asJson(sorted))
 }
 
 /**

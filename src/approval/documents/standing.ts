@@ -1,7 +1,7 @@
 /** A standing approval, at `/sys/standing/<name>`: changes that a quorum has approved in advance (docs/reference/standing-rules.md). */
 import type { Refusal } from '../../base/errors.js'
 import { canonicalText } from '../../signing/canonical-json.js'
-import type { Json } from '../../signing/json.js'
+import { asJson, type Json } from '../../signing/json.js'
 import { features } from '../bodies/features.js'
 import { lifetime } from '../bodies/routine.js'
 import { deploymentsPrefix } from '../deployment-path.js'
@@ -133,7 +133,7 @@ export const standingRow: DocumentKind<StandingApproval | 'deleted'> = {
 }
 
 const termsText = (approval: StandingApproval): string =>
-  canonicalText({ ...approval, until: 0 } as unknown as Json)
+  canonicalText(asJson({ ...approval, until: 0 }))
 
 /** A name that belongs to nobody would give the right to anybody who is added under it later. */
 function checkNames(

@@ -151,7 +151,7 @@ function tightensWindows(before = alwaysOpen, after = alwaysOpen): boolean {
 
 function isSame<Part extends object>(before: Part | undefined, after: Part | undefined): boolean {
   if (before === undefined || after === undefined) return before === after
-  return canonicalText(before as unknown as Json) === canonicalText(after as unknown as Json)
+  return canonicalText(before as Json) === canonicalText(after as Json)
 }
 
 function isSubset(inner: readonly string[], outer: readonly string[]): boolean {

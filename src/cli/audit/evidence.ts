@@ -36,7 +36,7 @@ import {
   type EvidenceSource,
   type ScopeTexts,
 } from '../../auditing/evidence/index.js'
-import type { JsonObject } from '../../signing/index.js'
+import { asJson } from '../../signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { logAccessOf, newestLogUrl, resolveTrust, type TrustFlags } from './trust.js'
@@ -84,7 +84,7 @@ async function sourceOf(session: Session, place: string | undefined): Promise<Ev
   const client = await session.client()
   return {
     signed: log.signed,
-    genesis: genesis as unknown as JsonObject,
+    genesis: asJson(genesis),
     restrictions: () => readRestrictions(client),
     standingChanges: async () => (await client.listChanges({ prefix: standingPrefix })).value,
     part: (digest) => log.part(digest),

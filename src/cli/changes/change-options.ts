@@ -5,7 +5,7 @@ import { changeLimits, isPath, isSystemPath, type ProposeBody } from '../../appr
 import { definedFields } from '../../base/defined-fields.js'
 import { pushAll } from '../../base/lists.js'
 import { readLevel, type ProposedOp } from '../../client/index.js'
-import { sha256Hex, type Json } from '../../signing/index.js'
+import { asJson, sha256Hex, type Json } from '../../signing/index.js'
 import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
 import { endOf, splitFor } from './lasts-option.js'
@@ -314,7 +314,7 @@ async function schemaIn(name: string, session: Session): Promise<Json> {
     )
   }
   remarkOnSchema(session, read)
-  return (await fitToCluster(session, read.document)) as unknown as Json
+  return asJson(await fitToCluster(session, read.document))
 }
 
 function rollbackOf({ rollback, rollbackFor }: ChangeOptions): Pick<ChangeRequest, 'rollback'> {

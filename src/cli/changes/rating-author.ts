@@ -1,7 +1,7 @@
 import type { ProposeBody } from '../../approval/index.js'
 import { previewMessage, tierIn, type Author } from '../../changes/index.js'
 import type { Composed, Preview } from '../../client/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { asJson, canonicalText } from '../../signing/index.js'
 import type { Session } from '../session.js'
 
 /** Returns an author who asks the nodes for a preview of a proposal, if its stages or its standing approval depend on the answer. */
@@ -14,7 +14,7 @@ export async function ratingAuthor(session: Session): Promise<Author> {
     purpose: string,
   ): Promise<Preview | undefined> {
     const { base, standing = '', stages = [] } = message.body
-    const key = canonicalText([purpose, base, standing, stages] as unknown as Json)
+    const key = canonicalText(asJson([purpose, base, standing, stages]))
     if (previews.has(key)) return previews.get(key)
     if (signer.description !== undefined) {
       session.output.note(`Touch your key to ${purpose}. Nothing is proposed yet.`)

@@ -1,10 +1,10 @@
 /** `countersign agent --check`: runs the plan's check on open changes. It writes none of the service's files. */
-import type { PolicyDocument } from '../../approval/index.js'
+import { documentsIn } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../changes/index.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/index.js'
 import {
   readsChange,
   Runner,
@@ -98,8 +98,8 @@ async function isRequired(
 ): Promise<boolean> {
   const policies = await client.list('/sys/policies/').catch(() => undefined)
   if (policies === undefined) return true
-  return policies.value
-    .flatMap(({ content }) => (valueOf(content) as unknown as PolicyDocument).rules)
+  return documentsIn('policy', policies.value)
+    .flatMap(({ rules }) => rules)
     .flatMap(({ checks = [] }) => checks)
     .some((check) => check.name === name && check.by.includes(person))
 }

@@ -1,10 +1,9 @@
 /** Asks the cluster for the scope of a service that is starting. A cluster that is down must not delay that start. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { serviceRecordOf, type Person, type Service } from '../../approval/index.js'
+import { documentIn, serviceRecordOf } from '../../approval/index.js'
 import { openClient } from '../../client/client.js'
 import { Upstreams } from '../../client/follow/index.js'
-import { valueOf } from '../../client/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { ApprovedScope } from '../joined-services.js'
 import type { Session } from '../session.js'
@@ -68,10 +67,7 @@ export async function readApprovedScope(
 
 function scopeIn([person, document]: readonly EntryView[]): ApprovedScope {
   const { prefixes = [], defaultPrefixes = [] } =
-    serviceRecordOf(
-      person && (valueOf(person.content) as unknown as Person),
-      document && (valueOf(document.content) as unknown as Service),
-    ) ?? {}
+    serviceRecordOf(documentIn('person', person), documentIn('service', document)) ?? {}
   const revision = Math.max(person?.modRevision ?? 0, document?.modRevision ?? 0)
   return { prefixes, defaultPrefixes, revision }
 }

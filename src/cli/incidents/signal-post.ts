@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { Signal } from '../../approval/index.js'
+import { asDocument } from '../../approval/index.js'
 import { composeSamples, signAsync, type CountersignClient } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
@@ -71,7 +71,7 @@ async function sourceFor(client: CountersignClient, name: string, person: string
   if (entry?.content.kind !== 'value') {
     throw new CountersignError('UNKNOWN_SIGNAL', `There is no signal ${name}.`)
   }
-  const { sources } = entry.content.value as unknown as Signal
+  const { sources } = asDocument('signal', entry.content.value)
   const own = sources.filter(({ posters }) => posters?.includes(person) === true)
   const [only] = own
   if (only !== undefined && own.length === 1) return only.id

@@ -24,7 +24,7 @@ import {
   type Arrival,
   type Founded,
 } from '../../provisioning/index.js'
-import { shortCode, type Json } from '../../signing/index.js'
+import { asJson, shortCode } from '../../signing/index.js'
 import { briefGenesisLines } from '../init/summary.js'
 import {
   folderForNewCluster,
@@ -80,9 +80,11 @@ async function joinAsPerson(
     const key = await findOrMakeKey(session, { ...options, person, file })
     const holder = { clusterId: noCluster, person, nowMs: environment.wallMs() }
     const request = await makeKeyRequest(holder, key.signer, ['approve', 'propose'])
-    const self = decodeArrival({
-      person: { ...request, ...(accounts.length > 0 && { accounts }) },
-    } as unknown as Json)
+    const self = decodeArrival(
+      asJson({
+        person: { ...request, ...(accounts.length > 0 && { accounts }) },
+      }),
+    )
     const { files } = await handIn(session, invitation, self)
     const founded = checkPublicFiles(files, self)
     folder =

@@ -1,12 +1,11 @@
 /** `join` in a running cluster, for a new person, pipeline, AI agent or service, or for another key of a member. */
 import path from 'node:path'
-import { serviceScopeOf, type PersonKey } from '../../approval/index.js'
+import { documentIn, serviceScopeOf } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import {
   composeAck,
   signAsync,
-  valueOf,
   type ClusterDirectory,
   type CountersignClient,
 } from '../../client/index.js'
@@ -166,7 +165,7 @@ async function ownKeyIn(
       `If that was not you, tell the others now: they should suspend ${id}. If it was, ask for a new invitation, which adds a second key.`,
     )
   }
-  const { person, status } = valueOf(entry.content) as unknown as PersonKey
+  const { person, status } = documentIn('key', entry) ?? {}
   if (person === id && status === 'active') return entry
   throw badInput(
     person === id ? 'This key was revoked.' : `This key belongs to ${person}.`,

@@ -1,14 +1,13 @@
 /** What `join` adds for a service that was invited with `--reads`. */
 import {
+  documentIn,
   serviceRecordOf,
   serviceScopeOf,
-  type Person,
-  type Service,
   type ServiceRecord,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
-import { valueOf, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import {
   addsOnlyTrialKey,
   addsReportingKey,
@@ -118,10 +117,7 @@ export async function readApprovedService(
     .finally(() => {
       client.close()
     })
-  const record = serviceRecordOf(
-    valueOf(person.content) as unknown as Person,
-    document && (valueOf(document.content) as unknown as Service),
-  )
+  const record = serviceRecordOf(documentIn('person', person), documentIn('service', document))
   if (record === undefined || record.status === 'described') {
     throw badInput(
       `${id} was invited as a service with a scope, but was approved as something else.`,

@@ -1,14 +1,9 @@
 /** The key with which a service signs the results of its trials (docs/guides/keys.md#the-keys-of-a-service). */
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import { hasFeature, type PersonKey } from '../../approval/index.js'
+import { documentIn, documentsIn, hasFeature, type PersonKey } from '../../approval/index.js'
 import { exists } from '../../base/durable-files.js'
-import {
-  readLevel,
-  valueOf,
-  type ClusterDirectory,
-  type CountersignClient,
-} from '../../client/index.js'
+import { readLevel, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { shortCode, type Signer } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
@@ -63,8 +58,7 @@ export class TrialKeyFile {
     const entry = signer && (await entryAt(client, `/sys/keys/${signer.keyId}`))
     if (statusOf(entry) === 'active') return entry?.key?.state === 'pending' ? signer : undefined
     const person = this.#person
-    const others = (await client.list('/sys/keys/')).value
-      .map(({ content }) => valueOf(content) as unknown as PersonKey)
+    const others = documentsIn('key', (await client.list('/sys/keys/')).value)
       .filter(
         (key) => key.person === person && key.status === 'active' && key.uses.includes('check'),
       )
@@ -91,5 +85,5 @@ export class TrialKeyFile {
 }
 
 function statusOf(entry: EntryView | undefined): PersonKey['status'] | undefined {
-  return entry && (valueOf(entry.content) as unknown as PersonKey).status
+  return documentIn('key', entry)?.status
 }

@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import tls from 'node:tls'
 import type { Command } from 'commander'
-import { isAddress, type GenesisNode } from '../../approval/index.js'
+import { documentPutBy, isAddress } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision, type CountersignClient } from '../../client/index.js'
@@ -100,11 +100,7 @@ async function refuseOtherMove(
   const { changeId } = open
   const { body } = openRevision((await client.getChange(changeId)).value, { clusterId })
   const says = body.ops.some(
-    (op) =>
-      op.path === nodePath(id) &&
-      op.action === 'put' &&
-      'value' in op &&
-      (op.value as unknown as Partial<GenesisNode> | null)?.address === address,
+    (op) => op.path === nodePath(id) && documentPutBy('node', op)?.address === address,
   )
   if (says) return
   throw badInput(

@@ -1,7 +1,7 @@
 /** Tells the nodes of invitations and withdrawals, and reads them back. No node is believed: each signature is verified here. */
-import type { PersonKey } from '../../approval/index.js'
+import { documentIn, type PersonKey } from '../../approval/index.js'
 import { ignoring } from '../../base/failures.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/index.js'
 import {
   invitationIdOf,
   isSignedBy,
@@ -62,5 +62,5 @@ export async function keyDocument(
 ): Promise<PersonKey | undefined> {
   if (!/^[0-9a-f]{64}$/.test(keyId)) return undefined
   const found = await client.get(`/sys/keys/${keyId}`).catch(ignoring('UNKNOWN_PATH'))
-  return found && (valueOf(found.value.content) as PersonKey | undefined)
+  return documentIn('key', found?.value)
 }

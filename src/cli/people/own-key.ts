@@ -2,11 +2,10 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { isId, type PersonKey } from '../../approval/index.js'
+import { documentIn, isId, type PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   composeReadTokenAsync,
-  valueOf,
   type ConnectOptions,
   type CountersignClient,
   type ReadAs,
@@ -172,7 +171,7 @@ export class OwnKey {
   async #keyDocument(client: CountersignClient, keyId: string): Promise<PersonKey | undefined> {
     try {
       const { value } = await client.get(`/sys/keys/${keyId}`)
-      return valueOf(value.content) as PersonKey | undefined
+      return documentIn('key', value)
     } catch (thrown) {
       const error = CountersignError.from(thrown)
       if (error.code === 'UNKNOWN_PATH') return undefined

@@ -1,9 +1,10 @@
 import type { Command } from 'commander'
 import {
+  checkRulesSatisfiable,
   decodeGenesis,
+  documentsIn,
   featureLevelMax,
   governedBy,
-  checkRulesSatisfiable,
   overlay,
   type Genesis,
   type Governed,
@@ -180,13 +181,7 @@ async function watchRemarks(
 ): Promise<readonly PolicyRemark[]> {
   if (policy.rules.every(({ bake }) => bake?.watch === undefined)) return []
   const { value: entries } = await client.list('/sys/signals/')
-  const signals = new Map(
-    entries.flatMap(({ content }) => {
-      if (content.kind !== 'value') return []
-      const signal = content.value as unknown as Signal
-      return [[signal.name, signal]]
-    }),
-  )
+  const signals = new Map(documentsIn('signal', entries).map((signal) => [signal.name, signal]))
   return policy.rules.flatMap(({ id, bake }) =>
     (bake?.watch ?? []).flatMap((name) => {
       const message = signalWarning(name, signals.get(name))

@@ -25,7 +25,7 @@ import {
   type RiskReport,
   type Severity,
 } from '../../risk/index.js'
-import type { Json } from '../../signing/index.js'
+import { asJson, type Json } from '../../signing/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { joinCommon } from './common-findings.js'
@@ -62,7 +62,7 @@ export function riskJson(change: ChangeView): Json {
   const view = shownReport(change)
   if (view === undefined) return null
   const { person, tier, counts } = view
-  const report = readReport(openReport(view).report) as unknown as Json
+  const report = asJson(readReport(openReport(view).report))
   return { person, tier, rating: signedRating(view), counts, report }
 }
 

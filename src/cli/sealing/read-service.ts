@@ -1,4 +1,4 @@
-import type { Service, ServiceRecord } from '../../approval/index.js'
+import { documentIn, type Service, type ServiceRecord } from '../../approval/index.js'
 import { recordsAmong } from '../../client/in-browser.js'
 import { readCurrent, type CountersignClient } from '../../client/index.js'
 import { servicePath } from '../../client/invitations/index.js'
@@ -9,8 +9,7 @@ export async function readService(
   name: string,
 ): Promise<Service | undefined> {
   const at = servicePath(name)
-  const content = (await readCurrent(client, [at])).entries.get(at)?.content
-  return content?.kind === 'value' ? (content.value as unknown as Service) : undefined
+  return documentIn('service', (await readCurrent(client, [at])).entries.get(at))
 }
 
 /** Returns the word of one node, which is not enough to choose who gets a secret. */

@@ -10,7 +10,7 @@ import {
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import type { Json } from '../../signing/index.js'
+import { asJson } from '../../signing/index.js'
 import type { Program, Terms } from './invitation.js'
 
 const usesOfKind: Readonly<Record<Program['kind'], readonly KeyUse[]>> = {
@@ -33,7 +33,7 @@ export function programIn(json: unknown, id: string): Program {
   if (isScoped && !(Array.isArray(scope) && scope.every((glob) => typeof glob === 'string')))
     throw invalid('The scope must be a list of globs.')
   const program = { kind, ...definedFields({ sponsor, scope, quota }), uses } as Program
-  const value = invitedPerson({ id, program }) as unknown as Json
+  const value = asJson(invitedPerson({ id, program }))
   const op = { action: 'put', path: `/sys/people/${id}`, value } as const
   const decoded = decodeDocuments([op], featureLevelMax)
   if (decoded.kind === 'refused') throw invalid(decoded.refusal.message)

@@ -1,5 +1,5 @@
 /** Says when it is worth asking the nodes whether a change needs stages. That may cost the author a touch of their key. */
-import { serviceScopeOf, type Person } from '../../approval/index.js'
+import { documentsIn, serviceScopeOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { EntryView } from '../../queries/index.js'
 import type { CurrentEntries } from '../../review/index.js'
@@ -19,10 +19,7 @@ export async function mayBeFirstValues(
 ): Promise<boolean> {
   if (stages !== undefined || rollback !== undefined || isOneOfSeveral === true) return false
   if (ops.some(({ path }) => current.entries.has(path))) return false
-  const folder = (await readVisible(source, '/sys/people/', Infinity))
-    .flatMap(({ content }) =>
-      content.kind === 'value' ? [content.value as unknown as Person] : [],
-    )
+  const folder = documentsIn('person', await readVisible(source, '/sys/people/', Infinity))
     .flatMap((person) => (person.status === 'active' ? (serviceScopeOf(person) ?? []) : []))
     .find((prefix) => ops.every(({ path }) => path.startsWith(prefix)))
   return folder !== undefined && (await readVisible(source, folder, 1)).length === 0

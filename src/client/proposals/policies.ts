@@ -1,4 +1,4 @@
-import type { NamedPolicy, PolicyDocument } from '../../approval/index.js'
+import { asDocument, type NamedPolicy } from '../../approval/index.js'
 import type { CountersignClient } from '../types.js'
 
 const policiesPrefix = '/sys/policies/'
@@ -10,10 +10,9 @@ export async function readPolicies(
   const { value } = await client.list(policiesPrefix)
   const policies = value.flatMap(({ path, content }) =>
     content.kind === 'value'
-      ? // The nodes have validated the document, so the cast is safe.
-        {
+      ? {
           name: path.slice(policiesPrefix.length),
-          document: content.value as unknown as PolicyDocument,
+          document: asDocument('policy', content.value),
         }
       : [],
   )

@@ -5,17 +5,16 @@
  */
 import {
   deliveredAt,
-  isAtOrBelow,
-  restoreId,
+  documentIn,
+  documentsIn,
   featureLevelPath,
   features,
+  isAtOrBelow,
+  restoreId,
   restrictionsAgainst,
   type Delivery,
-  type Group,
   type Id,
   type Path,
-  type Readers,
-  type Person,
 } from '../../approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
 import { minOf } from '../../base/lists.js'
@@ -229,13 +228,11 @@ export class View {
 
   /** Returns what this person may read now. Null is an anonymous reader. */
   filterFor(person: Id | null): ReadFilter {
-    const documentIn = (entry: EntryView | undefined): unknown =>
-      entry?.content.kind === 'value' ? entry.content.value : undefined
     const entries = this.list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
     const rules = {
-      readers: entries.map(documentIn) as readonly Readers[],
-      group: (name: Id) => documentIn(this.get(`/sys/groups/${name}`, 'tree')) as Group | undefined,
-      person: (id: Id) => documentIn(this.get(`/sys/people/${id}`, 'tree')) as Person | undefined,
+      readers: documentsIn('readers', entries),
+      group: (name: Id) => documentIn('group', this.get(`/sys/groups/${name}`, 'tree')),
+      person: (id: Id) => documentIn('person', this.get(`/sys/people/${id}`, 'tree')),
     }
     return new ReadFilter(restrictionsAgainst(rules, person), {
       revision: () => this.revision,

@@ -2,7 +2,13 @@
  * The tools that sign, always as an AI agent. There is no tool to approve or reject: the nodes would refuse it, and a
  * model does not try a tool that is not offered.
  */
-import { openStates, type Person, type ProposeBody, parseDuration } from '../../approval/index.js'
+import {
+  documentIn,
+  openStates,
+  parseDuration,
+  type Person,
+  type ProposeBody,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -365,9 +371,7 @@ export async function readAgent(client: CountersignClient, id: string): Promise<
       'Find the id of the AI agent with `countersign people`, and give it with --as.',
     )
   }
-  const { content } = found.value
-  // The nodes have validated the document, so the cast is safe.
-  const person = content.kind === 'value' ? (content.value as unknown as Person) : undefined
+  const person = documentIn('person', found.value)
   if (person?.kind === 'agent') return person
   throw usage(
     `${id} is ${person?.kind === 'service' ? 'a service' : 'a human'}. A model can only sign as an agent.`,

@@ -2,11 +2,12 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import {
+  asDocument,
   defaultsKeyword,
-  limits,
   findMissingNeighbours,
-  schemaDocument,
   findSchemaFaults,
+  limits,
+  schemaDocument,
   type SchemaDocument,
   type ValueSchema,
 } from '../../approval/index.js'
@@ -85,7 +86,7 @@ async function documentIn(
   }
   const fault = schemaDocument('schema' in written ? { ...written, schema } : written, '')
   refuseFaults(name, fault === null ? [] : [fault])
-  return { document: { ...written, schema } as unknown as SchemaDocument, source }
+  return { document: asDocument('schema', { ...written, schema }), source }
 }
 
 const readClamped = (file: string): Promise<Json> => readDocument(file, clampBounds)

@@ -12,7 +12,7 @@ import type { Turns } from '../../base/turns.js'
 import type { Machine } from '../../queries/index.js'
 import type { Command, CommandResult, MachineEvent } from '../../state-machine/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
-import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
+import { asJson, encodeDetached, type Signer } from '../../signing/index.js'
 import { OwnService } from '../incidents/own-service.js'
 import type { Clock } from '../ports/index.js'
 import type { ServiceReview } from './services/service-review.js'
@@ -162,7 +162,7 @@ export class Analyser {
     },
     report: RiskReport,
   ): Command {
-    const part = encodeDetached(report as unknown as Json, randomBytes(16).toString('hex'))
+    const part = encodeDetached(asJson(report), randomBytes(16).toString('hex'))
     const { changeId, revision, contentDigest } = change
     const { appliedIndex: basedOn } = this.#options.machine.status()
     const fields = {

@@ -6,7 +6,7 @@ import { covers } from '../../base/prefixes.js'
 import type { Turns } from '../../base/turns.js'
 import type { NodeId } from '../../raft/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
-import type { Json } from '../../signing/index.js'
+import { asJson, type Json } from '../../signing/index.js'
 import type { Machine } from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { LeadershipTracker } from '../engine/leadership.js'
@@ -140,7 +140,7 @@ export class RiskReports {
       if (subject === undefined) return null
       // Log time, the cluster's agreed time, stands still in an idle cluster. The real proposal would advance it.
       const now = Math.max(subject.now, clock.wallMs())
-      return (await this.assess({ ...subject, now })) as unknown as Json
+      return asJson(await this.assess({ ...subject, now }))
     } finally {
       this.#previews -= 1
     }

@@ -17,6 +17,7 @@ import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Turns } from '../../base/turns.js'
 import {
+  asJson,
   decodeCanonical,
   encodeCanonical,
   parseNote,
@@ -139,7 +140,7 @@ export class Receipts {
       rules,
       risk,
       epoch,
-      genesis: genesis as unknown as JsonObject,
+      genesis: asJson(genesis),
       state: { ...state, ...stateLeaf },
       takenBack: rollbackLeaf,
       members: steps,
@@ -194,7 +195,7 @@ export class Receipts {
       leaf,
       promise,
       epoch,
-      genesis: genesis as unknown as JsonObject,
+      genesis: asJson(genesis),
     })
     return new TextEncoder().encode(text)
   }
@@ -316,7 +317,7 @@ export class PreviousValues {
       this.#state = null
       throw thrown
     })
-    const founding = { genesis: genesis as unknown as JsonObject, epoch }
+    const founding = { genesis: asJson(genesis), epoch }
     return new TextEncoder().encode(
       renderRestoredState({ ...founding, ...state.writtenBy(changeId, undone) }),
     )

@@ -1,9 +1,9 @@
 /** The leader's check of the rule field `secrets`. It runs before the log, which keeps refused proposals too. */
 import {
+  asDocument,
   decodeBody,
   featureLevelMax,
   type NamedPolicy,
-  type PolicyDocument,
   type ProposeBody,
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -66,7 +66,7 @@ function policiesOf({ reads }: Machine): readonly NamedPolicy[] {
       content.kind === 'value'
         ? {
             name: path.slice(policiesPrefix.length),
-            document: content.value as unknown as PolicyDocument,
+            document: asDocument('policy', content.value),
           }
         : [],
     )

@@ -10,7 +10,7 @@ import {
   type Outcome,
 } from '../../approval/index.js'
 import type { NodeHealth } from '../../incidents/index.js'
-import { encodeDetached, type Json } from '../../signing/index.js'
+import { asJson, encodeDetached } from '../../signing/index.js'
 import type { HealingView, IsolatedNodeView } from '../../queries/index.js'
 import { isMajorityHealthy, type MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
@@ -111,7 +111,7 @@ export class Healer {
       return
     }
     log.warn(logged, 'reporting on the health of a node')
-    const evidence = { format: 1, node: nodeId, health } as unknown as Json
+    const evidence = asJson({ format: 1, node: nodeId, health })
     const part = encodeDetached(evidence, randomBytes(16).toString('hex'))
     const body = {
       changeId,

@@ -8,7 +8,7 @@ import {
 } from '../../approval/index.js'
 import { minOf, maxOf } from '../../base/lists.js'
 import type { Round, Sample } from '../../incidents/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { asJson, canonicalText } from '../../signing/index.js'
 import {
   missingIntervals,
   roundsKeptMax,
@@ -135,7 +135,7 @@ function stateOf(sources: readonly SourceFacts[]): SignalFacts['state'] {
 }
 
 function textOf(source: Feed['source']): string {
-  return canonicalText(source as unknown as Json)
+  return canonicalText(asJson(source))
 }
 
 /** A ring buffer of one source's latest samples, in time order. */

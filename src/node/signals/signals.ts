@@ -4,6 +4,7 @@
  */
 import type { Logger } from 'pino'
 import {
+  asDocument,
   decodeSamples,
   type Person,
   type PersonKey,
@@ -16,11 +17,11 @@ import { failure, unlessRefused } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { Round, Sample } from '../../incidents/index.js'
 import {
+  asJson,
   canonicalText,
   decodePersonKey,
   verifyEnvelope,
   type Envelope,
-  type Json,
 } from '../../signing/index.js'
 import { decodeMetrics } from '../../wire/index.js'
 import { SignalWatches } from '../incidents/signal-watches.js'
@@ -174,11 +175,11 @@ export class Signals implements SignalsPort {
     const nowMs = this.#nowMs()
     const watched = entries.slice(0, signalsMax).flatMap(({ content }) => {
       if (content.kind !== 'value') return []
-      const read = content.value as unknown as Signal
+      const read = asDocument('signal', content.value)
       const before = this.#watched.get(read.name)
       // Keep the old object if the document is unchanged, because learned baselines are tied to its identity.
       const isAsBefore =
-        before && canonicalText(before.signal as unknown as Json) === canonicalText(content.value)
+        before && canonicalText(asJson(before.signal)) === canonicalText(content.value)
       return [watchSignal(isAsBefore ? before.signal : read, before, nowMs)]
     })
     this.#watched = new Map(watched.map((one) => [one.signal.name, one]))

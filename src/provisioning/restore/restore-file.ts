@@ -12,6 +12,7 @@ import {
 import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { escapeLine, nodeCode } from '../../review/index.js'
 import {
+  asJson,
   encodeCanonical,
   jointFromJson,
   jointToJson,
@@ -19,7 +20,6 @@ import {
   payloadType,
   shortCode,
   type JointEnvelope,
-  type Json,
 } from '../../signing/index.js'
 import { readDocument } from '../../formats/index.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
@@ -35,7 +35,7 @@ export const restoreFileOf = ({ directory }: { readonly directory: string }): st
   path.join(directory, 'restore.json')
 
 export function unsigned(body: RecoverBody): JointEnvelope {
-  const bytes = encodeCanonical(body as unknown as Json)
+  const bytes = encodeCanonical(asJson(body))
   return { type: payloadType('recover'), body: bytes, signatures: [] }
 }
 

@@ -1,5 +1,5 @@
 /** Below feature level 16, a replaced revision can hide a change from people who may read all that it still writes. */
-import { Readership, type Path, type Readers } from '../../approval/index.js'
+import { documentsIn, Readership, type Path } from '../../approval/index.js'
 import { areAmong } from '../../approval/readership.js'
 import type { MachineReads } from '../reads.js'
 import type { ChangeView } from '../views.js'
@@ -10,11 +10,10 @@ export function warnOfHidingRevision(
 ): readonly string[] {
   const all = reads.pathsOf(changeId)
   if (all.length <= paths.length) return []
-  const documents = reads
-    .list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
-    .flatMap(({ content }) =>
-      content.kind === 'value' ? [content.value as unknown as Readers] : [],
-    )
+  const documents = documentsIn(
+    'readers',
+    reads.list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree'),
+  )
   const readership = new Readership(documents, [])
   const own = [...new Set(paths.map((path) => readership.of(path)))]
   const hides = (path: Path): boolean => !own.some((one) => areAmong(one, readership.of(path)))

@@ -17,7 +17,13 @@ import {
 import { requiresLineage, type Lineage } from '../../audit/receipt/index.js'
 import { refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { detachedDigest, type Envelope, type Json, type JsonObject } from '../../signing/index.js'
+import {
+  asJson,
+  detachedDigest,
+  type Envelope,
+  type Json,
+  type JsonObject,
+} from '../../signing/index.js'
 import { restoredAt } from '../../state-machine/epoch/earlier-changes.js'
 import type { Activation } from '../../state-machine/events.js'
 import {
@@ -135,7 +141,7 @@ export function evidenceOf(
       takenBack: state.subjects.get(`change/${changeId}`)?.takenBack ?? null,
       state: {
         index: state.tree.news - 1,
-        records: Object.fromEntries(records) as unknown as JsonObject,
+        records: asJson(Object.fromEntries(records)),
         nodes: state.map.extract(records.keys()),
       },
       members: memberChanges(state),

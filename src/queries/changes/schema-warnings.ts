@@ -1,10 +1,10 @@
 /** Warns signers of a schema that checks nothing, and of what a higher feature level does to the existing ones. */
 import {
+  asDocument,
   featureLevelPath,
   fileGlobsOf,
   hasFeature,
   type ProposeBody,
-  type SchemaDocument,
 } from '../../approval/index.js'
 import { overlapsSome, restrictionsAgainst } from '../../approval/read-rights.js'
 import { warnOfIdleParts } from '../../describe/index.js'
@@ -21,7 +21,7 @@ export function warnOfSchemas(state: State, { ops, person }: ProposeBody): reado
     if (!('value' in op)) return []
     if (op.path === featureLevelPath) return warnOfRaise(state, Number(op.value))
     if (!op.path.startsWith(schemasFolder)) return []
-    const document = op.value as unknown as SchemaDocument
+    const document = asDocument('schema', op.value)
     const restrictions = restrictionsAgainst(governance, null)
     const hidden = restrictionsAgainst(governance, person)
     // Below the level at which such an author is refused, the warning would tell them which paths exist.

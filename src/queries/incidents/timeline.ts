@@ -3,6 +3,7 @@
  * binary search finds the end of the period and the work does not grow with the length of the history.
  */
 import {
+  asDocument,
   epochPath,
   epochStartIndex,
   isAtOrBelow,
@@ -343,7 +344,7 @@ function spanOf({ state }: ReadContext, rowId: string): FreezeSpan | undefined {
   const row = state.writes.get(rowId)
   if (row?.content.kind !== 'value') return undefined
   const { path, modRevision } = writeOfRowId(rowId)
-  const freeze = row.content.value as unknown as Freeze
+  const freeze = asDocument('freeze', row.content.value)
   const next = state.writeIndex.revisionAfter(path, modRevision)
   const replacedAt = next === undefined ? undefined : state.writes.get(writeRowId(path, next))?.at
   return {

@@ -3,6 +3,7 @@
  * path says little: it may accept anything in the field that changes.
  */
 import {
+  asDocument,
   schemasOver,
   validateAgainst,
   workOfEntry,
@@ -28,7 +29,7 @@ export class SchemaProbe {
 
   constructor(configuration: ConfigurationView) {
     for (const [path, value] of configuration.under(schemasFolder)) {
-      this.#schemas.set(path.slice(schemasFolder.length), value as unknown as SchemaDocument)
+      this.#schemas.set(path.slice(schemasFolder.length), asDocument('schema', value))
     }
   }
 

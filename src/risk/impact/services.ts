@@ -1,5 +1,6 @@
 /** An index of the services: which read a path, and which call each other. */
 import {
+  asDocument,
   globMatches,
   parseGlob,
   service as checkService,
@@ -7,7 +8,6 @@ import {
   type Amount,
   type ParsedGlob,
   type Path,
-  type Person,
   type Service,
 } from '../../approval/index.js'
 import { caches } from '../../base/caches.js'
@@ -56,8 +56,8 @@ function describedServices(configuration: ConfigurationView): ReadonlyMap<string
     const service = serviceOf(value)
     if (service !== null) documents.set(service.name, service)
   }
-  const people = [...configuration.under('/sys/people/')].map(
-    ([, value]) => value as unknown as Person,
+  const people = [...configuration.under('/sys/people/')].map(([, value]) =>
+    asDocument('person', value),
   )
   return new Map(
     serviceRecordsOf(people, documents.values()).map(({ name, reads }) => [
@@ -90,7 +90,7 @@ export function* amountPaths({ calls, capacity, milliRequestsPerSecond }: Servic
 
 /** Caches validated documents, so that each is checked once however many changes are analysed. */
 const validated = caches.memoize((value: Json & object) =>
-  checkService(value, 'service') === null ? (value as unknown as Service) : null,
+  checkService(value, 'service') === null ? asDocument('service', value) : null,
 )
 
 function serviceOf(value: Json): Service | null {

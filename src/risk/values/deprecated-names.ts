@@ -1,9 +1,10 @@
 import {
+  asDocument,
   fileGlobsOf,
   foldersAround,
   nameOfSegment,
-  validateAgainst,
   schemasOver,
+  validateAgainst,
   workOfEntry,
   type SchemaDocument,
 } from '../../approval/index.js'
@@ -19,7 +20,7 @@ export function findDeprecatedNames({
 }: Pick<Subject, 'edits' | 'configuration'>): readonly Finding[] {
   const schemas = new Map<string, SchemaDocument>()
   for (const [path, value] of configuration.under(schemasFolder)) {
-    schemas.set(path.slice(schemasFolder.length), value as unknown as SchemaDocument)
+    schemas.set(path.slice(schemasFolder.length), asDocument('schema', value))
   }
   if (schemas.size === 0) return []
   const work = workOfEntry()

@@ -1,11 +1,11 @@
 /** A node or an edge cache as one reader may see it. Handlers get only this view, so none can bypass the checks. */
 import {
   decodeBody,
+  documentIn,
   featureLevelMax,
   isLayoutPath,
   type Id,
   type Path,
-  type Person,
   type SignedBody,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -483,6 +483,5 @@ function accessDenied(
 }
 
 export function isActivePerson(documents: Documents, person: Id): boolean {
-  const content = documents.get(`/sys/people/${person}`, 'tree')?.content
-  return content?.kind === 'value' && (content.value as unknown as Person).status === 'active'
+  return documentIn('person', documents.get(`/sys/people/${person}`, 'tree'))?.status === 'active'
 }

@@ -1,7 +1,7 @@
 /** The status endpoint of a node, over plain HTTP: health, status, metrics and the web page. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Genesis } from '../../approval/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { asJson, canonicalText } from '../../signing/index.js'
 import { Callers, everybody, nodeFor } from '../access/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type {
@@ -186,7 +186,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const { genesis } = options
   if (genesis !== undefined) {
     server.get('/genesis', (_request, reply) =>
-      reply.type('application/json; charset=utf-8').send(canonicalText(genesis as unknown as Json)),
+      reply.type('application/json; charset=utf-8').send(canonicalText(asJson(genesis))),
     )
   }
   addExampleRoute(server, options.listen, options.exampleKeys)

@@ -4,7 +4,14 @@
  * callers that may read the configuration on this port get it.
  */
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
-import { commandBytesMaxFor, limits, linesAt, type Group, type Id } from '../../approval/index.js'
+import {
+  commandBytesMaxFor,
+  documentIn,
+  limits,
+  linesAt,
+  type Group,
+  type Id,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { unlessRefused } from '../../base/failures.js'
@@ -27,7 +34,6 @@ import {
   whyAssertionMisfits,
   type Envelope,
   type Json,
-  type KeyDescription,
   type PayloadWord,
   type Verify,
 } from '../../signing/index.js'
@@ -386,8 +392,8 @@ async function requireSigned(node: NodeReads, envelope: Envelope, verify: Verify
   const { value: entry } = await node.read('local', (reads) =>
     reads.get(`/sys/keys/${envelope.keyId}`),
   )
-  const document = entry?.content.kind === 'value' ? entry.content.value : null
-  const key = document === null ? null : decodePersonKey(document as unknown as KeyDescription)
+  const document = documentIn('key', entry)
+  const key = document && decodePersonKey(document)
   if (key?.kind !== 'ok') {
     const message = 'The signing key is not registered in this cluster.'
     throw new CountersignError('UNKNOWN_KEY', message, { details: { keyId: envelope.keyId } })

@@ -1,6 +1,6 @@
 /** Tells from their calls which verifying readers cannot follow. Older builds say nothing about that themselves. */
 import type { ServerUnaryCall } from '@grpc/grpc-js'
-import { readersLevel, hasFeature, type Person } from '../../approval/index.js'
+import { documentIn, hasFeature, readersLevel } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -121,9 +121,7 @@ export function noteRefusedReceipt(
   if (!present.filterFor(person).seesPartOf(changeId)) return
   if (sightings.attempt(who, `${peer} ${changeId}`)() < 2) return
   // A person's commands ask for receipts too, and their failure stops no service.
-  const content =
-    person === null ? undefined : present.get(`/sys/people/${person}`, 'tree')?.content
-  const isFault =
-    content?.kind === 'value' && (content.value as unknown as Person).kind === 'service'
+  const entry = person === null ? undefined : present.get(`/sys/people/${person}`, 'tree')
+  const isFault = documentIn('person', entry)?.kind === 'service'
   sightings.note({ ...who, kind: 'restricted', isFault })
 }

@@ -2,8 +2,9 @@
 import {
   decodePlainReport,
   decodeReport,
-  limits,
+  documentIn,
   isWithin,
+  limits,
   serviceScopeOf,
   type Id,
   type PersonKey,
@@ -11,7 +12,6 @@ import {
   type Reader,
   type ReportBody,
   type UnitReport,
-  type Person,
 } from '../../approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -203,10 +203,11 @@ export class ReportIntake {
 
   #scopeOf(person: Id | null): readonly string[] | undefined {
     if (person === null) return undefined
-    const content = this.#options.present.get(`/sys/people/${person}`, 'tree')?.content
-    return content?.kind === 'value'
-      ? serviceScopeOf(content.value as unknown as Person)
-      : undefined
+    const document = documentIn(
+      'person',
+      this.#options.present.get(`/sys/people/${person}`, 'tree'),
+    )
+    return document && serviceScopeOf(document)
   }
 
   #mayReportOn(person: Id | null): (prefix: string) => boolean {

@@ -1,10 +1,11 @@
 /** Warns of what has happened since a retirement or a rename was proposed: units have started, or a part has ended. */
 import {
+  documentIn,
+  documentPutBy,
   isOpen,
   isSystemPath,
   partOf,
   serviceScopeOf,
-  type Person,
   type ProposeBody,
 } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
@@ -56,10 +57,7 @@ function isRunning({ presence, isReplaced, problem }: KnownUnit): boolean {
 /** The units of a service are counted for the part that removes it, and other readers for the part that deletes. */
 function cutOffBy(now: () => ConfigReads, { ops }: ProposeBody): (unit: KnownUnit) => boolean {
   const removed = ops.flatMap((op) => {
-    const person =
-      op.path.startsWith('/sys/people/') && 'value' in op
-        ? (op.value as unknown as Person)
-        : undefined
+    const person = documentPutBy('person', op)
     return person?.status === 'removed' ? person.id : []
   })
   const paths = ops.flatMap(({ action, path }) =>
@@ -67,10 +65,8 @@ function cutOffBy(now: () => ConfigReads, { ops }: ProposeBody): (unit: KnownUni
   )
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
   const hasScope = (id: string): boolean => {
-    const content = now().get(`/sys/people/${id}`)?.content
-    return (
-      content?.kind === 'value' && serviceScopeOf(content.value as unknown as Person) !== undefined
-    )
+    const person = documentIn('person', now().get(`/sys/people/${id}`))
+    return person !== undefined && serviceScopeOf(person) !== undefined
   }
   return (unit) => removed.includes(unit.person) || (reach.isReadBy(unit) && !hasScope(unit.person))
 }

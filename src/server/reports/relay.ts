@@ -14,12 +14,12 @@ import { CountersignError } from '../../base/errors.js'
 import { atOnce } from '../../base/steps.js'
 import { relayCycleMs, type Taken, type TurnQuestion } from '../../incidents/index.js'
 import {
+  asJson,
   encodeCanonical,
   pae,
   payloadType,
   type AsyncSigner,
   type Envelope,
-  type Json,
 } from '../../signing/index.js'
 import { relayedMax, relayedPerPersonMax } from './limits.js'
 import { Listening } from './listening.js'
@@ -173,7 +173,7 @@ export class ReportRelay {
         units,
         relays: this.#listening.registry.size,
       }
-      const body = encodeCanonical(report as unknown as Json)
+      const body = encodeCanonical(asJson(report))
       const signature = await key.sign(pae(type, body))
       await this.#options.send({ type, body, signature, keyId: key.keyId })
     }

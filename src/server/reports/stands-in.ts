@@ -1,5 +1,5 @@
 /** A unit that moves from one relay to another must not stay silent at the first. But no stranger may hide its silence. */
-import type { Id, PolicyDocument } from '../../approval/index.js'
+import { documentsIn, type Id } from '../../approval/index.js'
 import { membersOf, type StandsIn } from '../../incidents/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 
@@ -29,11 +29,9 @@ export function standsInBy(present: Policies, clock: { wallMs(): number }): Stan
 }
 
 function namedGroups(present: Policies): NamedGroups {
-  const asked = present
-    .list('/sys/policies/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
-    .flatMap(({ content }) =>
-      content.kind === 'value' ? (content.value as unknown as PolicyDocument).rules : [],
-    )
+  const policies = present.list('/sys/policies/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
+  const asked = documentsIn('policy', policies)
+    .flatMap(({ rules }) => rules)
     .flatMap(({ bake }) => bake?.reports ?? [])
   const named = (field: keyof NamedGroups): readonly (readonly Id[])[] =>
     [...new Set(asked.flatMap((one) => one[field] ?? []))].map((id) => membersOf(present, id))

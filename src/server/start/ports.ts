@@ -1,7 +1,7 @@
 import { features } from '../../approval/index.js'
 import { parseAddress } from '../../base/address.js'
 import { pageUrlOf } from '../../node/config/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { asJson, canonicalText } from '../../signing/index.js'
 import {
   DiskWatch,
   keepBackups,
@@ -73,7 +73,7 @@ export async function startPorts(
   let genesis: string | undefined
   const files = () => ({
     ca: ca(),
-    genesis: (genesis ??= canonicalText(parts.genesis as unknown as Json)),
+    genesis: (genesis ??= canonicalText(asJson(parts.genesis))),
   })
   const page = pageUrlOf(config) ?? ''
   const statusPort = parseAddress(config.listen.status)?.port ?? 0

@@ -11,7 +11,7 @@ import { caches } from '../../base/caches.js'
 import { invariant } from '../../base/invariant.js'
 import { fromHex, toBase64, toHex } from '../../signing/base64.js'
 import { detachedDigest, envelopeToJson } from '../../signing/envelope.js'
-import type { JsonObject } from '../../signing/json.js'
+import { asJson, type JsonObject } from '../../signing/json.js'
 import type { ApplyContext, ClusterConstants } from '../apply-context.js'
 import type { Command } from '../commands.js'
 import type { Activation, MachineEvent } from '../events.js'
@@ -286,8 +286,8 @@ function activated(
   const changesNodes = facts.written.some(({ path }) => path.startsWith('/sys/nodes/'))
   const body = {
     ...facts,
-    ...(grant && { grant: grant as unknown as JsonObject }),
-    ...(stages && { stages: stages as unknown as readonly JsonObject[] }),
+    ...(grant && { grant: asJson(grant) }),
+    ...(stages && { stages: asJson(stages) }),
     ...(changesNodes && { nodes: nodesDigest(governance.nodes()) }),
     counted: counted.map(({ person, keyId, messageDigest }) => ({ person, keyId, messageDigest })),
     written: facts.written.map((written) => ({ ...written })),

@@ -6,7 +6,7 @@ import { recordHashHex } from '../../audit/state-map-proof.js'
 import { StateMap } from '../../audit/state-map.js'
 import { fromHex } from '../../signing/base64.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
-import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
+import { asJson, compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
 import type { EntryRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 
@@ -89,7 +89,7 @@ export class RestoredState {
       if (!key.startsWith(entryPrefix)) continue
       const row = JSON.parse(new TextDecoder().decode(value)) as EntryRow
       const its = this.#written.get(row.changeId) ?? new Map<string, JsonObject>()
-      its.set(key, row as unknown as JsonObject)
+      its.set(key, asJson(row))
       this.#written.set(row.changeId, its)
     }
   }

@@ -26,7 +26,7 @@ import {
   messageDigest,
   type JointEnvelope,
 } from '../../signing/envelope.js'
-import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { asJson, compareCodeUnits } from '../../signing/json.js'
 import type { Verify } from '../../signing/verify.js'
 import { applyGovernanceOps } from '../activation.js'
 import {
@@ -256,7 +256,7 @@ function restoreOps(state: State, { epoch, featureLevel, nodes }: Beginning): re
   return [
     ...gone.map((path): Op => ({ action: 'delete', path })),
     ...nodes.map((node): Op => {
-      const value = node as unknown as Json
+      const value = asJson(node)
       return { action: 'put', path: `/sys/nodes/${node.id}`, value }
     }),
     { action: 'put', path: featureLevelPath, value: featureLevel },

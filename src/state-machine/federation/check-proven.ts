@@ -4,6 +4,7 @@
  */
 import { hasFeature, signatureFormsAt } from '../../approval/bodies/features.js'
 import { federationPath, type FederatedCluster } from '../../approval/documents/federation.js'
+import { asDocument } from '../../approval/documents/stored.js'
 import type { Hex32, Id, Op, Origin, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -113,5 +114,5 @@ function readVersions(state: State, name: Id): readonly (FederatedCluster | unde
   const path = federationPath(name)
   return [...state.writeIndex.revisionsBefore(path)]
     .map((revision) => state.writes.get(writeRowId(path, revision))?.content)
-    .map((one) => (one && 'value' in one ? (one.value as unknown as FederatedCluster) : undefined))
+    .map((one) => (one && 'value' in one ? asDocument('federation', one.value) : undefined))
 }

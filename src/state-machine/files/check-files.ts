@@ -3,7 +3,8 @@
  * a new schema fits the folders that exist. Rollbacks and lapses never ask here.
  */
 import { hasFeature } from '../../approval/bodies/features.js'
-import type { SchemaDocument, ValueSchema } from '../../approval/documents/types.js'
+import { asDocument } from '../../approval/documents/stored.js'
+import type { ValueSchema } from '../../approval/documents/types.js'
 import { isAtOrBelow } from '../../approval/forms/path.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
 import { pathOfName } from '../../approval/layouts/names.js'
@@ -198,7 +199,7 @@ function* checkExisting(reading: Reading, ops: readonly Op[]): Steps<Refusal | n
   for (const op of ops) {
     if (!('value' in op) || !op.path.startsWith(schemasFolder)) continue
     // The document was validated by an earlier check.
-    const document = op.value as unknown as SchemaDocument
+    const document = asDocument('schema', op.value)
     const name = op.path.slice(schemasFolder.length)
     const one = { name, schema: document.schema, globs: fileGlobsOf(document) }
     const failing: Refusal[] = []

@@ -5,7 +5,7 @@
 import { isolatedPath, type IsolatedNode } from '../../approval/documents/autopilot.js'
 import type { Id, NodeDetectBody, Op } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
-import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { asJson, compareCodeUnits } from '../../signing/json.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext } from '../apply-context.js'
@@ -88,7 +88,7 @@ export function replace(
 
 function isolatedListOp(isolated: readonly IsolatedNode[]): Op {
   const value = [...isolated].sort((a, b) => compareCodeUnits(a.node, b.node))
-  return { action: 'put', path: isolatedPath, value: value as unknown as Json }
+  return { action: 'put', path: isolatedPath, value: asJson(value) }
 }
 
 function carryOut(
@@ -110,7 +110,7 @@ export function replacementOps(state: State, dead: Id, standby: Id): readonly Op
   invariant(learner !== undefined, 'A standby is no node.', { standby })
   const isolated = isolatedMembers(state).filter(({ node }) => node !== dead)
   return [
-    { action: 'put', path: isolatedPath, value: isolated as unknown as Json },
+    { action: 'put', path: isolatedPath, value: asJson(isolated) },
     { action: 'delete', path: `/sys/nodes/${dead}` },
     { action: 'put', path: `/sys/nodes/${standby}`, value: { ...learner, role: 'voter' } },
   ]

@@ -6,6 +6,7 @@ import {
   type IsolatedNode,
   type LearnedAction,
 } from '../../approval/documents/autopilot.js'
+import { asDocument } from '../../approval/documents/stored.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
 import type { Hex16, Hex32, Id, Op, Outcome, Revision } from '../../approval/types.js'
 import type { ApplyContext } from '../apply-context.js'
@@ -28,7 +29,8 @@ export interface AutopilotInForce {
 }
 
 export function autopilotInForce(state: State): AutopilotInForce | undefined {
-  const document = state.valueAt(autopilotPath) as unknown as Autopilot | undefined
+  const value = state.valueAt(autopilotPath)
+  const document = value === undefined ? undefined : asDocument('autopilot', value)
   const change = state.changes.get(state.entries.get(autopilotPath)?.changeId ?? '')
   if (document === undefined || change === undefined) return undefined
   const { changeId, contentDigest } = change
@@ -42,7 +44,7 @@ export function grantOf({ document }: AutopilotInForce): Pick<Grant, 'by'> {
 
 /** Returns the isolated nodes that are still members, sorted by name. */
 export function isolatedMembers(state: State): readonly IsolatedNode[] {
-  const all = (state.valueAt(isolatedPath) ?? []) as unknown as readonly IsolatedNode[]
+  const all = asDocument('isolated', state.valueAt(isolatedPath) ?? [])
   return all.filter(({ node }) => state.governance.node(node) !== undefined)
 }
 
@@ -170,7 +172,5 @@ export function noteIsolatedByPeople(context: ApplyContext, ops: readonly Op[]):
 function listBefore({ writeIndex, writes }: State): readonly IsolatedNode[] {
   const [, revision] = writeIndex.revisionsBefore(isolatedPath)
   const row = revision === undefined ? undefined : writes.get(writeRowId(isolatedPath, revision))
-  return row?.content.kind === 'value'
-    ? (row.content.value as unknown as readonly IsolatedNode[])
-    : []
+  return row?.content.kind === 'value' ? asDocument('isolated', row.content.value) : []
 }

@@ -4,6 +4,7 @@
  * right.
  */
 import { hasFeature } from '../../approval/bodies/features.js'
+import { asDocument } from '../../approval/documents/stored.js'
 import {
   isRestrictedBy,
   overlapsSome,
@@ -16,7 +17,6 @@ import { shortId } from '../../base/short-id.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import type { Admitted, Message } from '../admit.js'
 import type { ReadContext } from '../apply-context.js'
-import type { SchemaDocument } from '../../approval/documents/types.js'
 import { schemaDocumentAt } from '../../approval/schemas/check-schema.js'
 import { fileGlobsOf } from '../../approval/schemas/file-schema.js'
 import type { Json } from '../../signing/json.js'
@@ -118,7 +118,7 @@ function findHiddenBySchema(
 /** The document has not been validated yet. */
 function globsReadBy(document: Json, level: number): readonly unknown[] {
   const isKnown = hasFeature(level, 'fileSchemas') && schemaDocumentAt(level)(document, '') === null
-  const folders = isKnown ? fileGlobsOf(document as unknown as SchemaDocument) : []
+  const folders = isKnown ? fileGlobsOf(asDocument('schema', document)) : []
   return [...listOf(membersOf(document)['paths']), ...folders.map((glob) => `${glob}/**`)]
 }
 

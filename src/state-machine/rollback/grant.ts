@@ -7,7 +7,7 @@ import type { Ms, Id, Hex16, Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
-import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { asJson, compareCodeUnits } from '../../signing/json.js'
 import type { ReadContext } from '../apply-context.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation, Grant, CountedApproval } from '../events.js'
@@ -53,7 +53,7 @@ export function usableGrant(context: ReadContext, change: ChangeRow): FoundGrant
     return refuse(refusal('NO_GRANT', message, { changeId: change.changeId }))
   }
   const both = withTwoForPolicies(state, change.paths, [...signed.by, ...now.terms.by])
-  const by = new Map(both.map((one) => [canonicalText(one as unknown as Json), one]))
+  const by = new Map(both.map((one) => [canonicalText(asJson(one)), one]))
   const grant = { ...signed, by: [...by.values()], forMs: Math.min(signed.forMs, now.terms.forMs) }
   const ended = checkNotExpired(state, change, grant)
   return ended === null ? { ...found, grant } : refuse(ended)

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { computeClusterId, type Genesis, type Path } from '../../approval/index.js'
 import type { Sentence } from '../../describe/index.js'
 import { sentencesOf, type WrittenDiff } from '../../review/index.js'
-import { encodeCanonical, type Json } from '../../signing/index.js'
+import { asJson, encodeCanonical } from '../../signing/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
@@ -28,7 +28,7 @@ function useDefaults(isNeeded: boolean): Defaults | undefined {
     if (!isNeeded || known.has(clusterId)) return
     void fetchJson<Genesis>('/genesis').then((answer) => {
       if (answer.kind !== 'ready') return
-      const id = computeClusterId(encodeCanonical(answer.value as unknown as Json))
+      const id = computeClusterId(encodeCanonical(asJson(answer.value)))
       known.set(id, answer.value.defaults)
       setRead(id)
     })

@@ -1,4 +1,4 @@
-import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
+import { asJson, decodeCanonical, encodeCanonical } from '../../signing/index.js'
 import type { HealingView } from '../../queries/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { waitingReview } from './change-view.js'
@@ -177,7 +177,7 @@ const autopilot = message(() => v1.AutopilotInForce, {
   documentJson: as(
     'document',
     custom<AutopilotInForce['document'], Uint8Array>(
-      (document) => encodeCanonical(document as unknown as Json),
+      (document) => encodeCanonical(asJson(document)),
       (wire) => {
         const decoded = decodeCanonical(wire ?? new Uint8Array())
         if (decoded.kind !== 'ok') throw malformed('The autopilot is not canonical JSON')

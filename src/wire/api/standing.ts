@@ -1,7 +1,7 @@
 /** Standing approvals, and the ends of temporary changes. */
 import type { StandingApproval } from '../../approval/index.js'
 import type { EndView, StandingView } from '../../queries/index.js'
-import { encodeCanonical, type Json } from '../../signing/index.js'
+import { asJson, encodeCanonical } from '../../signing/index.js'
 import { countersign } from '../protobuf.js'
 import {
   as,
@@ -24,7 +24,7 @@ const v1 = countersign.v1
 
 /** The client checks its form. */
 const document = custom<StandingApproval, Uint8Array>(
-  (value) => encodeCanonical(value as unknown as Json),
+  (value) => encodeCanonical(asJson(value)),
   (wire, name) => jsonFrom(present(wire, name), name) as unknown as StandingApproval,
 )
 

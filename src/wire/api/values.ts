@@ -1,5 +1,5 @@
 import type { ChangeState } from '../../approval/index.js'
-import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
+import { asJson, decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type { ChangeView, EntryView, HistoryView } from '../../queries/index.js'
 import {
   countersign,
@@ -94,7 +94,7 @@ export const liveContent = custom<LiveContent, V1Content>(contentToWire, (wire, 
 
 /** The rules as the node sent them. A signer recomputes their digest. */
 export const rules = custom<Rules, Uint8Array>(
-  (value) => encodeCanonical(value as unknown as Json),
+  (value) => encodeCanonical(asJson(value)),
   (wire, name) => {
     const json: unknown = jsonFrom(present(wire, name), name)
     if (!isRules(json)) throw malformed(`${name} is not a list of rules with their policies`)

@@ -1,5 +1,5 @@
 /** Reads the document of a followed cluster, and compares it with the signers that the cluster has now. */
-import { epochPath, federationPath, overlapsSome } from '../../approval/index.js'
+import { documentIn, epochPath, federationPath, overlapsSome } from '../../approval/index.js'
 import type {
   FederatedCluster,
   GenesisNode,
@@ -33,9 +33,7 @@ export interface Followed {
 export async function readFollowed({ here, name, sourceId }: Route): Promise<Followed> {
   const path = federationPath(name)
   const { value: writes } = await here.history(path)
-  const versions = writes.map(({ content }) =>
-    'value' in content ? (content.value as unknown as FederatedCluster) : undefined,
-  )
+  const versions = writes.map((write) => documentIn('federation', write))
   const [cluster] = versions
   if (cluster === undefined) {
     throw badInput(
