@@ -7,6 +7,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, isBuilt } from '../build/build.js'
 import { commandLinePage, commandsPage } from './command-line-page.js'
+import { corePage } from './core-page.js'
 import { limitsPage } from './limits-page.js'
 import { errorsPage, metricsPage } from './pages.js'
 
@@ -43,6 +44,7 @@ async function makePages() {
     },
     { file: 'docs/reference/limits.md', content: limits },
     { file: 'docs/reference/configuration.md', content: renderConfigurationDocs() },
+    { file: 'docs/internals/core.md', content: corePage(read('docs/internals/core.md'), read) },
   ].map(withRelativeLinks)
 }
 

@@ -163,9 +163,9 @@ export {
   makeDeliveryCheck,
   rolloutPosition,
   seedOf,
-  unitReportsTrigger,
   type Delivery,
-} from './stages.js'
+} from './delivery.js'
+export { unitReportsTrigger } from './stages.js'
 
 // Paths, globs, ids and durations.
 export {
@@ -180,7 +180,8 @@ export {
   type ParsedGlob,
 } from './forms/path.js'
 export { isId } from './forms/shape.js'
-export { durationMs, durationText, later, lengthInWords, parseDuration } from './forms/duration.js'
+export { durationMs, durationText, later, parseDuration } from './forms/duration.js'
+export { lengthInWords } from './forms/length-in-words.js'
 export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.

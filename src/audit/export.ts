@@ -3,7 +3,8 @@ import { fromHex, toHex } from '../signing/base64.js'
 import { encodeCanonical } from '../signing/canonical-json.js'
 import { sha256 } from '../signing/hash.js'
 import type { Json } from '../signing/json.js'
-import { decodeLeaf, type LeafFields, type LeafType } from './leaf.js'
+import { decodeLeaf } from './read-leaf.js'
+import type { LeafFields, LeafType } from './leaf.js'
 import { hashBytes, leafHash } from './merkle/hash.js'
 
 /**

@@ -43,15 +43,13 @@ export {
   type WitnessedLog,
   type WitnessReply,
 } from './checkpoint/witness.js'
+export { cosign, makeCosignerKey, renderCheckpoint } from './checkpoint/cosign.js'
 export {
-  cosign,
   cosignatureVerifier,
   cosignedAt,
-  makeCosignerKey,
   cosignerName,
   isOrigin,
   parseCheckpoint,
-  renderCheckpoint,
   shortOrigin,
   type Checkpoint,
   type Cosigner,
@@ -69,16 +67,13 @@ export {
 } from './merkle/hash.js'
 export {
   appendLeaf,
+  computeRoot,
   emptyFrontier,
   makeFrontier,
-  GrowingTree,
-  proveConsistency,
-  proveInclusion,
-  rangeRoot,
-  readFrontier,
-  computeRoot,
   type Frontier,
 } from './merkle/tree.js'
+export { GrowingTree } from './merkle/growing-tree.js'
+export { proveConsistency, proveInclusion, rangeRoot, readFrontier } from './merkle/prove.js'
 export {
   TreeByProofs,
   type SizedTree,
@@ -87,12 +82,14 @@ export {
 } from './merkle/tree-by-proofs.js'
 export {
   isConsistent,
-  isIncluded,
   verifyConsistency,
   verifyConsistencyByShape,
+  type ConsistencyProof,
+} from './merkle/consistency.js'
+export {
+  isIncluded,
   verifyInclusion,
   verifyInclusionByShape,
-  type ConsistencyProof,
   type InclusionProof,
 } from './merkle/verify.js'
 export {
@@ -132,18 +129,15 @@ export {
   type LineBefore,
 } from './export.js'
 
+export { decodeLeaf, isInReceipts, listPartDigests, partsInLeaf } from './read-leaf.js'
 export {
-  decodeLeaf,
   encodeLeaf,
-  leafTypes,
   fitPaths,
-  listPartDigests,
-  isInReceipts,
-  partsInLeaf,
-  type Unlisted,
+  leafTypes,
   type LeafDraft,
   type LeafFields,
   type LeafType,
+  type Unlisted,
 } from './leaf.js'
 export { hashOfLeaf } from './frozen/activation-leaf.js'
 export { policyOfNodes } from './frozen/nodes-policy.js'

@@ -4,7 +4,7 @@
  */
 import { isObject } from '../base/unknown-json.js'
 import { fromBase64, fromHex } from '../signing/base64.js'
-import { decodeCanonical, encodeCanonical } from '../signing/canonical-json.js'
+import { encodeCanonical } from '../signing/canonical-json.js'
 import { isSignatureLength, type SignatureForms } from '../signing/envelope.js'
 import { sha256Hex } from '../signing/hash.js'
 import { asJson, type Json, type JsonObject } from '../signing/json.js'
@@ -204,17 +204,6 @@ const checks: Readonly<Record<keyof LeafFields, Check>> = {
   body: isObject,
 }
 
-/**
- * Decodes a leaf strictly: only the canonical encoding, and no extra fields. Federation records these messages in the
- * audit log, so they must not be reworded.
- */
-export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<LeafFields> {
-  const decoded = decodeCanonical(bytes)
-  if (decoded.kind === 'refused')
-    return malformed(`it is not canonical JSON: ${decoded.refusal.message}`)
-  return checkLeafFields(decoded.value, forms)
-}
-
 /** Checks a leaf that was decoded as a part of canonical JSON. */
 export function checkLeafFields(fields: Json, forms?: SignatureForms): Parsed<LeafFields> {
   if (!isObject(fields)) return malformed('it is no object')
@@ -226,35 +215,4 @@ export function checkLeafFields(fields: Json, forms?: SignatureForms): Parsed<Le
   if (other !== undefined) return malformed(`it has a field ${other}`)
   const leaf = fields as unknown as LeafFields
   return leaf.k < leaf.n ? parsed(leaf) : malformed('its number is not below that of its entry')
-}
-
-const typesInReceipts: readonly string[] = ['activated', 'rolled_back', 'epoch_start', 'stood']
-
-/** Reports whether a receipt may need this leaf. Such leaves are kept when old leaves are deleted. */
-export function isInReceipts(bytes: Uint8Array): boolean {
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  if (!typesInReceipts.some((type) => text.includes(`"type":"${type}"`))) return false
-  const decoded = decodeLeaf(bytes)
-  return decoded.kind === 'ok' && typesInReceipts.includes(decoded.value.type)
-}
-
-const mark = Buffer.from('"parts":["')
-
-/** Returns the digests of the leaf's detached parts (data stored outside it). Empty for an invalid leaf. */
-export function partsInLeaf(bytes: Uint8Array): readonly string[] {
-  // Most leaves have no parts, and searching is cheaper than decoding.
-  if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(mark)) return []
-  const decoded = decodeLeaf(bytes)
-  return decoded.kind === 'ok' ? listPartDigests(decoded.value.body) : []
-}
-
-export function listPartDigests({
-  parts,
-}: {
-  readonly [field: string]: unknown
-}): readonly string[] {
-  if (!Array.isArray(parts)) return []
-  return (parts as readonly unknown[]).filter(
-    (part): part is string => typeof part === 'string' && /^[0-9a-f]{64}$/.test(part),
-  )
 }

@@ -3,7 +3,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import { isObject } from '../base/unknown-json.js'
 import { assertionBytesMax, assertionBytesMin } from './assertion.js'
 import { fromBase64, fromHex, toBase64 } from './base64.js'
-import { decodeCanonical, encodeCanonical, valueDepthMax } from './canonical-json.js'
+import { decodeCanonical, valueDepthMax } from './canonical-json.js'
 import { sha256Hex } from './hash.js'
 import { compareCodeUnits, type Json, type JsonObject } from './json.js'
 import { malformed, parsed, type Parsed } from './parsed.js'
@@ -40,13 +40,6 @@ export function verifyEnvelope(
   verify: Verify = verifyStrict,
 ): boolean {
   return verify(publicKey, pae(envelope.type, envelope.body), envelope.signature)
-}
-
-/** Encodes the body canonically and signs it under the full payload type. */
-export function signBody(type: string, body: JsonObject, signer: Signer): Envelope {
-  const bytes = encodeCanonical(body)
-  const signature = signer.sign(pae(type, bytes))
-  return { type, body: bytes, signature, keyId: signer.keyId }
 }
 
 export function envelopeToJson(envelope: Envelope): Json {
@@ -191,12 +184,6 @@ export interface JointEnvelope {
   readonly signatures: readonly JointSignature[]
 }
 
-/** Adds a signature, replacing an earlier one by the same key. */
-export function signJointly(envelope: JointEnvelope, signer: Signer): JointEnvelope {
-  const signature = signer.sign(pae(envelope.type, envelope.body))
-  return withSignatures(envelope, [{ keyId: signer.keyId, signature }])
-}
-
 export function withSignatures(
   envelope: JointEnvelope,
   more: readonly JointSignature[],
@@ -242,7 +229,7 @@ export function jointFromJson(json: Json): Parsed<JointEnvelope> {
 }
 
 /** A detached part wraps its value in one object. */
-const partDepthMax = valueDepthMax + 1
+export const partDepthMax = valueDepthMax + 1
 
 /**
  * A value, reason or comment of which only the digest is signed. It is sent beside the envelope, and can be deleted
@@ -254,13 +241,6 @@ export interface Detached {
   readonly digest: string
   /** Length of `bytes`. */
   readonly size: number
-}
-
-/** `salt` must be 16 random bytes in lower-case hex. Throws RangeError for any other format. */
-export function encodeDetached(value: Json, salt: string): Detached {
-  if (!isSalt(salt)) throw new RangeError('a salt is 16 bytes in lower-case hex')
-  const bytes = encodeCanonical({ salt, value }, { depthMax: partDepthMax })
-  return { bytes, digest: detachedDigest(bytes), size: bytes.length }
 }
 
 /** Returns the hex SHA-256 of the part's PAE under the type `detached`. */
@@ -282,7 +262,7 @@ export function decodeDetached(bytes: Uint8Array): DecodedDetached {
   return { kind: 'ok', salt, value }
 }
 
-function isSalt(salt: Json | undefined): salt is string {
+export function isSalt(salt: Json | undefined): salt is string {
   return typeof salt === 'string' && fromHex(salt)?.length === 16
 }
 
@@ -290,18 +270,3 @@ function refusedPart(): DecodedDetached {
   const message = 'a detached part is exactly {salt: 16 bytes in hex, value}'
   return { kind: 'refused', refusal: refusal('BODY_INVALID', message) }
 }
-
-const previewType = 'application/vnd.countersign.preview'
-
-/**
- * Returns what to sign for a preview (a dry run) in place of `message`, which is a PAE. The author has not confirmed
- * yet, so with a real signature a node could submit a message that the author then declines.
- */
-export function previewBytes(message: Uint8Array): Uint8Array {
-  return pae(previewType, message)
-}
-
-/** Verifies a preview. It also accepts a real signature, because some programs sign their previews that way. */
-export const verifyPreview: Verify = (publicKey, message, signature) =>
-  verifyStrict(publicKey, previewBytes(message), signature) ||
-  verifyStrict(publicKey, message, signature)

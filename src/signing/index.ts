@@ -4,7 +4,6 @@ export { malformed, parsed, type Parsed } from './parsed.js'
 export {
   decodeDetached,
   detachedDigest,
-  encodeDetached,
   envelopeFromJson,
   envelopeToJson,
   isSignatureLength,
@@ -14,10 +13,7 @@ export {
   pae,
   payloadType,
   payloadWord,
-  previewBytes,
-  signBody,
   verifyEnvelope,
-  verifyPreview,
   withSignatures,
   type Detached,
   type Envelope,
@@ -25,6 +21,8 @@ export {
   type PayloadWord,
   type Signer,
 } from './envelope.js'
+export { encodeDetached, signBody } from './sign.js'
+export { previewBytes, verifyPreview } from './preview.js'
 export {
   decodePublicKey,
   computeKeyId,
@@ -55,17 +53,16 @@ export {
   valueDepthMax,
 } from './canonical-json.js'
 export { asJson, compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
-export { sha256, sha256Hex, sha256Latin1, sha256OfText, shortCode } from './hash.js'
+export { sha256, sha256Hex, sha256Latin1, sha256OfText } from './hash.js'
+export { shortCode } from './short-code.js'
 export {
   decodeVerifierKey,
   ed25519NoteVerifier,
-  encodeVerifierKey,
   noteBytesMax,
   noteKeyTypes,
   parseNote,
   renderNote,
   renderSignatureLine,
-  signNote,
   verifierKey,
   verifyNote,
   type Note,
@@ -74,6 +71,7 @@ export {
   type NoteVerifier,
   type VerifierKey,
 } from './note.js'
+export { encodeVerifierKey, signNote } from './sign-note.js'
 export {
   containerHead,
   nonceBytes,

@@ -5,11 +5,10 @@
  * Do not trust a note's text until {@link verifyNote} has accepted it.
  */
 import { fromBase64, fromHex, toBase64, toHex, decodeUtf8 } from './base64.js'
-import type { Signer } from './envelope.js'
 import { sha256 } from './hash.js'
 import { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
 import { verifyText } from './recent-signatures.js'
-import { isPrimeOrderPoint, publicKeyBytes, rawPublicKey } from './verify.js'
+import { isPrimeOrderPoint, publicKeyBytes } from './verify.js'
 
 export interface NoteSignature {
   readonly name: string
@@ -40,8 +39,6 @@ export interface NoteVerifier {
 export const noteSignaturesMax = 100
 /** A signed note. A hundred lines of ML-DSA-44 are about 340 kB. Exceeded: `PROOF_MALFORMED`, HTTP 400. Unlisted. */
 export const noteBytesMax = 1024 * 1024
-
-const encoder = new TextEncoder()
 
 const dash = '\u2014'
 const signatureLine = new RegExp(`^${dash} ([^ ]+) ([^ ]+)$`)
@@ -85,24 +82,6 @@ export function renderNote({ text, signatures }: Note): string {
 export function renderSignatureLine({ name, keyId, signature }: NoteSignature): string {
   const payload = Buffer.concat([fromHex(keyId) ?? new Uint8Array(), signature])
   return `${dash} ${name} ${toBase64(payload)}\n`
-}
-
-/** Returns a signature of type 0x01. Throws RangeError if the text does not end in a newline. */
-export function signNote(text: string, name: string, signer: Signer): NoteSignature {
-  if (!text.endsWith('\n')) throw new RangeError('the text of a note ends in a newline')
-  const { keyId } = makeNoteKey(name, signer)
-  return { name, keyId, signature: signer.sign(encoder.encode(text)) }
-}
-
-/** Returns a signer's verifier key under this name, for notes or for cosignatures. */
-export function makeNoteKey(
-  name: string,
-  signer: Signer,
-  type: typeof noteKeyTypes.ed25519 | typeof noteKeyTypes.cosignature = noteKeyTypes.ed25519,
-): VerifierKey {
-  const publicKey = rawPublicKey(signer.publicKeySpki)
-  if (publicKey === null) throw new RangeError('the key is not an Ed25519 key')
-  return verifierKey(name, type, publicKey)
 }
 
 /** Returns the verifier for a key of type 0x01. */
@@ -187,11 +166,6 @@ const publicKeyLengths: Readonly<Record<NoteKeyType, number>> = {
 export function verifierKey(name: string, type: NoteKeyType, publicKey: Uint8Array): VerifierKey {
   if (!isKeyName(name)) throw new RangeError('a key name is not empty, without spaces and "+"')
   return { name, keyId: noteKeyId(name, type, publicKey), type, publicKey }
-}
-
-/** A "vkey" of C2SP signed-note: `<name>+<key id in hex>+<base64(type || public key)>`. */
-export function encodeVerifierKey({ name, keyId, type, publicKey }: VerifierKey): string {
-  return `${name}+${keyId}+${toBase64(Uint8Array.from([type, ...publicKey]))}`
 }
 
 /** Rejects a wrong key id, an unsupported type, a wrong key length, and an Ed25519 key of small order. */

@@ -3,7 +3,7 @@ import type { ErrorCode } from '../base/error-table.js'
 import type { Refusal } from '../base/errors.js'
 import type { RuleCheck } from '../approval/documents/types.js'
 import type { GrantTerms, ReportTerms } from '../approval/rules/terms.js'
-import type { Delivery } from '../approval/stages.js'
+import type { Delivery } from '../approval/delivery.js'
 import type {
   ChangeState,
   CheckOutcome,

@@ -2,7 +2,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { deliveredAt, type Reader, type Stage } from '../../src/approval/index.js'
-import { isReached, checkStages } from '../../src/approval/stages.js'
+import { isReached } from '../../src/approval/delivery.js'
+import { checkStages } from '../../src/approval/stages.js'
 import '../support/property-seed.js'
 
 const europe = [{ name: 'region', value: 'eu' }]

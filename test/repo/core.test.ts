@@ -138,12 +138,16 @@ await t.test('values are written only in the ways that docs/internals/core.md li
 
 await t.test('the order of reading covers the core', async (t) => {
   const section = page.slice(page.indexOf('## Order of reading'), page.indexOf('## Where to look'))
-  const listed = [...section.matchAll(/\]\(\.\.\/(src\/[^)]+\.\w+)\)/g)].map(([, file]) => file!)
+  const listed = [...section.matchAll(/\]\(\.\.\/\.\.\/(src\/[^)]+\.\w+)\)/g)].map(
+    ([, file]) => file!,
+  )
   const strangers = listed.filter(
     (file) => !coreFiles.includes(file) && !file.endsWith('/types.ts'),
   )
   t.same(strangers, [], 'every file is in the core, or has only its types')
-  const folders = [...section.matchAll(/\]\(\.\.\/(src\/[^).]+)\)/g)].map(([, folder]) => folder!)
+  const folders = [...section.matchAll(/\]\(\.\.\/\.\.\/(src\/[^).]+)\)/g)].map(
+    ([, folder]) => folder!,
+  )
   const unlisted = coreFiles.filter(
     (file) => !listed.includes(file) && !folders.includes(path.posix.dirname(file)),
   )

@@ -31,6 +31,12 @@ function repositoryWith(t: Test, pages: Record<string, string>): string {
     },
     docs: {
       reference: pages,
+      internals: {
+        'core.md': readRepositoryFile('docs/internals/core.md').replace(
+          /about [\d,]+ lines/,
+          'about 1,000 lines',
+        ),
+      },
       operating: { 'runbook.md': readRepositoryFile('docs/operating/runbook.md') },
     },
   })
@@ -68,6 +74,7 @@ await t.test('a changed byte, and a page that is missing, are found and named', 
     'docs/reference/metrics.md is not what its source makes',
     'the missing one',
   )
+  t.match(changed.output, 'docs/internals/core.md is not what', 'a wrong size of the core')
   t.notMatch(changed.output, /configuration|limits|countersign\.(js|d\.ts)/, 'and only those')
 })
 

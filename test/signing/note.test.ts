@@ -17,7 +17,8 @@ import {
   type Note,
   type VerifierKey,
 } from '../../src/signing/index.js'
-import { makeNoteKey, parseSignatureLines } from '../../src/signing/note.js'
+import { makeNoteKey } from '../../src/signing/sign-note.js'
+import { parseSignatureLines } from '../../src/signing/note.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
 import { readRepositoryFile } from '../support/repository.js'
 import '../support/property-seed.js'

@@ -4,7 +4,7 @@ import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { limits } from '../../src/approval/index.js'
 import { checkReceipt } from '../../src/audit/receipt/index.js'
-import { signJointly } from '../../src/signing/envelope.js'
+import { signJointly } from '../../src/signing/sign.js'
 import {
   envelopeFromJson,
   envelopeToJson,

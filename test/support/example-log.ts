@@ -14,7 +14,7 @@ import {
   type NoteSignature,
   type VerifierKey,
 } from '../../src/signing/index.js'
-import { makeNoteKey } from '../../src/signing/note.js'
+import { makeNoteKey } from '../../src/signing/sign-note.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
 import type { NaiveTree } from './naive-tree.js'
 

@@ -1,17 +1,11 @@
 /** A C2SP tlog-checkpoint: origin, size and root hash, one line each. It is the text of a signed note. */
-import { fromBase64, toBase64 } from '../../signing/base64.js'
+import { fromBase64 } from '../../signing/base64.js'
 import type { Signer } from '../../signing/envelope.js'
-import {
-  makeNoteKey,
-  noteKeyTypes,
-  type NoteSignature,
-  type NoteVerifier,
-  type VerifierKey,
-} from '../../signing/note.js'
+import type { NoteVerifier, VerifierKey } from '../../signing/note.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { verifyText } from '../../signing/recent-signatures.js'
 import { signatureBytes } from '../../signing/verify.js'
-import { isHash, isUint64, uint64Max } from '../merkle/hash.js'
+import { isHash, uint64Max } from '../merkle/hash.js'
 
 export interface Checkpoint {
   /** The log's identity, on one line. It is usually also the name of the log's keys. */
@@ -41,13 +35,6 @@ export function parseCheckpoint(text: string): Parsed<ParsedCheckpoint> {
   return parsed({ origin, size, root, extensions })
 }
 
-/** Throws RangeError for an invalid origin, size or root. */
-export function renderCheckpoint({ origin, size, root }: Checkpoint): string {
-  if (!isOrigin(origin)) throw new RangeError('this cannot be the origin of a log')
-  if (!isUint64(size) || !isHash(root)) throw new RangeError('a size is uint64, a root 32 bytes')
-  return `${origin}\n${size}\n${toBase64(root)}\n`
-}
-
 /** An origin must differ from the cosignature header, or a checkpoint of that log could pass for a cosignature. */
 export function isOrigin(text: string): boolean {
   return text !== '' && text !== cosignatureHeader && !/[\u0000-\u001f]/.test(text)
@@ -61,41 +48,16 @@ export function shortOrigin(origin: string): string {
 /** The first line of a cosigned message. */
 const cosignatureHeader = 'cosignature/v1'
 
-const timeBytes = 8
-const secondsMax = 2n ** 63n - 1n
+export const timeBytes = 8
+export const secondsMax = 2n ** 63n - 1n
 
-/**
- * Returns the message that a cosigner signs (C2SP tlog-cosignature). It means "at this time, this was the largest
- * consistent tree that I had seen for this log". It does not name the cosigner, so a key must belong to one cosigner
- * and have no other use.
- *
- * `text` is the whole checkpoint, including extension lines and the final newline.
- */
-export function cosignatureMessage(text: string, seconds: bigint): Uint8Array {
-  return new TextEncoder().encode(cosignedText(text, seconds))
-}
-
-function cosignedText(text: string, seconds: bigint): string {
+export function cosignedText(text: string, seconds: bigint): string {
   return `${cosignatureHeader}\ntime ${seconds}\n${text}`
-}
-
-/** Returns a cosigner's verifier key (type 0x04). Throws RangeError for a name that is invalid in a note. */
-export function makeCosignerKey(name: string, signer: Signer): VerifierKey {
-  return makeNoteKey(name, signer, noteKeyTypes.cosignature)
 }
 
 export interface Cosigner {
   readonly name: string
   readonly signer: Signer
-}
-
-/** `seconds` is POSIX time. Throws RangeError outside 0 to 2^63-1. */
-export function cosign(text: string, seconds: bigint, { name, signer }: Cosigner): NoteSignature {
-  if (seconds < 0n || seconds > secondsMax) throw new RangeError('the time is out of range')
-  const payload = new Uint8Array(timeBytes + signatureBytes)
-  new DataView(payload.buffer).setBigUint64(0, seconds)
-  payload.set(signer.sign(cosignatureMessage(text, seconds)), timeBytes)
-  return { name, keyId: makeCosignerKey(name, signer).keyId, signature: payload }
 }
 
 /** Returns the POSIX time in a cosignature, or null if the payload is malformed. */

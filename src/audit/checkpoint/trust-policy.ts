@@ -9,12 +9,8 @@ import { isRestoreName, restoreNameForm } from '../../approval/recovery.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { textBytes } from '../../base/text.js'
 import { toHex, decodeUtf8 } from '../../signing/base64.js'
-import {
-  decodeVerifierKey,
-  encodeVerifierKey,
-  noteKeyTypes,
-  type VerifierKey,
-} from '../../signing/note.js'
+import { decodeVerifierKey, noteKeyTypes, type VerifierKey } from '../../signing/note.js'
+import { encodeVerifierKey } from '../../signing/sign-note.js'
 import { malformed, parsed, type Malformed, type Parsed } from '../../signing/parsed.js'
 import { policyBytesMax } from '../limits.js'
 

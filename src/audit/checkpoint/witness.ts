@@ -18,12 +18,11 @@ import {
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { consistencyPathMax } from '../limits.js'
 import { emptyRoot } from '../merkle/hash.js'
-import { isConsistent } from '../merkle/verify.js'
+import { isConsistent } from '../merkle/consistency.js'
+import { cosign, makeCosignerKey } from './cosign.js'
 import {
-  cosign,
   cosignatureVerifier,
   cosignedAt,
-  makeCosignerKey,
   parseCheckpoint,
   parseDecimal,
   parseHashLines,

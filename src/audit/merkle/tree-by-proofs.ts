@@ -5,8 +5,8 @@
 import { isSameBytes } from '../../base/bytes.js'
 import { invariant } from '../../base/invariant.js'
 import { nodeHash } from './hash.js'
-import { consistencyRanges, splitPoint, type LeafRange } from './tree.js'
-import { isConsistent } from './verify.js'
+import { consistencyRanges, splitPoint, type LeafRange } from './prove.js'
+import { isConsistent } from './consistency.js'
 
 export interface SizedTree {
   /** Number of leaves, at least 1. */

@@ -1,5 +1,5 @@
 /** Reads how far a staged change had been delivered when its receipt was made. */
-import type { Delivery } from '../../approval/stages.js'
+import type { Delivery } from '../../approval/delivery.js'
 import type { ProposeBody } from '../../approval/types.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Receipt } from './receipt.js'

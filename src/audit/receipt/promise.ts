@@ -5,13 +5,8 @@
  */
 import { toHex } from '../../signing/base64.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
-import {
-  payloadType,
-  signBody,
-  verifyEnvelope,
-  type Envelope,
-  type Signer,
-} from '../../signing/envelope.js'
+import { payloadType, verifyEnvelope, type Envelope, type Signer } from '../../signing/envelope.js'
+import { signBody } from '../../signing/sign.js'
 import type { JsonObject } from '../../signing/json.js'
 import { decodePublicKey } from '../../signing/verify.js'
 import { hashOfLeaf } from '../frozen/activation-leaf.js'

@@ -39,7 +39,7 @@ import {
 } from '../../state-machine/state/records.js'
 import { draftStartLeaf, initialStateLeaves } from '../../state-machine/audit/leaves.js'
 import { differenceIn, type Difference, type ReadLeaf, type Unchecked } from './entry-replay.js'
-import { recordsInParts } from '../../state-machine/audit/state-parts.js'
+import { recordsInParts } from '../../state-machine/audit/read-state-parts.js'
 
 export type InitialMachine =
   | { readonly kind: 'ok'; readonly machine: Machine; readonly records: number }

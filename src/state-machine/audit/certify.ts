@@ -2,7 +2,6 @@
  * Applies a checkpoint entry: a signed note with the cosignatures of enough nodes. Only the signatures are checked
  * here. Comparing the root with the node's own tree, and stopping on a mismatch, is the job of node/certification/.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
 import {
   cosignatureVerifier,
   cosignerName,
@@ -11,7 +10,7 @@ import {
 } from '../../audit/checkpoint/checkpoint.js'
 import { caches } from '../../base/caches.js'
 import { refusal } from '../../base/errors.js'
-import { fromHex, toHex } from '../../signing/base64.js'
+import { toHex } from '../../signing/base64.js'
 import {
   ed25519NoteVerifier,
   noteKeyTypes,
@@ -27,7 +26,6 @@ import { refuse, type Refused } from '../refused.js'
 import { checkpointRowId, type LogKeyRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { requiredCosigners, keysAt, decodeRawKey } from './log-keys.js'
-import { decodeFrontier, computeTreeRoot } from './leaves.js'
 
 /** The number of recent certified checkpoints that a message may name in `seen`. */
 const checkpointsKept = 256
@@ -172,36 +170,4 @@ export interface AuditFacts {
   readonly wantsCheckpoint: boolean
   /** The last leaf that is no checkpoint, if it could hold restricted values. That is so only below feature level 16. */
   readonly exposedLeaf?: number
-}
-
-export function auditFacts(state: State, origin: string): AuditFacts {
-  const { tree, governance } = state
-  const isExposed = governance.readers.size > 0 && !hasFeature(governance, 'salts')
-  const certifiedSize = tree.certified?.size ?? 0
-  const row = state.checkpoints.get(checkpointRowId(certifiedSize))
-  return {
-    origin,
-    size: tree.size,
-    root: computeTreeRoot(tree),
-    frontier: decodeFrontier(tree).hashes,
-    post: state.map.root(),
-    certified:
-      row === undefined
-        ? null
-        : { size: row.size, root: fromHex(row.root) ?? new Uint8Array(), note: row.note },
-    keys: [...state.logKeys.entries()].map(([, keys]) => decodeLogKeys(keys)),
-    cosignQuorum: requiredCosigners(state),
-    wantsCheckpoint: tree.news > certifiedSize,
-    ...(isExposed && { exposedLeaf: tree.news - 1 }),
-  }
-}
-
-function decodeLogKeys({ node, logKey, cosignerKey, fromSize, toSize }: LogKeyRow): NodeLogKeys {
-  return {
-    node,
-    logKey: decodeRawKey(logKey),
-    cosignerKey: decodeRawKey(cosignerKey),
-    fromSize,
-    ...(toSize !== undefined && { toSize }),
-  }
 }

@@ -1,5 +1,5 @@
 import { durationMs, later } from '../../approval/forms/duration.js'
-import type { Delivery } from '../../approval/stages.js'
+import type { Delivery } from '../../approval/delivery.js'
 import type { Ms, Revision, Stage } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits } from '../../signing/json.js'

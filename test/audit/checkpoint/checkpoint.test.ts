@@ -9,9 +9,9 @@ import {
   parseCheckpoint,
   renderCheckpoint,
 } from '../../../src/audit/index.js'
-import { cosignatureMessage } from '../../../src/audit/checkpoint/checkpoint.js'
+import { cosignatureMessage } from '../../../src/audit/checkpoint/cosign.js'
 import { parseNote, verifyNote } from '../../../src/signing/index.js'
-import { makeNoteKey } from '../../../src/signing/note.js'
+import { makeNoteKey } from '../../../src/signing/sign-note.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import '../../support/property-seed.js'
 import { exampleCosigner, utf8 } from '../../support/example-log.js'

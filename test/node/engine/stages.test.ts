@@ -2,7 +2,7 @@
 /** A change that goes out in stages, as ten units on three nodes get it. */
 import t from 'tap'
 import type { Reader, Stage } from '../../../src/approval/index.js'
-import { isReached } from '../../../src/approval/stages.js'
+import { isReached } from '../../../src/approval/delivery.js'
 import { composePropose, sign } from '../../../src/client/index.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'

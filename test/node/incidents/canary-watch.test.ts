@@ -1,7 +1,7 @@
 /** What a node concludes from its own samples while a change goes out, of fleets and changes that are made up. */
 import t from 'tap'
 import { makeDeliveryCheck, type Reader, type Stage } from '../../../src/approval/index.js'
-import { isReached } from '../../../src/approval/stages.js'
+import { isReached } from '../../../src/approval/delivery.js'
 import type { LiveChange } from '../../../src/queries/incidents/suspects.js'
 import type { SelectionView, StageMove } from '../../../src/queries/views.js'
 import type { SignalFacts } from '../../../src/node/ports/index.js'

@@ -1,6 +1,6 @@
 /** What the status port tells of one incident: of a real state machine, with signals that are made up. */
 import t, { type Test } from 'tap'
-import { isReached } from '../../../src/approval/stages.js'
+import { isReached } from '../../../src/approval/delivery.js'
 import type { SignalFacts, SignalsPort } from '../../../src/node/ports/index.js'
 import type { Sample } from '../../../src/incidents/index.js'
 import type { SourceFacts } from '../../../src/node/ports/status.js'

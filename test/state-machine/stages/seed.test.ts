@@ -1,7 +1,7 @@
 /** No person can work out beforehand which units a stage will reach. */
 import t from 'tap'
 import { featureLevelPath, type Stage } from '../../../src/approval/index.js'
-import { isReached } from '../../../src/approval/stages.js'
+import { isReached } from '../../../src/approval/delivery.js'
 import { deliveryIn } from '../../../src/audit/receipt/index.js'
 import { withDelivery } from '../../../src/daemons/edge/rollouts.js'
 import { View } from '../../../src/daemons/edge/view.js'

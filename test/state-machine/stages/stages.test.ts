@@ -1,7 +1,7 @@
 /** A change that goes out in stages: whom it has reached by now, and what moves or holds it. */
 import t from 'tap'
 import type { Reader } from '../../../src/approval/index.js'
-import { isReached } from '../../../src/approval/stages.js'
+import { isReached } from '../../../src/approval/delivery.js'
 import {
   approvers,
   startRollout,

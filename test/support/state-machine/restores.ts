@@ -2,7 +2,7 @@
 import { epochPath, type RecoverBody } from '../../../src/approval/index.js'
 import { restoreMachine } from '../../../src/queries/machine.js'
 import { beginEpoch, planEpoch, type BegunEpoch } from '../../../src/state-machine/index.js'
-import { signJointly } from '../../../src/signing/envelope.js'
+import { signJointly } from '../../../src/signing/sign.js'
 import {
   encodeCanonical,
   payloadType,
