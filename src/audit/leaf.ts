@@ -204,7 +204,10 @@ const checks: Readonly<Record<keyof LeafFields, Check>> = {
   body: isObject,
 }
 
-/** Checks a leaf that was decoded as a part of canonical JSON. */
+/**
+ * Checks a leaf that was decoded as a part of canonical JSON. Federation records these messages in the audit log, so
+ * they must not be reworded.
+ */
 export function checkLeafFields(fields: Json, forms?: SignatureForms): Parsed<LeafFields> {
   if (!isObject(fields)) return malformed('it is no object')
   for (const [name, check] of Object.entries(checks)) {

@@ -10,7 +10,6 @@ import { definedFields } from '../../base/defined-fields.js'
 import { textBytes } from '../../base/text.js'
 import { toHex, decodeUtf8 } from '../../signing/base64.js'
 import { decodeVerifierKey, noteKeyTypes, type VerifierKey } from '../../signing/note.js'
-import { encodeVerifierKey } from '../../signing/sign-note.js'
 import { malformed, parsed, type Malformed, type Parsed } from '../../signing/parsed.js'
 import { policyBytesMax } from '../limits.js'
 
@@ -229,22 +228,3 @@ function isUrl(word: string | undefined): boolean {
 }
 
 const notUtf8: Malformed = malformed('the key is not UTF-8')
-
-export function renderTrustPolicy(policy: TrustPolicy): string {
-  const { logs, witnesses, groups, quorum, restores = [] } = policy
-  const at = (url: string | undefined): string => (url === undefined ? '' : ` ${url}`)
-  return [
-    ...logs.map(({ key, url }) => `log ${encodeVerifierKey(key)}${at(url)}`),
-    ...[...witnesses].map(
-      ([name, { key, url }]) => `witness ${name} ${encodeVerifierKey(key)}${at(url)}`,
-    ),
-    ...[...groups].map(([name, { threshold, members }]) =>
-      ['group', name, String(threshold), ...members].join(' '),
-    ),
-    `quorum ${quorum ?? 'none'}`,
-    ...restores.map((name) => `restore ${name}`),
-    ...(policy.requiresLineage ? ['require lineage'] : []),
-    ...(policy.refusesStanding ? ['refuse standing'] : []),
-    '',
-  ].join('\n')
-}

@@ -4,7 +4,8 @@ export { encodeReceipt, renderPromise, renderReceipt, renderRestoredState } from
 export { packReceipts, type NamedReceipt } from './pack-receipts.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
 export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
-export { signPromise, type PromisedPosition } from './promise.js'
+export { signPromise } from './sign-promise.js'
+export type { PromisedPosition } from './promise.js'
 export { checkCluster, type Trust } from './check-cluster.js'
 export {
   checkReceipt,

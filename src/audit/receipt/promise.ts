@@ -5,8 +5,7 @@
  */
 import { toHex } from '../../signing/base64.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
-import { payloadType, verifyEnvelope, type Envelope, type Signer } from '../../signing/envelope.js'
-import { signBody } from '../../signing/sign.js'
+import { payloadType, verifyEnvelope, type Envelope } from '../../signing/envelope.js'
 import type { JsonObject } from '../../signing/json.js'
 import { decodePublicKey } from '../../signing/verify.js'
 import { hashOfLeaf } from '../frozen/activation-leaf.js'
@@ -39,10 +38,6 @@ interface PromiseReport {
   readonly findings: readonly ReceiptFinding[]
   /** Null unless every finding is valid. */
   readonly place: PromisedPosition | null
-}
-
-export function signPromise(place: PromisedPosition, signer: Signer): Envelope {
-  return signBody(payloadType('promise'), { v: 1, keyId: signer.keyId, ...place }, signer)
 }
 
 export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
