@@ -148,7 +148,7 @@ const inner = [
 
 const innerDoors = [
   // Our own readers share these. In the client's index, they would be exports of the package for good.
-  '^src/client/(delivery|held-sealed|joined-folder|proofs|read-token|secret-opener)\\.ts$',
+  '^src/client/(delivery|sealed-mark|joined-folder|proofs|read-token|secret-opener)\\.ts$',
   // Every command reads the learned nodes. Through the index it would load all that a reader needs.
   '^src/client/follow/kept-nodes\\.ts$',
   // Commands and nodes load this file on demand. Through the index they would load all that composes a change.

@@ -232,7 +232,7 @@ export const limits = {
   signalSamplesMax: 100,
   /** Samples in one posted message. */
   postedSamplesMax: 256,
-  /** One signed report of units. A node decodes it in one turn. Exceeded: `TOO_LARGE`. */
+  /** One signed report of units. A node decodes it in one time slice. Exceeded: `TOO_LARGE`. */
   reportBytesMax: 64 * 1024,
   /** `units` of a report. */
   reportUnitsMax: 500,

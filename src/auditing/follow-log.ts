@@ -98,8 +98,12 @@ function behind(url: string, seen: SignedCheckpoint): CountersignError {
 }
 
 /** The origin identifies a log. A checkpoint of a different log is no evidence against the mirrored one. */
-function refuseOtherLog({ held, pending }: LogMirror, seen: SignedCheckpoint, place: string): void {
-  const origin = (held ?? pending)?.checkpoint.origin
+function refuseOtherLog(
+  { held: stored, pending }: LogMirror,
+  seen: SignedCheckpoint,
+  place: string,
+): void {
+  const origin = (stored ?? pending)?.checkpoint.origin
   if (origin === undefined || origin === seen.checkpoint.origin) return
   throw new CountersignError(
     'CHECKPOINT_INVALID',
@@ -110,18 +114,18 @@ function refuseOtherLog({ held, pending }: LogMirror, seen: SignedCheckpoint, pl
 /** Compares a checkpoint with the earlier ones, as far as that is possible without fetching entries. */
 async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<void> {
   const { mirror } = options
-  const { held, pending } = mirror
+  const { held: stored, pending } = mirror
   const { size, root } = seen.checkpoint
   if (pending?.checkpoint.size === size && !isSameBytes(pending.checkpoint.root, root)) {
     throw await alarm(options, otherRoot(pending, seen))
   }
-  if (held === null || size > held.checkpoint.size) return
-  const known = await rootAt({ ...held, directory: mirror.directory, tiles: mirror.tiles }, size)
+  if (stored === null || size > stored.checkpoint.size) return
+  const known = await rootAt({ ...stored, directory: mirror.directory, tiles: mirror.tiles }, size)
   if (isSameBytes(known, root)) return
-  if (size === held.checkpoint.size) throw await alarm(options, otherRoot(held, seen))
+  if (size === stored.checkpoint.size) throw await alarm(options, otherRoot(stored, seen))
   throw await alarm(options, {
     kind: 'split-view',
-    before: held,
+    before: stored,
     seen,
     found: `the first ${size} entries of the mirror do not match the signed root`,
   })

@@ -41,7 +41,7 @@ export async function openLogSource(
 }
 
 async function servedLog(url: string, others: OtherNodes, access?: LogAccess): Promise<LogSource> {
-  const ask = askingInTurn(url, others, access)
+  const ask = askingOneByOne(url, others, access)
   const signed = checkpointIn(await ask((client) => client.checkpoint(true)), `${url}/checkpoint`)
   return {
     signed,
@@ -63,7 +63,7 @@ type Ask = <T>(call: (client: LogClient) => Promise<T>) => Promise<T>
  * Stays with a node until it fails. Every node has the same tiles, and the checkpoint's root verifies them. Each round
  * through the nodes waits longer, because the caller's own connection may be the slow part.
  */
-function askingInTurn(url: string, { urls, timeoutMs }: OtherNodes, access?: LogAccess): Ask {
+function askingOneByOne(url: string, { urls, timeoutMs }: OtherNodes, access?: LogAccess): Ask {
   const common = { access, signal: new AbortController().signal, wait: (ms: number) => delay(ms) }
   const rounds = urls.length === 0 ? [] : [timeoutMs, 5 * timeoutMs, answerTimeoutMs]
   const left = rounds.flatMap((timeoutMs) =>

@@ -27,8 +27,8 @@ export interface Mirror extends SignedCheckpoint {
 
 /** Opens a mirror for reading, while another process may be writing it. Throws INPUT_INVALID if there is none. */
 export async function openMirror(directory: string, entriesFrom = 0n): Promise<Mirror> {
-  const held = await readMirror(directory, undefined, entriesFrom)
-  if (held !== null) return { directory, ...held }
+  const stored = await readMirror(directory, undefined, entriesFrom)
+  if (stored !== null) return { directory, ...stored }
   throw badInput(
     `${directory} is not a mirror of a log: it has no checkpoint.`,
     'Make a mirror with `countersign audit monitor --once`.',

@@ -1,6 +1,6 @@
 /**
  * Paces work that must see one state from start to end and so cannot pause, such as applying a log entry. Work that
- * reads too much for one event-loop turn is aborted and restarted in a later turn. Its reads are cached, so each
+ * reads too much for one event-loop iteration is aborted and restarted in a later iteration. Its reads are cached, so each
  * attempt gets further, and the last one finds everything in memory.
  */
 import { atOnce, type Steps } from './steps.js'

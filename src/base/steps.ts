@@ -1,4 +1,4 @@
-/** Lets code without I/O split long work into steps, so that a node can do other things in between (turns.ts). */
+/** Lets code without I/O split long work into steps, so that a node can do other things in between (time-slices.ts). */
 
 /** After each step, yields roughly how many bytes it handled (0 for few). Returns the result at the end. */
 export type Steps<T> = Generator<number, T, undefined>

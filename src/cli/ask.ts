@@ -28,7 +28,7 @@ export function askOnTerminal(question: string, hidden: boolean): Promise<string
     const answers: string[] = []
     lines.on('line', (line) => {
       answers.push(line)
-      // More lines of the same chunk arrive in this event loop turn. Closing at once would lose them.
+      // More lines of the same chunk arrive in this event loop iteration. Closing at once would lose them.
       if (answers.length === 1) {
         setImmediate(() => {
           lines.close()

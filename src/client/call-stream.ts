@@ -1,6 +1,6 @@
 /**
  * Sends the unary calls of one connection. A separate gRPC call costs both sides several times as much as a message on
- * a stream, so the calls of a busy client share a stream (`Calls.Stream`), batched per event-loop turn. The outcomes
+ * a stream, so the calls of a busy client share a stream (`Calls.Stream`), batched per event-loop iteration. The outcomes
  * are the same either way. Calls are sent separately until the node confirms the stream, or if it does not support one.
  */
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
@@ -92,7 +92,7 @@ class CallStream {
   readonly #call: ClientDuplexStream<Buffer, Buffer>
   readonly #pending = new Map<number, Pending>()
   readonly #quiet: NodeJS.Timeout
-  /** Calls to send as one batch at the end of this turn. */
+  /** Calls to send as one batch at the end of this iteration. */
   #calls: StreamedCall[] = []
   #lastNumber = 0
   #state: 'opening' | 'open' | 'retired' = 'opening'

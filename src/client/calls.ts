@@ -26,7 +26,7 @@ export interface CallPlan {
   /** If true, a lost answer makes the outcome unknown. */
   readonly isWrite: boolean
   /** If true, the node may wait for news before it answers, so its silence is no sign of a frozen leader. */
-  readonly isHeld?: boolean
+  readonly isLongPoll?: boolean
   readonly deadlineMs: number
   readonly signal: AbortSignal
   readonly traceparent: string
@@ -46,7 +46,7 @@ export const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export const retryLater: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['BUSY', 'RATE_LIMITED'])
 
 const attemptMsMin = 50
-const heldAttemptMs = 7000
+const longPollMs = 7000
 const largeRequestBytes = 64 * 1024
 /** Time to connect to an address from a leader hint. Behind a load balancer that address may be unreachable. */
 export const hintMs = 1000
@@ -65,7 +65,7 @@ export async function callUntilAnswered<Request, Response>(
     isPinned(plan) || bytes.length > largeRequestBytes
       ? plan.deadlineMs
       : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
-  if (plan.isHeld === true) attemptMs = heldAttemptMs
+  if (plan.isLongPoll === true) attemptMs = longPollMs
   const backoff = backoffOf({ backoffMs, search })
   const failures = new FailureLog()
   /** Addresses that reject our read tokens because of clock skew, each with the error to report. */
@@ -100,7 +100,7 @@ export async function callUntilAnswered<Request, Response>(
       traceparent: plan.traceparent,
       ...(plan.readToken !== undefined && { readToken: plan.readToken }),
       ...(plan.target === 'leader' &&
-        plan.isHeld !== true && {
+        plan.isLongPoll !== true && {
           whileSilent: (giveUp) => leaderProbe.whileSilent(address, giveUp),
         }),
     })

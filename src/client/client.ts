@@ -101,16 +101,16 @@ export function openClient(options: ConnectOptions): OpenedClient {
   function call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
-    how: Pick<CallPlan, 'target' | 'isWrite' | 'isHeld'>,
+    how: Pick<CallPlan, 'target' | 'isWrite' | 'isLongPoll'>,
     callOptions: PreviewOptions = {},
     requestId = newRequestId(),
   ): Promise<Response> {
     const { signal, readToken } = callOptions
     return traced({ name: method.path.slice(1), requestId, tracing }, (traceparent) =>
-      callUntilAnswered(how.isHeld === true ? leasing() : attempts, method, request, {
+      callUntilAnswered(how.isLongPoll === true ? leasing() : attempts, method, request, {
         target: how.target,
         isWrite: how.isWrite,
-        isHeld: how.isHeld === true,
+        isLongPoll: how.isLongPoll === true,
         deadlineMs: callOptions.deadlineMs ?? deadlineMs,
         signal: signal === undefined ? closing.signal : AbortSignal.any([closing.signal, signal]),
         traceparent,
@@ -363,7 +363,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
     },
     turn: (question, callOptions) => ask(configMethods.turn, question, undefined, callOptions),
     async leaseTrials(request, callOptions) {
-      const how = { target: 'leader', isWrite: false, isHeld: true } as const
+      const how = { target: 'leader', isWrite: false, isLongPoll: true } as const
       const longer = { deadlineMs: leaseDeadlineMs, ...callOptions }
       const answer = await call(trialsMethods.lease, request, how, longer).catch(
         (thrown: unknown) => {

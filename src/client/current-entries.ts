@@ -13,7 +13,7 @@ import { mapInGroups } from '../base/map-in-groups.js'
 import type { EntryView } from '../queries/index.js'
 import type { Json } from '../signing/index.js'
 import type { WrittenPath } from '../state-machine/index.js'
-import { holdSealed } from './held-sealed.js'
+import { markSealed } from './sealed-mark.js'
 import type { CurrentEntries } from '../review/index.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 
@@ -92,7 +92,7 @@ export function valueOf(content: EntryView['content'] | WrittenPath['content']):
     case 'detached':
       return content.value
     case 'sealed':
-      return holdSealed(content)
+      return markSealed(content)
     case 'deleted':
       return undefined
   }

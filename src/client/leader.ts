@@ -246,11 +246,11 @@ export class LeaderProbe {
   }
 
   async #probe(other: string, silent: string, waiting: Set<Moved>): Promise<void> {
-    for (let turn = 0; waiting.size > 0 && !this.#closed.aborted; turn++) {
-      const nextTurn = new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref())
+    for (let round = 0; waiting.size > 0 && !this.#closed.aborted; round++) {
+      const nextRound = new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref())
       const named = await this.#otherLeader(other, silent)
       const counts =
-        named && (this.#search.isGiven(named.address) || turn >= probesBeforeUnknownAddress)
+        named && (this.#search.isGiven(named.address) || round >= probesBeforeUnknownAddress)
       if (counts && waiting.size > 0 && this.#isNewLeader(named)) {
         const all = [...waiting]
         waiting.clear()
@@ -258,7 +258,7 @@ export class LeaderProbe {
         for (const moved of all) moved()
         return
       }
-      await nextTurn
+      await nextRound
     }
   }
 

@@ -3,7 +3,7 @@ import { readSealedFor, recipientMark } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import type { Secret, Secrets } from '../formats/settings/deliver.js'
 import type { Json } from '../signing/index.js'
-import { sealedSetting } from './held-sealed.js'
+import { sealedSetting } from './sealed-mark.js'
 import { openSealedContent, recipientsIn, type SealedContent } from './sealing.js'
 
 export interface OpenedValues {

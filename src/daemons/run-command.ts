@@ -47,7 +47,7 @@ export function runCommand(
         child.stdout?.destroy()
         resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
       }
-      // One more turn of the event loop reads what is left in the pipe.
+      // One more iteration of the event loop reads what is left in the pipe.
       if (child.stdout === null) finish()
       else setImmediate(() => setImmediate(finish))
     })

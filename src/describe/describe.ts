@@ -8,7 +8,7 @@ import {
   decodeDocument,
   locateDocument,
   type DocumentName,
-  type HeldBy,
+  type ValueOfKind,
 } from '../approval/documents/registry.js'
 import type { Path } from '../approval/types.js'
 import {
@@ -102,7 +102,9 @@ type Describer<Document> = (
 const ofCluster = (said: Clause): ReturnType<Describer<unknown>> => ['Cluster', [said]]
 
 const describers: {
-  readonly [Kind in Exclude<DocumentName, 'policy'>]: Describer<Exclude<HeldBy<Kind>, 'deleted'>>
+  readonly [Kind in Exclude<DocumentName, 'policy'>]: Describer<
+    Exclude<ValueOfKind<Kind>, 'deleted'>
+  >
 } = {
   person: (edit, _context, globs) => [`Person ${edit.name}`, describePerson(edit, globs)],
   key: (edit) => [edit.after === undefined ? 'Key' : keySubject(edit.after), describeKey(edit)],

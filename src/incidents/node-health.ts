@@ -269,8 +269,8 @@ function next(state: SymptomState | undefined, finding: Finding): SymptomState {
   const { isActive, against, finding: before } = state ?? { isActive: false, against: 0, finding }
   const contradicts = isActive ? finding.excess < clearBelow : finding.excess >= 1
   if (!contradicts) return { isActive, against: 0, finding }
-  const turns = against + 1 >= (isActive ? clearAfter : setAfter)
-  return turns
+  const flips = against + 1 >= (isActive ? clearAfter : setAfter)
+  return flips
     ? { isActive: !isActive, against: 0, finding }
     : { isActive, against: against + 1, finding: before }
 }

@@ -6,7 +6,7 @@ import { CountersignError, messageOf, systemCodeOf } from '../base/errors.js'
 import { tryParseJson } from '../base/parse-json.js'
 import { sha256Hex } from '../signing/index.js'
 import type { Skip } from '../client/follow/index.js'
-import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../client/held-sealed.js'
+import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../client/sealed-mark.js'
 import { valuesIn, type StoredRecord } from '../unit/index.js'
 import { cacheCharactersMax } from './limits.js'
 

@@ -14,7 +14,7 @@ import {
 } from '../formats/settings/tree.js'
 import { canonicalText, type Json } from '../signing/index.js'
 import { freshText, type Freshness, type FreshnessEvents } from '../client/follow/index.js'
-import { sealedIn } from '../client/held-sealed.js'
+import { sealedIn } from '../client/sealed-mark.js'
 import { openSealed, openSealedJson } from '../client/index.js'
 import type { OpenedSecrets, VersionedValue } from '../unit/index.js'
 import { joinedTreeOf } from '../formats/settings/several-prefixes.js'
@@ -106,7 +106,7 @@ export interface Source {
   close(): Promise<void>
 }
 
-export class HeldConfig implements Config, FreshnessEvents {
+export class LiveConfig implements Config, FreshnessEvents {
   readonly #prefixes: readonly string[]
   #values: ValuesView
   readonly #secrets: OpenedSecrets | undefined
@@ -153,15 +153,15 @@ export class HeldConfig implements Config, FreshnessEvents {
   get(name: string, ...fallback: readonly unknown[]): unknown {
     const path = this.#settingPathOf(name)
     if (fallback.length === 0) {
-      return copyJson((this.#heldAt(path) ?? this.#mappingAt(name) ?? refuseUnset(path)).value)
+      return copyJson((this.#storedAt(path) ?? this.#mappingAt(name) ?? refuseUnset(path)).value)
     }
     const [usual] = fallback
-    const held = this.#heldAt(path) ?? (takesMapping(usual) ? this.#mappingAt(name) : undefined)
-    if (held === undefined) return usual
-    if (hasFormOf(held.value, usual)) return copyJson(held.value)
-    if (!this.#reported.has(held)) {
-      this.#reported.add(held)
-      const message = `${path} is ${canonicalText(held.value).slice(0, 100)}, which does not have the type of the default. Using the default, ${JSON.stringify(usual)}.`
+    const stored = this.#storedAt(path) ?? (takesMapping(usual) ? this.#mappingAt(name) : undefined)
+    if (stored === undefined) return usual
+    if (hasFormOf(stored.value, usual)) return copyJson(stored.value)
+    if (!this.#reported.has(stored)) {
+      this.#reported.add(stored)
+      const message = `${path} is ${canonicalText(stored.value).slice(0, 100)}, which does not have the type of the default. Using the default, ${JSON.stringify(usual)}.`
       this.problem(new CountersignError('VALUE_TYPE', message, { details: { path } }))
     }
     return usual
@@ -171,7 +171,7 @@ export class HeldConfig implements Config, FreshnessEvents {
     const path = this.#settingPathOf(name)
     const stored = this.#values.get(path)?.value ?? null
     if (hasPlaceholder(stored)) return this.#openList(path, stored)
-    const sealed = sealedIn((this.#heldAt(path) ?? refuseUnset(path)).value)
+    const sealed = sealedIn((this.#storedAt(path) ?? refuseUnset(path)).value)
     if (sealed === null) {
       throw new CountersignError('CANNOT_OPEN', `The value at ${path} is not sealed.`)
     }
@@ -210,7 +210,7 @@ export class HeldConfig implements Config, FreshnessEvents {
       // The path of a name with a slash is known only while it is set.
       const before = path
       path = this.#settingPathOf(name)
-      const isMapping = takesMapping(fallback) && isEmptyMapping(this.#heldAt(path)?.value ?? {})
+      const isMapping = takesMapping(fallback) && isEmptyMapping(this.#storedAt(path)?.value ?? {})
       const folders = isMapping ? this.#settingPathsOf(name).map((one) => `${one}/`) : []
       const isChanged = path !== before || paths.some((one) => one === path || covers(folders, one))
       return isChanged ? use(this.get(name, fallback)) : undefined
@@ -283,7 +283,7 @@ export class HeldConfig implements Config, FreshnessEvents {
     void this.#notify('problem', error)
   }
 
-  #heldAt(path: string): VersionedValue | undefined {
+  #storedAt(path: string): VersionedValue | undefined {
     return isLayoutPath(path) ? undefined : this.#namesNow().valueAt(path)
   }
 
@@ -327,7 +327,7 @@ export class HeldConfig implements Config, FreshnessEvents {
     const [first = '/'] = paths
     if (paths.length === 1) return first
     const stored = paths.filter((path) => this.#namesNow().isStored(path.replace(/\/$/, '')))
-    return stored.find((path) => !isEmptyMapping(this.#heldAt(path)?.value)) ?? stored[0] ?? first
+    return stored.find((path) => !isEmptyMapping(this.#storedAt(path)?.value)) ?? stored[0] ?? first
   }
 
   #namesNow(): SettingNames {

@@ -12,7 +12,7 @@ import { cacheFolderOf, listJoinedServices, makeCacheFolder } from '../client/jo
 import { OpenedSecrets, Values } from '../unit/index.js'
 import { checkPrefixes } from '../formats/settings/several-prefixes.js'
 import { CacheFile } from './cache-file.js'
-import { HeldConfig, warn, type Config } from './config.js'
+import { LiveConfig, warn, type Config } from './config.js'
 import { checkUnitOptions, reportKeyOf } from './unit-options.js'
 import { Service } from './service.js'
 import type { ConfigOptions, Role, UnitOptions } from './types.js'
@@ -29,7 +29,7 @@ export type { UnitSource }
 export async function openConfig(options: ConfigOptions): Promise<Config> {
   const { cacheDir = await usualCacheOf(options) } = options
   const secrets = new OpenedSecrets(options.identity ?? '')
-  const config = new HeldConfig(options.prefix ?? '/', new Values(), secrets)
+  const config = new LiveConfig(options.prefix ?? '/', new Values(), secrets)
   const role: Role = { listener: config, secrets, healthChanged: () => service.noteHealth() }
   const source = await openUnit({ ...options, ...definedFields({ cacheDir }) }, role)
   const service = new Service({ options, config, secrets, source })

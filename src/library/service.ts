@@ -1,5 +1,5 @@
 /** A service that uses the library, as the program of its unit. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { isLayoutPath, listOfPart } from '../approval/index.js'
 import { messageOf, type CountersignError } from '../base/errors.js'
 import {
@@ -14,14 +14,14 @@ import {
 } from '../unit/index.js'
 import { SecretOpener } from '../client/secret-opener.js'
 import { findClashes, refuseClashes } from '../formats/settings/several-prefixes.js'
-import { HeldConfig, warn, type Source } from './config.js'
+import { LiveConfig, warn, type Source } from './config.js'
 import { validateMsMax } from './limits.js'
 import type { ConfigOptions } from './types.js'
 import type { UnitSource } from './unit-source.js'
 
 interface Parts {
   readonly options: Pick<ConfigOptions, 'prefix' | 'validate'>
-  readonly config: HeldConfig
+  readonly config: LiveConfig
   readonly secrets: OpenedSecrets
   readonly source: UnitSource
 }
@@ -60,7 +60,7 @@ export class Service implements Program, Source {
     try {
       if (typeof prefix !== 'string') await this.#refuseClashes(prefix, values)
       if (validate === undefined) return null
-      const candidate = new HeldConfig(prefix, values, secrets)
+      const candidate = new LiveConfig(prefix, values, secrets)
       await withinTime(() => validate(candidate), validateMsMax, '`validate`')
       return null
     } catch (thrown) {
@@ -148,7 +148,7 @@ export class Service implements Program, Source {
     const { unit, reporter } = this.#parts.source
     const { revision } = use.values
     // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
-    await nextTurn()
+    await nextIteration()
     if (use === this.#use) this.noteHealth()
     const failures = await done
     if (use !== this.#use) return

@@ -43,14 +43,14 @@ export class SettingNames {
 
   /** Returns a value with its parts in it. They stay sealed, as the secrets of a folder do. */
   valueAt(path: string): VersionedValue | undefined {
-    const held = this.#values.get(path)
-    if (isEmptyMapping(held?.value) && !this.#pathsIn(path).every(isLayoutPath)) return undefined
-    if (held === undefined || !hasPlaceholder(held.value)) return held
-    const joined = this.#joined.get(held) ?? {
-      ...held,
-      value: joinParts(path, held.value, (part) => this.#values.get(part)?.value),
+    const stored = this.#values.get(path)
+    if (isEmptyMapping(stored?.value) && !this.#pathsIn(path).every(isLayoutPath)) return undefined
+    if (stored === undefined || !hasPlaceholder(stored.value)) return stored
+    const joined = this.#joined.get(stored) ?? {
+      ...stored,
+      value: joinParts(path, stored.value, (part) => this.#values.get(part)?.value),
     }
-    this.#joined.set(held, joined)
+    this.#joined.set(stored, joined)
     return joined
   }
 
@@ -64,8 +64,8 @@ export class SettingNames {
     if (paths.length === 0 || this.#mappings.has(key)) return this.#mappings.get(key)
     const entries = [...folders.flatMap((folder) => layoutPathsOver(folder)), ...paths].flatMap(
       (path): [string, Json][] => {
-        const held = this.#values.get(path)
-        return held === undefined ? [] : [[path, held.value]]
+        const stored = this.#values.get(path)
+        return stored === undefined ? [] : [[path, stored.value]]
       },
     )
     let mapping: VersionedValue | undefined

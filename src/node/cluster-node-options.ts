@@ -1,6 +1,6 @@
 /** The dependencies of a node. All I/O and time come in through here, so that a simulator can replace them. */
 import type { Logger } from 'pino'
-import type { afterEachTurn, Turns } from '../base/turns.js'
+import type { afterEachIteration, TimeSlices } from '../base/time-slices.js'
 import type { Machine } from '../queries/index.js'
 import type { ConfigurationInForce, NodeId, Raft } from '../raft/index.js'
 import type { RiskReport, Subject } from '../risk/index.js'
@@ -62,9 +62,9 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   /** Tells whether `clock` can be trusted after a sudden jump. If absent, the clock is assumed to be right. */
   readonly clockTrust?: ClockTrust
   readonly defer: Defer
-  readonly turns: Turns
-  /** Absent in a simulated node, whose turns take no time. */
-  readonly afterEachTurn?: typeof afterEachTurn
+  readonly timeSlices: TimeSlices
+  /** Absent in a simulated node, whose time slices take no time. */
+  readonly afterEachIteration?: typeof afterEachIteration
   readonly log: Logger
   /** Absent when tracing is off. */
   readonly tracing?: Tracing

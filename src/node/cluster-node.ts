@@ -126,7 +126,7 @@ export class ClusterNode implements NodePort {
     this.receipt = serveReceipts({
       ...byMajority,
       read,
-      turns: options.turns,
+      timeSlices: options.timeSlices,
       cosigned: engine.audit.cosigned,
       checkpoint: (level) =>
         level === 'certified' ? this.audit.checkpoint() : this.audit.witnessed(),

@@ -39,7 +39,7 @@ export {
   type ConfiguredWebhook,
 } from './notifications/configured-webhooks.js'
 export type { NoticeSources } from './notifications/change-facts.js'
-export { heldEntries } from './recovery/peer-answers.js'
+export { storedEntries } from './recovery/peer-answers.js'
 export {
   genesisSnapshotOf,
   readSurvivor,

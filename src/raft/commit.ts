@@ -11,10 +11,10 @@ import { logIndex, type Entry, type LogIndex, type SnapshotMeta } from './types.
 export function advanceCommit(core: Core): void {
   if (core.role.kind !== 'leader') return
   const { peers } = core.role
-  const held = quorumValue(core.configurations.inForce.configuration, (voter) =>
+  const replicated = quorumValue(core.configurations.inForce.configuration, (voter) =>
     voter === core.id ? core.log.durableIndex : (peers.get(voter)?.matchIndex ?? 0),
   )
-  const index = logIndex(held)
+  const index = logIndex(replicated)
   if (index > core.commitIndex && core.log.termAt(index) === core.currentTerm) {
     commitTo(core, index)
   }

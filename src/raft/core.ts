@@ -26,7 +26,7 @@ import {
 } from './types.js'
 
 /** The gap between nodes that campaign in turn. With two ticks, each pre-vote has a full tick before the next. */
-const turnTicks = 2
+const staggerTicks = 2
 
 interface FollowerState {
   readonly kind: 'follower'
@@ -173,7 +173,7 @@ export class Core {
       electionTicksMin,
       electionTicksMax,
       refusalTicksMax,
-      turnTicks,
+      staggerTicks,
       restTicks: 0,
       doubtTicks: 0,
       yields: false,

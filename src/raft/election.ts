@@ -10,7 +10,7 @@ import {
   becomeLeader,
   becomePreCandidate,
   campaignAfterSplit,
-  campaignInTurn,
+  staggerCampaign,
   campaignSoon,
   restartElectionTimer,
 } from './roles.js'
@@ -55,7 +55,7 @@ function forgetSilentLeader(core: Core): void {
 export function campaignAtStart(core: Core): void {
   const isUntouched = core.leaderOfTerm === null && core.currentTerm === core.options.hardState.term
   if (core.role.kind !== 'follower' || !isUntouched) return
-  campaignInTurn(core, null)
+  staggerCampaign(core, null)
   if (otherVoters(core).length > 0) core.electionStartedAtTicks += core.timing.refusalTicksMax
 }
 

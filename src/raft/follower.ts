@@ -5,7 +5,7 @@ import { answer, trace, type Core } from './core.js'
 import { decodeConfiguration } from './membership/configuration.js'
 import { appendToLog, truncateLog } from './membership/in-force.js'
 import { offerRest } from './rest.js'
-import { becomeFollower, campaignInTurn, restartElectionTimer } from './roles.js'
+import { becomeFollower, staggerCampaign, restartElectionTimer } from './roles.js'
 import {
   logIndex,
   type Append,
@@ -217,7 +217,7 @@ export function forgetLeader(core: Core, peer: NodeId, why: 'refused' | 'silent'
   }
   core.forgotten = { leader: peer, term: core.currentTerm, atTicks: core.now }
   core.role = { kind: 'follower', leader: null }
-  campaignInTurn(core, peer)
+  staggerCampaign(core, peer)
   trace(core, 'ForgetLeader', { leader: peer, why })
 }
 

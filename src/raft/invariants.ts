@@ -340,12 +340,12 @@ function hasWon(at: RaftFacts): boolean {
 
 function leaderHasCommitted(at: RaftFacts): boolean {
   if (at.role !== 'leader') return true
-  const held = quorumValue(at.configuration, (voter) =>
+  const replicated = quorumValue(at.configuration, (voter) =>
     voter === at.id
       ? at.durableIndex
       : (at.peers.find((peer) => peer.id === voter)?.matchIndex ?? 0),
   )
-  return held <= at.commitIndex || termAt(at, held) !== at.term
+  return replicated <= at.commitIndex || termAt(at, replicated) !== at.term
 }
 
 /** Returns 0 for index 0 and for an index outside the log. */

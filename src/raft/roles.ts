@@ -38,8 +38,8 @@ export function campaignAfterSplit(core: Core): void {
  * A peer whose pre-vote this node just rejected, while the leader still seemed alive, is now waiting for its timeout
  * and is skipped.
  */
-export function campaignInTurn(core: Core, lost: NodeId | null): void {
-  const { turnTicks, refusalTicksMax } = core.timing
+export function staggerCampaign(core: Core, lost: NodeId | null): void {
+  const { staggerTicks, refusalTicksMax } = core.timing
   const isOver = (id: NodeId): boolean => {
     const askedAtTicks = core.withheldFrom.get(id)
     return askedAtTicks !== undefined && core.now - askedAtTicks <= refusalTicksMax
@@ -48,7 +48,7 @@ export function campaignInTurn(core: Core, lost: NodeId | null): void {
     (id) => id < core.id && id !== lost && !isOver(id),
   )
   core.electionStartedAtTicks = core.now
-  core.electionTimeoutTicks = Math.min(before.length * turnTicks, refusalTicksMax)
+  core.electionTimeoutTicks = Math.min(before.length * staggerTicks, refusalTicksMax)
 }
 
 function campaignWithin(core: Core, rangeTicks: number): void {

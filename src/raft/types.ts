@@ -330,7 +330,7 @@ export interface RaftTiming {
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   /** The gap between the followers' campaigns after the leader's port refused a reconnect. */
-  readonly turnTicks: number
+  readonly staggerTicks: number
   /** The longest delay before such a campaign. */
   readonly refusalTicksMax: number
   /** The heartbeat interval of an idle cluster (rest.ts). 0 means the usual interval. */

@@ -41,7 +41,7 @@ import type { MachineEvent } from './events.js'
 import { findPassedRestrictions, writesAccess } from './readers/widenings.js'
 import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
-import { inOwnTurn } from './state/large-change.js'
+import { inOwnSlice } from './state/large-change.js'
 import {
   revisionRowId,
   writeRowId,
@@ -235,7 +235,7 @@ export class ChangeReader {
   }
 
   bindRules(body: ProposeBody, parts: Parts): BindingRules {
-    return inOwnTurn(this.state, 'rules', body.ops, () => {
+    return inOwnSlice(this.state, 'rules', body.ops, () => {
       const effect = this.findEffect(body, () => parts)
       const matched = matchPolicies(this.state.governance, scopeOf(body, effect))
       return { effect, ...this.bindMatched(body, matched) }

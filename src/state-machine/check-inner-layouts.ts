@@ -18,7 +18,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import type { Json } from '../signing/json.js'
 import type { BindingRules } from './apply-context.js'
 import { valueIn } from './state/config-tree.js'
-import { inOwnTurn } from './state/large-change.js'
+import { inOwnSlice } from './state/large-change.js'
 import { writeRowId } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -32,7 +32,7 @@ export function checkInnerLayouts(
   if (!hasFeature(state.governance, 'markedSpellings') || body.kind === 'rollback') return null
   if (!body.ops.some(({ path }) => isLayoutPath(path))) return null
   const name = `outer marks of ${body.changeId} under ${digest}`
-  return inOwnTurn(state, name, body.ops, () => checkOuterMarks(state, body, effect))
+  return inOwnSlice(state, name, body.ops, () => checkOuterMarks(state, body, effect))
 }
 
 function checkOuterMarks(

@@ -16,7 +16,7 @@ import type { ReadContext } from './apply-context.js'
 import { grantInForce } from './rollback/grant.js'
 import { isUnderReview, isTemporary } from './state/change-index.js'
 import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
-import { inOwnTurn } from './state/large-change.js'
+import { inOwnSlice } from './state/large-change.js'
 import { writeRowId } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -33,7 +33,7 @@ export function checkMarks(context: ReadContext, body: ProposeBody, parts: Parts
   // A proposed rollback brings back a layout that was approved before.
   if (!hasFeature(state.governance, 'boundMarks') || body.kind === 'rollback') return null
   if (!body.ops.some(({ path }) => isLayoutPath(path))) return null
-  const paths = inOwnTurn(state, 'marks', body.ops, () => findMarkedPaths(state, body, parts))
+  const paths = inOwnSlice(state, 'marks', body.ops, () => findMarkedPaths(state, body, parts))
   if (paths.length > markedPathsMax) {
     const message = `A layout adds marks for any value at more than ${markedPathsMax} other paths. ${advice}`
     return refusal('TOO_LARGE', message, { most: markedPathsMax })

@@ -12,7 +12,7 @@ import type { BindingRules } from './apply-context.js'
 import { MemberNames } from './promotion/member-names.js'
 import { Namesakes } from './promotion/namesakes.js'
 import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
-import { inOwnTurn } from './state/large-change.js'
+import { inOwnSlice } from './state/large-change.js'
 import type { State } from './state/state.js'
 
 /** Runs at proposal and before activation. */
@@ -23,7 +23,7 @@ export function checkEmergencyReach(
   partsOf: () => Parts,
 ): Refusal | null {
   if (kind !== 'emergency' || !hasFeature(state.governance, 'lapseByPath')) return null
-  return inOwnTurn(
+  return inOwnSlice(
     state,
     `reach of ${changeId} under ${binding.digest}`,
     ops,

@@ -32,7 +32,7 @@ import {
   replacedObstacle,
 } from './stages/replacement.js'
 import { stagesObstacle } from './stages/required.js'
-import { inOwnTurn, loadValues } from './state/large-change.js'
+import { inOwnSlice, loadValues } from './state/large-change.js'
 import type { ChangeRow } from './state/records.js'
 import { notCovered } from '../approval/rules/standing.js'
 import { invariant } from '../base/invariant.js'
@@ -190,7 +190,7 @@ export function checkBase(
       .filter(({ path, modRevision }) => modRevision !== revisionAt(path))
       .map(({ path, modRevision }) => ({ path, expected: modRevision, actual: revisionAt(path) }))
   loadValues(state, body.base)
-  const base = inOwnTurn(state, 'base', body.base, () => moved(body.base))
+  const base = inOwnSlice(state, 'base', body.base, () => moved(body.base))
   if (base.length > 0) {
     const paths = namePaths(base.map(({ path }) => path))
     return refusal('STALE_BASE', machineText.baseMoved({ list: paths }), { paths: base })

@@ -41,7 +41,7 @@ import { checkReaders } from './readers/same-readers.js'
 import { refuse, type Refused } from './refused.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 import { checkRequiredStages } from './stages/required.js'
-import { inOwnTurn } from './state/large-change.js'
+import { inOwnSlice } from './state/large-change.js'
 import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
 import { activateNow } from './activation.js'
 import { checkStandingApproval } from './standing/reach.js'
@@ -63,7 +63,7 @@ export function propose(
   const isChosen = isChoice(state, body)
   const refused =
     checkRevision(context, before, body) ??
-    inOwnTurn(context.state, 'author', body.ops, () => checkAuthor(context, body, binding)) ??
+    inOwnSlice(context.state, 'author', body.ops, () => checkAuthor(context, body, binding)) ??
     checkLayouts(context, body) ??
     checkSponsor(context, before, body) ??
     checkAgentQuota(context, admitted, before, body) ??
@@ -73,7 +73,7 @@ export function propose(
     checkBase(context, body) ??
     checkUse(context, body, binding) ??
     (findExtended(state, body) ? null : checkDeletions(context, body)) ??
-    inOwnTurn(context.state, 'target', body.ops, () =>
+    inOwnSlice(context.state, 'target', body.ops, () =>
       checkTarget(context, body, admitted.parts),
     ) ??
     checkAfterState(context, body, context.verify, findJoining(context, body)) ??
@@ -82,7 +82,7 @@ export function propose(
     checkTemporary(context, body) ??
     checkSealedValues(context, body, admitted.parts, findRecipientsOf(context, body)) ??
     checkSchemaAuthor(context, body) ??
-    inOwnTurn(context.state, 'schemas', body.ops, () =>
+    inOwnSlice(context.state, 'schemas', body.ops, () =>
       checkValues(context, body.ops, () => admitted.parts),
     ) ??
     checkEmergencyReach(state, body, binding, () => admitted.parts) ??
@@ -116,7 +116,7 @@ function checkDemands(
   return (
     ticketRefusal(binding.rules, body) ??
     checkRequiredStages(context, body, binding, { tier: 'low', partsOf: () => parts }) ??
-    inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??
+    inOwnSlice(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??
     checkPromotion(context, body, binding, parts)
   )
 }

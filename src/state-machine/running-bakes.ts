@@ -11,7 +11,7 @@ import { lastWriter } from './state/config-tree.js'
 import type { ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
 import { atPath } from '../approval/forms/path-list.js'
-import { inOwnTurn } from './state/large-change.js'
+import { inOwnSlice } from './state/large-change.js'
 import { replacedAt } from '../approval/replaced-change.js'
 
 export interface RunningBake {
@@ -40,7 +40,7 @@ export function runningBakes(state: State, change: ChangeRow): readonly RunningB
   const before = isLasting ? known.get(change.paths) : undefined
   const { logTime } = state
   if (before !== undefined && logTime >= before.overBy) return []
-  const all = inOwnTurn(state, `bakes under ${change.changeId}`, change.paths, () =>
+  const all = inOwnSlice(state, `bakes under ${change.changeId}`, change.paths, () =>
     stillRunning(state, before?.all ?? lastWriters(state, change.paths)),
   )
   // Do not cache inside a transaction: it may be dropped, along with the end that it gave a bake.

@@ -4,7 +4,7 @@
  */
 import type { Iterator } from 'level'
 import { sha256 } from '../signing/index.js'
-import { nextTurn, uncached, type BinaryLevel } from './disk.js'
+import { nextIteration, uncached, type BinaryLevel } from './disk.js'
 import { changeListsAfter, recordKey, recordKeyRange } from './keys.js'
 import { isDerivedKey, type StateWrite } from './state-store.js'
 
@@ -14,8 +14,8 @@ type EarlierValues = ReadonlyMap<string, Buffer | undefined>
 
 /** The keys are sorted in memory. With more of them, a whole snapshot costs little in comparison. */
 const keysMax = 250_000
-const keysPerTurn = 4096
-/** An iterator's read takes a turn of the event loop. One at a time, they would fall behind a busy node's writes. */
+const keysPerSlice = 4096
+/** An iterator's read takes an iteration of the event loop. One at a time, they would fall behind a busy node's writes. */
 const readsAtOnce = 128
 
 export function encodeChangeList(writes: readonly StateWrite[]): Buffer {
@@ -86,11 +86,11 @@ async function listedAfter(db: BinaryLevel, after: number): Promise<readonly Lis
     for (const [key, replaced, isDeleted] of decodeChangeList(list)) {
       const earlier = byKey.get(key)
       byKey.set(key, [key, earlier === undefined ? replaced : earlier[1], isDeleted])
-      if (earlier !== undefined || keys.push(key) % keysPerTurn > 0) continue
+      if (earlier !== undefined || keys.push(key) % keysPerSlice > 0) continue
       if (keys.length > keysMax) return []
       // Sorting is quick where most keys are in order already.
       keys.sort()
-      await nextTurn()
+      await nextIteration()
     }
   }
   return keys.sort().map((key) => byKey.get(key) as Listed)

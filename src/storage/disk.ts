@@ -64,7 +64,7 @@ export const systemDisk: Disk = {
     }) as BinaryLevel
     await db.open()
     iterateWithoutSnapshots(db)
-    gatherLargeBatchesInTurns(db)
+    gatherLargeBatchesInSlices(db)
     return db
   },
 }
@@ -91,11 +91,11 @@ function iterateWithoutSnapshots(db: BinaryLevel): void {
 /** Passing this many operations to LevelDB takes about 10 ms. */
 export const operationsAtOnce = 4096
 
-/** Yields without the shared budget of base/turns.ts, because a log write must not wait behind readers. */
-export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
+/** Yields without the shared budget of base/time-slices.ts, because a log write must not wait behind readers. */
+export const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/** Builds a large batch over several turns. It is still one atomic write, as when a snapshot replaces a long log. */
-function gatherLargeBatchesInTurns(db: BinaryLevel): void {
+/** Builds a large batch over several time slices. It is still one atomic write, as when a snapshot replaces a long log. */
+function gatherLargeBatchesInSlices(db: BinaryLevel): void {
   const batch = db.batch.bind(db)
   db.batch = (async (operations: BatchOperation[], options: { readonly sync?: boolean } = {}) => {
     if (db.status !== 'open') return batch(operations, options)
@@ -105,7 +105,7 @@ function gatherLargeBatchesInTurns(db: BinaryLevel): void {
     for (const [at, operation] of operations.entries()) {
       if (operation.type === 'put') gathered.put(operation.key, operation.value)
       else gathered.del(operation.key)
-      if ((at + 1) % operationsAtOnce === 0) await nextTurn()
+      if ((at + 1) % operationsAtOnce === 0) await nextIteration()
     }
     return gathered.write(options)
   }) as never

@@ -1,6 +1,6 @@
 import { CountersignError, type ErrorDetails } from '../base/errors.js'
 import { lockHolder } from './lock-holder.js'
-import { codesOf, isDiskFull, isHeldByAnother, systemAdvice, textOf } from './system-errors.js'
+import { codesOf, isDiskFull, isLockedByAnother, systemAdvice, textOf } from './system-errors.js'
 
 export function damaged(
   file: string,
@@ -49,7 +49,7 @@ export function openFailure(file: string, thrown: unknown, remedy?: string): Cou
 }
 
 function lockFailure(file: string, thrown: unknown): CountersignError {
-  if (!isHeldByAnother(thrown)) {
+  if (!isLockedByAnother(thrown)) {
     const next = 'Move the folder to a local disk, or start the lock service of NFS.'
     const message = `${file}: the file system cannot lock files (${textOf(thrown)}). Without a lock, two processes could write there.`
     return new CountersignError('STORE_FAILED', message, { details: { file, next }, cause: thrown })

@@ -205,17 +205,17 @@ export class OneWriter {
     if (this.#failure !== null) throw this.#failure
   }
 
-  inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const turn = this.#last.then(work)
-    this.#last = turn.then(
+  enqueue<Result>(work: () => Promise<Result>): Promise<Result> {
+    const queued = this.#last.then(work)
+    this.#last = queued.then(
       () => undefined,
       () => undefined,
     )
-    return turn
+    return queued
   }
 
   async write(work: () => Promise<void>): Promise<void> {
-    await this.inTurn(async () => {
+    await this.enqueue(async () => {
       this.refuseWhenFailed()
       try {
         await work()

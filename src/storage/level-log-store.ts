@@ -16,7 +16,7 @@
 import { CountersignError, systemCodeOf } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { Entry, LogIndex, Term } from '../raft/index.js'
-import { nextTurn, operationsAtOnce, type BatchOperation, type BinaryLevel } from './disk.js'
+import { nextIteration, operationsAtOnce, type BatchOperation, type BinaryLevel } from './disk.js'
 import { damaged, guardLost, openFailure, writeFailure } from './failure.js'
 import type { Files, OpenFile } from './files.js'
 import { entryKey, raftKeys } from './keys.js'
@@ -46,7 +46,7 @@ import {
 } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
 
-/** The bytes to encode in one turn of the event loop. One write of a follower that catches up is several times this. */
+/** The bytes to encode in one iteration of the event loop. One write of a follower that catches up is several times this. */
 const encodedAtOnceBytes = 1024 * 1024
 
 export class LevelLogStore implements LogStore, VerifiableLog {
@@ -176,13 +176,13 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     const points: ChainPoint[] = []
     const puts: BatchOperation[] = []
     let chain = kept.chain
-    let bytesInTurn = 0
+    let bytesInSlice = 0
     for (const entry of batch.entries) {
-      if (bytesInTurn > encodedAtOnceBytes) {
-        await nextTurn()
-        bytesInTurn = 0
+      if (bytesInSlice > encodedAtOnceBytes) {
+        await nextIteration()
+        bytesInSlice = 0
       }
-      bytesInTurn += entry.payload.length
+      bytesInSlice += entry.payload.length
       const encoded = encodeEntry(entry, chain)
       puts.push({ type: 'put', key: entryKey(entry.index), value: encoded.value })
       chain = encoded.chain
@@ -255,7 +255,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     ] as const) {
       for (let index = from; index <= to; index += 1) {
         operations.push({ type: 'del', key: entryKey(index) })
-        if (operations.length % operationsAtOnce === 0) await nextTurn()
+        if (operations.length % operationsAtOnce === 0) await nextIteration()
       }
     }
     return operations

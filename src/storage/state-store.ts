@@ -55,7 +55,7 @@ export interface StateStore {
   settle(index: number): Promise<void>
   /**
    * Records damage. `isWhole` stays false, even across restarts, until a new reader is created and `settle` runs. This
-   * is synchronous, because the process may exit in the same turn.
+   * is synchronous, because the process may exit in the same iteration.
    */
   distrust(error: CountersignError): void
   write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void>

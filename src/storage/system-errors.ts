@@ -73,9 +73,9 @@ export function isCorruption(thrown: unknown): boolean {
 }
 
 /** LevelDB reports every failure to lock as "locked", even on a file system without locks. */
-export function isHeldByAnother(thrown: unknown): boolean {
-  const held = /temporarily unavailable|Permission denied|already held by process/
-  return held.test(reasonOf(thrown)) || textOf(thrown).startsWith('IO error: LockFile ')
+export function isLockedByAnother(thrown: unknown): boolean {
+  const locked = /temporarily unavailable|Permission denied|already held by process/
+  return locked.test(reasonOf(thrown)) || textOf(thrown).startsWith('IO error: LockFile ')
 }
 
 function isCausedBy(thrown: unknown, { names, text }: Omit<SystemCause, 'advice'>): boolean {

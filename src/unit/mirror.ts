@@ -23,7 +23,7 @@ export interface Snapshot {
 const recentMax = 32
 
 export class Mirror {
-  readonly #held: Map<string, VersionedValue>
+  readonly #stored: Map<string, VersionedValue>
   readonly #seen: number
   #revision: number
   /** The latest index that a node has said that it has. */
@@ -33,7 +33,7 @@ export class Mirror {
 
   /** An earlier run has `seen` that revision. A node that is behind it could bring back what was rolled back. */
   constructor(start = new Values(), seen = 0) {
-    this.#held = new Map(start)
+    this.#stored = new Map(start)
     this.#revision = start.revision
     this.#seen = seen
   }
@@ -61,15 +61,15 @@ export class Mirror {
    * be stale. After a restore of the cluster, any value may have been undone.
    */
   replace({ revision, entries }: Listing): Snapshot | undefined {
-    if (epochStartIndex(revision) > epochStartIndex(this.#revision)) this.#held.clear()
+    if (epochStartIndex(revision) > epochStartIndex(this.#revision)) this.#stored.clear()
     const listed = new Set(entries.map(({ path }) => path))
     const newest = entries.reduce((latest, { modRevision }) => Math.max(latest, modRevision), 0)
-    for (const [path, held] of this.#held)
-      if (!listed.has(path) && held.revision <= newest) this.#held.delete(path)
+    for (const [path, stored] of this.#stored)
+      if (!listed.has(path) && stored.revision <= newest) this.#stored.delete(path)
     for (const entry of entries) this.#put(entry)
     this.#moveTo(revision, [])
     // Only the watch that follows can tell whether such a value was rolled back.
-    return this.#held.size > listed.size ? undefined : this.#settled()
+    return this.#stored.size > listed.size ? undefined : this.#settled()
   }
 
   #takeBatch({ revision, written, activations }: Batch): void {
@@ -77,9 +77,9 @@ export class Mirror {
     const deliveries = activations.map((activation) => {
       const terms = termsOfBatch(activation)
       const writes = activation.written.flatMap((write) => {
-        const before = this.#held.get(write.path) ?? null
+        const before = this.#stored.get(write.path) ?? null
         if (!news.has(write) || !this.#put(write)) return []
-        const value = this.#held.get(write.path) ?? null
+        const value = this.#stored.get(write.path) ?? null
         return [
           [write.path, { ...terms, deliveredAt: activation.revision, before, value }] as const,
         ]
@@ -91,10 +91,10 @@ export class Mirror {
 
   /** Returns false for a write that is no newer than the value. */
   #put({ path, modRevision: revision, content }: Write): boolean {
-    if (revision <= (this.#held.get(path)?.revision ?? 0)) return false
+    if (revision <= (this.#stored.get(path)?.revision ?? 0)) return false
     const value = valueOf(content)
-    if (value === undefined) this.#held.delete(path)
-    else this.#held.set(path, { value, revision })
+    if (value === undefined) this.#stored.delete(path)
+    else this.#stored.set(path, { value, revision })
     return true
   }
 
@@ -106,7 +106,7 @@ export class Mirror {
 
   #settled(): Snapshot | undefined {
     if (this.isBehind) return undefined
-    this.#snapshot ??= { values: new Values(this.#revision, this.#held), recent: this.#recent }
+    this.#snapshot ??= { values: new Values(this.#revision, this.#stored), recent: this.#recent }
     return this.#snapshot
   }
 }

@@ -204,8 +204,8 @@ export class Reporter {
       this.#unwell = undefined
     } catch (thrown) {
       const revision = before?.revision ?? latestIn(this.#state)
-      const isOnTrial = before === undefined && this.#turn?.state === 'taking'
-      const since = isOnTrial ? this.#appliedAt : before?.since
+      const isUnconfirmed = before === undefined && this.#turn?.state === 'taking'
+      const since = isUnconfirmed ? this.#appliedAt : before?.since
       this.#unwell = { kind: 'failing', revision, why: messageOf(thrown), since }
     }
     // A reason may differ each time, so only a change between well and unwell is reported at once.

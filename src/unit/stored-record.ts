@@ -89,15 +89,15 @@ export function recordOf(stored: StoredRecord | undefined, nowMs: number): UnitR
 }
 
 function earlierIn(
-  { former, trials = [] }: StoredRecord,
+  { former, trials: attempts = [] }: StoredRecord,
   values: Values,
   nowMs: number,
 ): Pick<StoredRecord, 'good' | 'unconfirmed'> {
-  const [first] = trials
+  const [first] = attempts
   if (first !== undefined) {
-    const edits = trials.toReversed().flatMap(({ undo }) => undo)
+    const edits = attempts.toReversed().flatMap(({ undo }) => undo)
     const good = { revision: first.before, needsListing: true, edits, replacedAtMs: nowMs }
-    return { good, unconfirmed: maxOf(trials.map(({ revision }) => revision)) }
+    return { good, unconfirmed: maxOf(attempts.map(({ revision }) => revision)) }
   }
   if (former === undefined) return {}
   const { revision, untilMs, needsListing = false } = former
@@ -108,12 +108,12 @@ function earlierIn(
 /** Lists all values in it. A file notes by their positions how they were signed, so the order is part of the format. */
 export function valuesIn({
   values,
-  trials = [],
+  trials: attempts = [],
   former,
   good,
   ends = [],
 }: StoredRecord): readonly Json[] {
-  const entries = [...values, ...trials.flatMap(({ undo }) => undo), ...(good?.edits ?? [])]
+  const entries = [...values, ...attempts.flatMap(({ undo }) => undo), ...(good?.edits ?? [])]
   const own = [...entries.map(([, held]) => held), ...ends.map(({ earlier }) => earlier)]
   return [...own.map((held) => held?.value ?? null), ...(former ? valuesIn(former) : [])]
 }

@@ -88,7 +88,7 @@ const againAfterMs = 2000
  * nothing flickers or disappears while the user reads or types. A null path sends no request.
  */
 export function useAnswer<T>(path: string | null, version: number | string = 0): Answer<T> {
-  const [held, hold] = useState<{ readonly path: string; readonly answer: Answer<T> }>()
+  const [kept, keep] = useState<{ readonly path: string; readonly answer: Answer<T> }>()
   const refresh = useRef<(() => void) | null>(null)
   useEffect(() => {
     if (path === null) return
@@ -103,7 +103,7 @@ export function useAnswer<T>(path: string | null, version: number | string = 0):
       loading.isUnderWay = false
       if (gone.signal.aborted) return
       const isSilent = answer.kind === 'failed' && answer.failure === unreachable
-      hold((before) => (isSilent && before?.path === path ? before : { path, answer }))
+      keep((before) => (isSilent && before?.path === path ? before : { path, answer }))
       if (loading.isOutdated) void load()
       else if (isSilent) again = window.setTimeout(() => void load(), againAfterMs)
     }
@@ -120,5 +120,5 @@ export function useAnswer<T>(path: string | null, version: number | string = 0):
   useEffect(() => {
     refresh.current?.()
   }, [path, version])
-  return held?.path === path ? held.answer : { kind: 'waiting' }
+  return kept?.path === path ? kept.answer : { kind: 'waiting' }
 }

@@ -39,7 +39,7 @@ async function setup(t: Test) {
   return {
     ...on,
     open,
-    /** Leaves a cache in which whatever `happen` does is on trial, if it may be. */
+    /** Leaves a cache in which whatever `happen` does is unconfirmed, if it may be. */
     async runThrough(happen: () => void): Promise<void> {
       const config = await open({ revertAfterMs: longMs })
       const changed = new Promise((resolve) => config.on('change', resolve))
@@ -82,7 +82,7 @@ async function cutOff(t: Test): Promise<Partial<ConfigOptions>> {
   return { cluster: { addresses }, revertAfterMs: 100 }
 }
 
-await t.test('a start that gets no answer goes back from a change on trial', async (t) => {
+await t.test('a start that gets no answer goes back from an unconfirmed change', async (t) => {
   const on = await setup(t)
   await on.runThrough(() => on.write('/prod/a', 'new'))
   t.same(await on.valuesAtStart(await cutOff(t)), { a: 'good' })
@@ -95,7 +95,7 @@ await t.test('a start whose first attempt fails asks again, and keeps the change
   t.same(await on.valuesAtStart({ cluster: { addresses }, revertAfterMs: longMs }), { a: 'new' })
 })
 
-await t.test('a start with nothing on trial does not wait for the cluster', async (t) => {
+await t.test('a start with nothing unconfirmed does not wait for the cluster', async (t) => {
   const on = await setup(t)
   await on.valuesAtStart({ revertAfterMs: longMs })
   t.same(await on.valuesAtStart({ ...(await cutOff(t)), revertAfterMs: longMs }), { a: 'good' })

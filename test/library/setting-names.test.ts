@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { ProviderEvents } from '@openfeature/server-sdk'
 import t from 'tap'
-import { HeldConfig } from '../../src/library/config.js'
+import { LiveConfig } from '../../src/library/config.js'
 import { valueOf } from '../../src/client/index.js'
 import { CountersignProvider } from '../../src/library/openfeature/index.js'
 import { Values } from '../../src/unit/index.js'
@@ -38,12 +38,12 @@ const id =
 for (const by of ['bob', 'carol']) await cs(`approve ${id} --as ${by}`)
 const { value: entries } = await client.list('/prod/app/')
 
-function open(): { config: HeldConfig; set: (name: string, value?: Json) => Promise<unknown> } {
+function open(): { config: LiveConfig; set: (name: string, value?: Json) => Promise<unknown> } {
   let values = new Values(
     1,
     entries.map(({ path, content }) => [path, { value: valueOf(content) ?? null, revision: 1 }]),
   )
-  const config = new HeldConfig('/prod/app/', values)
+  const config = new LiveConfig('/prod/app/', values)
   return {
     config,
     set(name, value) {

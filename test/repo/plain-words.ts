@@ -20,6 +20,8 @@ const better: readonly (readonly [old: RegExp, instead: string])[] = [
   [/ anew\b/i, 'again'],
   [/\bmend(s|ed)? /i, 'fix, or repair'],
   [/\bof one mind\b/i, 'in agreement'],
+  [/\bon trial\b/i, 'unconfirmed'],
+  [/\bturns? of (the|its) event loop|\bevent.loop turns?\b/i, 'iteration of the event loop'],
   [/\bdetached rationale\b/i, 'reason'],
 ]
 
@@ -87,6 +89,9 @@ const betterInNames: readonly (readonly [old: RegExp, instead: string])[] = [
   [/\blately\b/, 'recently'],
   [/\banew\b/, 'again'],
   [/\bmend(s|ed)?\b/, 'fix, or repair'],
+  // A trial comes before the approval, and a turn is a replica's time to restart.
+  [/\bon trial\b/, 'unconfirmed'],
+  [/\b(next|own|per|each) turn\b/, 'iteration, or slice'],
 ]
 
 /**
@@ -121,7 +126,7 @@ const releasedExports: ReadonlySet<string> = new Set(['diffWayBack'])
 
 /** Finds the programs that are worth parsing: every word of `betterInNames` matches this. */
 export const oldWordInName =
-  /(ways?|takes?|taken|took|taking)_?back|seat|floor|judg|vouch|sick|(is|are|was)_?well|lately|anew|mend/i
+  /(ways?|takes?|taken|took|taking)_?back|seat|floor|judg|vouch|sick|(is|are|was)_?well|lately|anew|mend|on_?trial|(next|own|per|each)_?turn/i
 
 /** Returns advice on the first such word of an identifier, or undefined if it has none. */
 export function plainerName(name: string): string | undefined {

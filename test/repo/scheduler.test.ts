@@ -1,5 +1,5 @@
 /** Which jobs the scheduler of `npm test` and `.ci/run` runs together. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import { runJobs, type Job } from './runner-scripts.js'
 
@@ -16,7 +16,7 @@ async function simulate(jobs: readonly Job[], cores: number): Promise<string> {
     const next = running.sort((a, b) => a.endsAt - b.endsAt).shift()!
     now = next.endsAt
     next.end()
-    await nextTurn()
+    await nextIteration()
   }
   await done
   return starts.join(' ')

@@ -81,7 +81,7 @@ const leaderRaft: RaftStatus = {
   timing: {
     electionTicksMin: 100,
     electionTicksMax: 200,
-    turnTicks: 2,
+    staggerTicks: 2,
     restTicks: 0,
     doubtTicks: 0,
     refusalTicksMax: 4,

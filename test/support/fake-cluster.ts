@@ -282,7 +282,7 @@ export class FakeNode implements NodePort {
         timing: {
           electionTicksMin: 100,
           electionTicksMax: 200,
-          turnTicks: 2,
+          staggerTicks: 2,
           restTicks: 0,
           doubtTicks: 0,
           refusalTicksMax: 4,

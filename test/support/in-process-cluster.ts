@@ -1,5 +1,5 @@
 /** A cluster in one process: real Raft cores and state machines, with stores and network in memory. */
-import { turns } from '../../src/base/turns.js'
+import { timeSlices } from '../../src/base/time-slices.js'
 import { analysesWith } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { pino, type Logger } from 'pino'
@@ -213,7 +213,7 @@ export class InProcessCluster {
       keepRemoved: () => this.#removed.add(id),
       clock: this.clock,
       defer: setImmediate,
-      turns,
+      timeSlices,
       log:
         this.#options.log ??
         pino({ level: process.env['TEST_LOG'] ?? 'silent', base: { node: id } }),

@@ -69,7 +69,7 @@ export class IncidentScene extends Scene {
           },
           pass: (statement) => this.#sent.push(statement),
         },
-        turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+        timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
         log: { info: () => undefined, warn: () => undefined },
       }).start()
     }

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks'
 import type { Clock } from '../../src/node/ports/index.js'
 
-/** The most that one turn of the event loop advances the clock. */
+/** The most that one iteration of the event loop advances the clock. */
 const stepMsMax = 5
 
 interface Timer {

@@ -210,7 +210,7 @@ await runOnce('agent-held-back')
 await team(`rollback ${largerPool} --as bob`).ends()
 await runOnce('agent-undone', 'badly')
 
-// The cluster is lost while pool=2 is on trial.
+// The cluster is lost while pool=2 is unconfirmed.
 await node.stop()
 await (await open('library-reverted', { revertAfterMs: 3_000, startWithinMs: 200 })).close()
 const reverting = start('agent-reverted', agentWords('--timeout', '1s'))

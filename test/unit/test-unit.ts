@@ -1,5 +1,5 @@
 /** A real unit with its mirror and reporter, whose program, cluster and clock a test controls. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { decodeReport, type UnitReport } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { SettledEvent } from '../../src/client/follow/index.js'
@@ -43,7 +43,7 @@ class TestClock implements Clock {
   async pass(ms: number): Promise<void> {
     const until = this.#now + ms
     for (;;) {
-      await nextTurn()
+      await nextIteration()
       const [first] = [...this.#waits].sort((a, b) => a[1] - b[1])
       if (first === undefined || first[1] > until) break
       this.#now = first[1]
@@ -174,7 +174,7 @@ export function testUnit(
   async function confirm(): Promise<void> {
     const snapshot = mirror.take({ kind: 'progress', revision: 0, isSettled: true })
     if (snapshot) void unit.update(snapshot)
-    await nextTurn()
+    await nextIteration()
   }
   return {
     clock,
@@ -196,7 +196,7 @@ export function testUnit(
       reporter.start()
       if (isReached) await confirm()
       await unit.start(program, { isCutOff: !isReached })
-      await nextTurn()
+      await nextIteration()
     },
     async change(...write: Parameters<typeof batchOf>) {
       receive(...write)

@@ -1,5 +1,5 @@
 /** Which values a unit runs with, what it stores and what it reports. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import { gapsIn } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
@@ -25,7 +25,7 @@ await t.test('a unit without values waits, and refuses only what it was given', 
   const rollBack = async (revision: number) => {
     shop.receiveRollback(revision, '/a')
     await shop.confirm()
-    await nextTurn()
+    await nextIteration()
   }
   shop.world.needsValues = true
   shop.world.health = () => Promise.reject(new Error('nothing runs'))
@@ -61,7 +61,7 @@ await t.test('a change is applied when the program has started with it', async (
   await shop.change(3, '/a', 'new')
   t.same(shop.said(), [2])
   done()
-  await nextTurn()
+  await nextIteration()
   t.same(shop.said(), [3])
   await shop.reporter.stop({ hasLeft: true })
   t.equal(shop.reports.at(-1)?.presence, 'left')
@@ -162,7 +162,7 @@ await t.test('it does not take a change again while the cluster is still down', 
   t.same(new Set(restarted.used), new Set(['good']))
 })
 
-await t.test('two changes on trial are undone together, and the later is blamed', async (t) => {
+await t.test('two unconfirmed changes are undone together, and the later is blamed', async (t) => {
   const shop = testUnit(good)
   await shop.start()
   await shop.change(3, '/b', 'harmless')
@@ -174,10 +174,10 @@ await t.test('two changes on trial are undone together, and the later is blamed'
   )
   shop.receiveRollback(5, '/a', 'good')
   await shop.confirm()
-  await nextTurn()
+  await nextIteration()
   t.same([shop.said(), shop.valueAt('/b')], [[5], 'harmless'])
   await shop.loseCluster()
-  t.equal(shop.valueAt('/b'), undefined, 'the earlier one was on trial again')
+  t.equal(shop.valueAt('/b'), undefined, 'the earlier one was unconfirmed again')
 })
 
 await t.test('it does not go back from a rollback, also after a restart', async (t) => {

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Test } from 'tap'
 import type { Op } from '../../src/approval/index.js'
-import { HeldConfig } from '../../src/library/config.js'
+import { LiveConfig } from '../../src/library/config.js'
 import { openConfig, type Config, type ConfigOptions } from '../../src/library/index.js'
 import { generateIdentity, sealValue } from '../../src/client/index.js'
 import { Environments } from '../../src/daemons/exec/environments.js'
@@ -108,7 +108,7 @@ export async function shopCluster(t: Test, level = 15) {
         service,
         startWithinMs: 120_000,
         validate: (candidate) =>
-          environments.of(candidate instanceof HeldConfig ? candidate.stored() : []),
+          environments.of(candidate instanceof LiveConfig ? candidate.stored() : []),
         ...options,
       })
       // This node calls a receipt late after 50 ms. Without a listener, that would be among the unit's problems.

@@ -1,6 +1,6 @@
 /**
  * Runs the fault proxies in a thread of their own. The clients keep the main thread busy, and on a busy machine one
- * turn of its event loop can outlast an election timeout. There, each such turn would cut all links at once.
+ * iteration of its event loop can outlast an election timeout. There, each such turn would cut all links at once.
  */
 import path from 'node:path'
 import { Worker } from 'node:worker_threads'

@@ -1,4 +1,4 @@
-/** Reads the event loop turns that turn-probe.ts records. */
+/** Reads the event loop iterations that turn-probe.ts records. */
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 

@@ -7,8 +7,8 @@ import type { Governed } from '../governed.js'
 import type { Readers, Service, Signal, StandingApproval } from './types.js'
 import type { AckBody, ChangeKind, Duration, Hex32, Id, Path } from '../types.js'
 
-/** `Held` is the value at the path after a change. It includes `'deleted'` if the document may be deleted. */
-export interface DocumentKind<Held> {
+/** `Value` is the value at the path after a change. It includes `'deleted'` if the document may be deleted. */
+export interface DocumentKind<Value> {
   /** A folder with one document per name (`/sys/groups/`), or the path of a single document. */
   readonly path: Path
   /** Validates a name in the folder. By default, names are ids. */
@@ -21,14 +21,14 @@ export interface DocumentKind<Held> {
   readonly level: number
   /** Returns its shape at a feature level. The shape of a released level never changes. */
   readonly check: (level: number) => Check
-  readonly mayDelete: 'deleted' extends Held ? true : false
+  readonly mayDelete: 'deleted' extends Value ? true : false
   /** Checks the transition against the state before and after the change. {@link followsAny} allows all. */
-  readonly mayFollow: (after: Held, name: string, input: Succession) => Refusal | null
+  readonly mayFollow: (after: Value, name: string, input: Succession) => Refusal | null
   /**
    * Reports whether the write loosens a restriction, in which case the current rules' `weakeningDelay` applies.
    * Anything not provably as strict counts. Use {@link neverWeakens} if there is nothing to loosen.
    */
-  readonly weakens: (after: Held, name: string, context: WeakeningContext) => boolean
+  readonly weakens: (after: Value, name: string, context: WeakeningContext) => boolean
 }
 
 export const followsAny = (): null => null

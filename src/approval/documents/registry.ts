@@ -59,8 +59,8 @@ const rows = {
 type Rows = typeof rows
 export type DocumentName = keyof Rows
 
-export type HeldBy<Name extends DocumentName> =
-  Rows[Name] extends DocumentKind<infer Held> ? Held : never
+export type ValueOfKind<Name extends DocumentName> =
+  Rows[Name] extends DocumentKind<infer Value> ? Value : never
 
 /** The decoded document at a path under `/sys/` after an op. */
 export type GovernedDocument = {
@@ -68,7 +68,7 @@ export type GovernedDocument = {
     readonly kind: Name
     /** The last segment of the path. */
     readonly name: string
-    readonly value: HeldBy<Name>
+    readonly value: ValueOfKind<Name>
   }
 }[DocumentName]
 

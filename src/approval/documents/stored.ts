@@ -5,9 +5,9 @@
  */
 import type { Json } from '../../signing/json.js'
 import type { Op, Path } from '../types.js'
-import { locateDocument, type DocumentName, type HeldBy } from './registry.js'
+import { locateDocument, type DocumentName, type ValueOfKind } from './registry.js'
 
-type DocumentOf<Kind extends DocumentName> = Exclude<HeldBy<Kind>, 'deleted'>
+type DocumentOf<Kind extends DocumentName> = Exclude<ValueOfKind<Kind>, 'deleted'>
 
 interface Entry {
   readonly path: Path

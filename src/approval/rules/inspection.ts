@@ -194,18 +194,23 @@ interface MatchingInput {
 }
 
 /** Assigns one required approval to a free person, or else to one whose current assignment another can take. */
-function fill(input: MatchingInput, slot: number, held: Map<Id, number>, tried: Set<Id>): boolean {
+function fill(
+  input: MatchingInput,
+  slot: number,
+  assigned: Map<Id, number>,
+  tried: Set<Id>,
+): boolean {
   const candidates = input.candidatesOf((input.requiredApprovals[slot] as RequiredApproval).group)
-  const free = candidates.find((person) => !held.has(person) && !tried.has(person))
+  const free = candidates.find((person) => !assigned.has(person) && !tried.has(person))
   if (free !== undefined) {
-    held.set(free, slot)
+    assigned.set(free, slot)
     return true
   }
   for (const person of candidates) {
     if (tried.has(person)) continue
     tried.add(person)
-    if (fill(input, held.get(person) as number, held, tried)) {
-      held.set(person, slot)
+    if (fill(input, assigned.get(person) as number, assigned, tried)) {
+      assigned.set(person, slot)
       return true
     }
   }

@@ -133,9 +133,9 @@ const transientCodes: readonly ErrorCode[] = [
 
 const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal })
 
-function printStarted(output: Output, url: string, { directory, held }: LogMirror): void {
-  const origin = held?.checkpoint.origin ?? null
-  const size = held === null ? null : String(held.checkpoint.size)
+function printStarted(output: Output, url: string, { directory, held: stored }: LogMirror): void {
+  const origin = stored?.checkpoint.origin ?? null
+  const size = stored === null ? null : String(stored.checkpoint.size)
   output.result({ event: 'started', url, mirror: directory, origin, size }, () => [
     origin === null
       ? `following ${escapeLine(url)} into a new mirror`

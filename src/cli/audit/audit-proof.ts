@@ -106,15 +106,15 @@ async function proveEntry(
   const index = parseNumber(indexText, '--index')
   const size = options.size === undefined ? checkpoint.size : sizeIn(mirror, options.size, '--size')
   if (index >= size) throw badInput(`The tree of ${size} entries has no entry ${index}.`)
-  const isHeld = size === checkpoint.size
-  if (!isHeld && options.out !== undefined) {
+  const isLatest = size === checkpoint.size
+  if (!isLatest && options.out !== undefined) {
     throw usage(
       `The mirror has no checkpoint of size ${size}, so it cannot make a proof file.`,
       'Leave out --size or --out.',
     )
   }
   const proof = await inclusionIn(mirror, index, size)
-  const file = isHeld ? renderProofFile({ index, path: proof.path, note }) : null
+  const file = isLatest ? renderProofFile({ index, path: proof.path, note }) : null
   const out = options.out === undefined ? null : resolve(options.out)
   if (out !== null && file !== null) await write(out, file)
   output.result({ ...inclusionJson(mirror, proof), proof: file, file: out }, () => {

@@ -99,7 +99,7 @@ export async function proposeLinked(
   }
 
   /** Returns the second change, which is a new one if the older version has made it stale. */
-  async function takeTurn(first: Hex16, { changeId, behind }: Placed): Promise<Hex16> {
+  async function awaitOlder(first: Hex16, { changeId, behind }: Placed): Promise<Hex16> {
     if (behind === undefined) return changeId
     const queue = { older: behind, own: changeId }
     const { older, own } = await waitBehind(session, versions, queue, waitMs)
@@ -152,7 +152,7 @@ export async function proposeLinked(
   const { changeId: first } = await findOrPropose(puts)
   const placed = await findOrPropose(moved, first)
   const queuedMs = performance.now()
-  const second = await takeTurn(first, placed)
+  const second = await awaitOlder(first, placed)
   if (output.json) output.result({ ...changes[0], changes }, () => [])
   return [
     { changeId: first, of: 'change' },

@@ -82,9 +82,9 @@ async function refuseHeldBack(
   while (all.length > 0) {
     const changeIds = all.splice(0, changesPerQuestion)
     const { value } = await client.adoption({ changeIds })
-    const held = value.find(({ states }) => (states.refused ?? 0) > 0)
-    if (held === undefined) continue
-    const id = shortId(held.changeId)
+    const heldBack = value.find(({ states }) => (states.refused ?? 0) > 0)
+    if (heldBack === undefined) continue
+    const id = shortId(heldBack.changeId)
     throw badInput(
       `Some units refuse change ${id}, so they would refuse a rewrite of its values too.`,
       `First correct those values, or roll the change back. See why they refuse it: countersign show ${id}`,

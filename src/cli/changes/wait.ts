@@ -60,16 +60,16 @@ export async function thenWait(
     await command(session)
     return
   }
-  let held: object = {}
+  let postponed: object = {}
   const result: Output['result'] = (value, lines) => {
-    if (output.json) held = value
+    if (output.json) postponed = value
     else output.result(value, lines)
   }
   session.environment.runAs('job')
   const awaited = await command({ ...session, output: { ...output, result } })
   const leftMs = awaited.reduce((left, { spentMs = 0 }) => left - spentMs, wait)
   const adoptions = await waitFor(session, awaited, leftMs)
-  if (output.json) output.result({ ...held, adoptions }, () => [])
+  if (output.json) output.result({ ...postponed, adoptions }, () => [])
 }
 
 /** Waits for the changes in turn, within one time limit. Resolves only if reporting units run all of them. */

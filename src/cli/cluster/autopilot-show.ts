@@ -60,19 +60,19 @@ function healingLines(
     pushAll(lines, ['', ...table(['NODE', 'PAST ACTION', 'WHEN', 'OUTCOME'], rows)])
   }
   if (experience.length > 0) {
-    const rows = experience.map(({ action, symptom, worked, failed, held }) => [
+    const rows = experience.map(({ action, symptom, worked, failed, held: blocked }) => [
       action,
       escapeLine(symptom),
       String(worked),
       String(failed),
-      held === undefined ? style.green('yes') : style.yellow(heldText[held]),
+      blocked === undefined ? style.green('yes') : style.yellow(blockedText[blocked]),
     ])
     pushAll(lines, ['', ...table(['ACTION', 'SYMPTOM', 'WORKED', 'FAILED', 'AUTOMATIC'], rows)])
   }
   return lines
 }
 
-const heldText = {
+const blockedText = {
   failed: 'no: it failed; approve the autopilot again to allow it',
   unproved: 'no: it has not worked often enough yet',
 } as const

@@ -51,7 +51,7 @@ export class InviteState {
 
   /** Writes one after the other, because joiners arrive at the same time. */
   save(progress: Progress): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await mkdir(this.folder, { recursive: true, mode: 0o700 })
       await replaceFile(this.#file, jsonText(progress), 0o600)
     })
@@ -59,13 +59,13 @@ export class InviteState {
 
   /** Ends the invitation. A key that is still in the folder is kept. */
   forget(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       await rm(this.#file, { force: true })
       await rmdir(this.folder).catch(() => undefined)
     })
   }
 
-  #inTurn(write: () => Promise<void>): Promise<void> {
+  #enqueue(write: () => Promise<void>): Promise<void> {
     return (this.#saved = this.#saved.then(write, write))
   }
 }

@@ -15,7 +15,7 @@ import { makeKeyRequest, noCluster, usesArgument } from '../../provisioning/inde
 
 const defaultUses = 'approve,propose'
 
-interface HeldKey {
+interface LocalKey {
   readonly person: string
   readonly signer: AsyncSigner
   /** The key's file, or its `--key` name in the ssh-agent. */
@@ -90,7 +90,7 @@ export function keyFolder(
 
 export async function writeKeyRequest(
   session: Session,
-  key: HeldKey,
+  key: LocalKey,
   cluster: Awaited<ReturnType<typeof clusterFor>>,
 ): Promise<void> {
   const { person, signer, keyFile, uses, accounts, isProtected } = key
@@ -138,7 +138,7 @@ export async function writeKeyRequest(
 
 async function nextSteps(
   session: Session,
-  { person, uses, requestFile, keyFile }: HeldKey & { readonly requestFile: string },
+  { person, uses, requestFile, keyFile }: LocalKey & { readonly requestFile: string },
   cluster: Awaited<ReturnType<typeof clusterFor>>,
 ): Promise<string[]> {
   const isInAgent = keyFile.startsWith(agentPrefix)

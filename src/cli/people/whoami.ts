@@ -118,8 +118,8 @@ const headings: Readonly<Record<Act, string>> = {
 
 /** Many clusters have no rule for emergencies, so their two columns appear only for a person who has that right. */
 function rightsLines(rights: readonly PathRights[], style: Style): string[] {
-  const held = new Set(rights.flatMap(({ may, notYet }) => [...may, ...notYet]))
-  const shown = acts.filter((act) => held.has(act) || (act !== 'emergency' && act !== 'ratify'))
+  const granted = new Set(rights.flatMap(({ may, notYet }) => [...may, ...notYet]))
+  const shown = acts.filter((act) => granted.has(act) || (act !== 'emergency' && act !== 'ratify'))
   return table(
     ['PATHS', ...shown.map((act) => headings[act])],
     rights.map(({ paths, may, notYet }) => [

@@ -54,7 +54,7 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client()
       const known = (await readFreezes(client)).map((each) => each.id)
       const name = nameFor(freeze, options.name, known)
-      const waiting = await heldChanges(client, freeze)
+      const waiting = await frozenChanges(client, freeze)
       const from =
         options.from === undefined ? 'as soon as it is approved' : momentText(freeze.from)
       output.note(
@@ -153,7 +153,10 @@ function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly str
   return name
 }
 
-async function heldChanges(client: CountersignClient, freeze: Freeze): Promise<readonly string[]> {
+async function frozenChanges(
+  client: CountersignClient,
+  freeze: Freeze,
+): Promise<readonly string[]> {
   const { value } = await client.listChanges({ states: openStates, limit: 100 })
   const governed = { ...(await readPolicies(client)), featureLevel: await readLevel(client) }
   return value

@@ -78,7 +78,7 @@ export async function planReseal(
 }
 
 /**
- * Writing these paths would make an open change stale, or would keep a secret for good that is still on trial.
+ * Writing these paths would make an open change stale, or would keep a secret for good that is not final yet.
  * The open change may be that of an earlier run.
  */
 async function findWaiting(

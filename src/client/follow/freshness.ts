@@ -45,11 +45,11 @@ const nextSteps: Partial<Record<ErrorCode, string>> = {
 export function staleError(cause: CountersignError, revision: number): CountersignError {
   if ('skipped' in cause.details) return cause
   const next = nextStep(cause)
-  const held = revision === 0 ? '' : ` Using the values of index ${revision}.`
+  const inUse = revision === 0 ? '' : ` Using the values of index ${revision}.`
   // Where a step above applies, the further sentences are advice for another kind of caller.
   const [said = ''] = cause.code in nextSteps ? cause.message.split('. ') : [cause.message]
   const reason = said.replace(/^This node/, 'A node').replace(/\.{0,2}$/, '.')
-  return withAdvice(cause, next, `Cannot follow the cluster.${held} ${reason} ${next}`)
+  return withAdvice(cause, next, `Cannot follow the cluster.${inUse} ${reason} ${next}`)
 }
 
 function nextStep(cause: CountersignError): string {

@@ -67,7 +67,7 @@ export class Upstreams {
   #heard: string | undefined
   /** True if the last round did without its question. */
   #wasSpared = false
-  #turn = 0
+  #next = 0
   #wake = new AbortController()
   #round: Promise<void> = Promise.resolve()
   /** The difference that was last looked into. It may stay, as for a member behind a firewall. */
@@ -221,7 +221,7 @@ export class Upstreams {
   /** One node's word, which only decides whether to ask the others. */
   async #askForMembers({ client }: Reading): Promise<readonly NamedMember[]> {
     const { addresses } = this
-    const address = this.#watched ?? this.#left ?? addresses[this.#turn++ % addresses.length] ?? ''
+    const address = this.#watched ?? this.#left ?? addresses[this.#next++ % addresses.length] ?? ''
     this.#left = undefined
     this.#wasSpared = this.#heard === this.#digest
     this.#heard = undefined

@@ -22,12 +22,12 @@ export async function requestOfExtension(
     body.ops.map(({ path }) => path),
   )
   // A path that a later change has written keeps its newer value.
-  const held = new Set(
+  const temporary = new Set(
     diffOps({ ops: body.ops, values }, { entries })
       .filter(leavesAsItIs)
       .map(({ path }) => path),
   )
-  if (held.size === 0) {
+  if (temporary.size === 0) {
     throw badInput(
       'Later changes have replaced all its values, so there is nothing to extend.',
       `To set its values again: countersign propose --like ${shortId(body.changeId)}`,
@@ -46,7 +46,7 @@ export async function requestOfExtension(
   return {
     ...definedFields(earlier, ['reason', 'notSecret', 'ticket']),
     ...definedFields({ lasts }),
-    ops: ops.filter(({ path }) => held.has(path)),
+    ops: ops.filter(({ path }) => temporary.has(path)),
     title: body.title,
     asserts: [],
     dependsOn: [],

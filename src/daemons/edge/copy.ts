@@ -52,7 +52,7 @@ export interface CopyOptions
 }
 
 export interface CopyEvents extends Pick<ReplicaOptions, 'refreshed'> {
-  /** Called in the same event-loop turn in which the view changes. */
+  /** Called in the same event-loop iteration in which the view changes. */
   readonly activated?: (batches: readonly WatchBatch[]) => void
 }
 

@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { isInRange, prefixesIn } from '../../base/prefixes.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type {
   ConfigPort,
   Consistency,
@@ -41,7 +41,7 @@ export class EdgePort implements ConfigPort {
     this.#hub = new WatchHub({
       catchUp: (...args) => replica.view.catchUp(...args, { withNotices: true }),
       appliedIndex: () => replica.view.revision,
-      turns,
+      timeSlices,
       watchersMax,
     })
     this.#reads = {

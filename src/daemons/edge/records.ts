@@ -11,7 +11,7 @@ import { fromBase64, toBase64 } from '../../signing/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
 import type { Certified } from './known-log.js'
-import type { HeldBatch } from './rollouts.js'
+import type { StoredBatch } from './rollouts.js'
 import type { Restored, View } from './view.js'
 
 export const keys = {
@@ -38,7 +38,7 @@ export const keys = {
 
 const text = new TextEncoder()
 
-export function batchRecord(batch: HeldBatch, place: number): EdgeRecord {
+export function batchRecord(batch: StoredBatch, place: number): EdgeRecord {
   const { revision, changeId, delivery } = batch
   const folder = delivery === undefined ? keys.batches : keys.staged
   const key = `${folder}${digits(revision)}/${String(place).padStart(4, '0')}/${changeId}`
@@ -46,19 +46,19 @@ export function batchRecord(batch: HeldBatch, place: number): EdgeRecord {
 }
 
 /** Yields the stored batches in log order. */
-export async function* storedBatches(store: EdgeStore): AsyncGenerator<HeldBatch> {
+export async function* storedBatches(store: EdgeStore): AsyncGenerator<StoredBatch> {
   const staged = store.below(keys.staged)
   try {
     let step = await staged.next()
     for await (const [key, content] of store.below(keys.batches)) {
       const sameAsStep = `${keys.staged}${key.slice(keys.batches.length)}`
       for (; step.done !== true && step.value[0] < sameAsStep; step = await staged.next()) {
-        yield readJson(step.value[1]) as HeldBatch
+        yield readJson(step.value[1]) as StoredBatch
       }
-      yield readJson(content) as HeldBatch
+      yield readJson(content) as StoredBatch
     }
     for (; step.done !== true; step = await staged.next())
-      yield readJson(step.value[1]) as HeldBatch
+      yield readJson(step.value[1]) as StoredBatch
   } finally {
     await staged.return(undefined)
   }
@@ -66,7 +66,7 @@ export async function* storedBatches(store: EdgeStore): AsyncGenerator<HeldBatch
 
 /** A change has one receipt at a time, which proves all of its batches. */
 export function receiptRecords(
-  { changeId, delivery }: HeldBatch,
+  { changeId, delivery }: StoredBatch,
   content: Uint8Array,
 ): readonly EdgeRecord[] {
   const key = keys.stagedReceipt(changeId)

@@ -16,7 +16,7 @@ import type { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { invariant } from '../../base/invariant.js'
 import { pushAll } from '../../base/lists.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { EntryView } from '../../queries/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import {
@@ -34,7 +34,7 @@ import {
   restoreIn,
   switchOf,
   type RestoreSwitch,
-} from './held-restore.js'
+} from './stored-restore.js'
 import {
   certifiedBy,
   certifiedCheckpoint,
@@ -61,7 +61,7 @@ import {
   stepRecords,
   type StoredCheckpoint,
 } from './records.js'
-import { withDelivery, type HeldBatch } from './rollouts.js'
+import { withDelivery, type StoredBatch } from './rollouts.js'
 import { SkippedChanges } from './skipped.js'
 import { View, type Restored } from './view.js'
 
@@ -144,7 +144,7 @@ export class Replica {
   /** Throws STORE_DAMAGED. */
   static async read(options: ReplicaOptions): Promise<Replica> {
     const { store, genesis, clusterId, trust } = options
-    const restore = await heldRestore(store, trust)
+    const restore = await storedRestore(store, trust)
     const view = new View(genesisDocuments(genesis))
     const stored = await store.get(keys.restored)
     const restored = stored && (readJson(stored) as Restored)
@@ -159,13 +159,13 @@ export class Replica {
     const latest = await storedReceipt(store, latestChange(view, restored))
     const founders = policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
-    const held = { ...trust, restores: restore === null ? [] : [restore] }
+    const own = { ...trust, restores: restore === null ? [] : [restore] }
     return new Replica(options, {
       view,
       skipped,
       restore,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
-      signers: (latest && provenSigners(receiptIn(latest), held)) ?? known,
+      signers: (latest && provenSigners(receiptIn(latest), own)) ?? known,
       confirmed: confirmed && readConfirmed(confirmed),
     })
   }
@@ -215,7 +215,7 @@ export class Replica {
   }
 
   /**
-   * Applies all activations of one revision. Watchers are notified in the same event-loop turn in which the view
+   * Applies all activations of one revision. Watchers are notified in the same event-loop iteration in which the view
    * changes, or one could be told that it is up to date before it has the change. Throws like {@link KnownLog.take}.
    */
   activated(
@@ -225,10 +225,10 @@ export class Replica {
   ): Promise<void> {
     return this.#enqueue(async () => {
       const records: EdgeRecord[] = []
-      const held: HeldBatch[] = []
+      const applied: StoredBatch[] = []
       for (const [place, { receipt: bytes, ...given }] of batches.entries()) {
         // Yield to readers between verifying a large receipt and processing it.
-        if (turns.isSpent(bytes.length)) await turns.next()
+        if (timeSlices.isSpent(bytes.length)) await timeSlices.next()
         const receipt = receiptIn(bytes)
         invariant('proof' in receipt, 'The receipt of an activation has no proof.')
         const signers = provenSigners(receipt, this.#trust)
@@ -236,7 +236,7 @@ export class Replica {
         const certified = certifiedBy(signers, receipt.proof)
         pushAll(this.#unwritten, stepRecords(await this.#log.take(certified, true, proofs)))
         const batch = withDelivery(given, deliveryIn(receipt, given.changeId))
-        held.push(batch)
+        applied.push(batch)
         records.push(batchRecord(batch, place))
         // A change that was rolled back has a newer receipt, which proves both the activation and the rollback.
         if (batch.revision >= this.view.revision || (await this.receipt(batch.changeId)) === null) {
@@ -245,11 +245,11 @@ export class Replica {
         if (this.#log.tip === certified) this.#signers = signers
       }
       await this.#write(records)
-      const revision = held[0]?.revision ?? 0
+      const revision = applied[0]?.revision ?? 0
       const late = revision <= this.view.revision && { isLate: true as const }
       const news = [
-        ...this.skipped.noticesBefore(held),
-        ...held.map((batch) => ({ ...this.skipped.apply(batch), ...late })),
+        ...this.skipped.noticesBefore(applied),
+        ...applied.map((batch) => ({ ...this.skipped.apply(batch), ...late })),
       ]
       notify(news.filter(({ written }) => written.length > 0))
       await this.#confirm()
@@ -355,9 +355,9 @@ export class Replica {
   }
 
   #enqueue<Result>(work: () => Promise<Result>): Promise<Result> {
-    const turn = this.#last.then(work)
-    this.#last = turn.catch(() => undefined)
-    return turn
+    const queued = this.#last.then(work)
+    this.#last = queued.catch(() => undefined)
+    return queued
   }
 }
 
@@ -392,7 +392,7 @@ async function dropStagesOfOtherEpochs(store: EdgeStore, revision: number): Prom
 }
 
 /** Returns the name of the stored copy's restore. A copy of a practice restore (drill) is deleted unless named. */
-async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
+async function storedRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
   const key = keys.receipt(restoreProofId)
   const own = await store.get(key)
   // Copies written by earlier builds have the proof only under the all-zero id.

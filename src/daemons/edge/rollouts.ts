@@ -6,13 +6,13 @@
 import type { Delivery } from '../../approval/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 
-export interface HeldBatch extends WatchBatch {
+export interface StoredBatch extends WatchBatch {
   /** Set for each step of a rollout but the last: how far the rollout has got with this batch. */
   readonly delivery?: Delivery
 }
 
 /** Adds the delivery that the batch's receipt proves, without the steps that came after the batch. */
-export function withDelivery(batch: WatchBatch, proven: Delivery | undefined): HeldBatch {
+export function withDelivery(batch: WatchBatch, proven: Delivery | undefined): StoredBatch {
   // The rollback of a staged change has the same receipt, and reaches all readers at once.
   if (proven === undefined || batch.written[0]?.modRevision !== proven.moves[0]?.index) return batch
   const isDue = ({ index }: { readonly index: number }): boolean => index <= batch.revision
@@ -35,7 +35,7 @@ export function isEverywhere({ stages = [], moves }: Delivery): boolean {
  * change once.
  */
 export function deliveryAfter(
-  { revision: index, written, delivery }: HeldBatch,
+  { revision: index, written, delivery }: StoredBatch,
   before: Delivery | undefined,
 ): Delivery | undefined {
   const isLaterStep = written.some(({ modRevision }) => modRevision < index)

@@ -7,7 +7,7 @@ import type { WatchBatch } from '../../node/ports/index.js'
 import type { Viewer } from '../../queries/index.js'
 import type { EdgeStore } from '../../storage/index.js'
 import { jsonRecord, keys, readJson } from './records.js'
-import type { HeldBatch } from './rollouts.js'
+import type { StoredBatch } from './rollouts.js'
 import type { View } from './view.js'
 
 export class SkippedChanges {
@@ -25,7 +25,7 @@ export class SkippedChanges {
   }
 
   /** Applies the stored batches to the view, with the stored skips in their places between them. */
-  async replay(batches: AsyncIterable<HeldBatch>): Promise<void> {
+  async replay(batches: AsyncIterable<StoredBatch>): Promise<void> {
     const stored: Skip[] = []
     for await (const [, content] of this.#store.below(keys.skipped)) {
       const skip = readJson(content) as Skip
@@ -60,7 +60,7 @@ export class SkippedChanges {
   }
 
   /** Applies a proven batch to the view. A staged write replaces a skipped one only when it has reached all readers. */
-  apply(batch: HeldBatch): WatchBatch {
+  apply(batch: StoredBatch): WatchBatch {
     if (this.skips.has(batch)) this.#view.dropNotice(batch)
     const news = this.#view.apply(batch)
     this.skips.written(

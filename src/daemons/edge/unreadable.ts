@@ -15,7 +15,7 @@ export class UnreadablePaths {
   readonly #copy: Copy
   readonly #options: CopyOptions
   /** Stored, because a key or a lifted restriction does not bring the missed writes. Only a later write does. */
-  #held = new Map<Path, Revision>()
+  #revisions = new Map<Path, Revision>()
   /** By reader and prefix, because every watch asks at each progress message. */
   readonly #answers = new Map<string, boolean>()
   #saved: Promise<void> = Promise.resolve()
@@ -32,19 +32,19 @@ export class UnreadablePaths {
 
   /** Null unless the edge holds values whose later writes it may have missed. */
   get problem(): CountersignError | null {
-    if (this.#held.size === 0) return null
+    if (this.#revisions.size === 0) return null
     // It names no path, because everybody can read the edge's status.
     return new CountersignError(
       'NOT_A_READER',
-      `This edge has lost the right to read ${this.#held.size} of its paths, so their values may be out of date. Have it named under /sys/readers/, delete its data folder, and start it with --as.`,
+      `This edge has lost the right to read ${this.#revisions.size} of its paths, so their values may be out of date. Have it named under /sys/readers/, delete its data folder, and start it with --as.`,
     )
   }
 
   activated(batches: readonly WatchBatch[]): void {
     const matters = ({ written }: WatchBatch): boolean =>
-      written.some(({ path }) => readRules.test(path) || this.#held.has(path))
+      written.some(({ path }) => readRules.test(path) || this.#revisions.has(path))
     if (batches.some(({ isRestore }) => isRestore)) this.#update([])
-    else if (batches.some(matters)) this.#update([...this.#held])
+    else if (batches.some(matters)) this.#update([...this.#revisions])
   }
 
   /** Reports whether a node could tell this reader of writes under the prefix that the edge misses. */
@@ -55,7 +55,7 @@ export class UnreadablePaths {
       const { sees } = this.#copy.replica.view.filterFor(person)
       answer =
         !this.#ownFilter().mayWatch(prefix) ||
-        [...this.#held.keys()].some((path) => covers(prefix, path) && sees(path))
+        [...this.#revisions.keys()].some((path) => covers(prefix, path) && sees(path))
       if (this.#answers.size >= watchersMax) this.#answers.clear()
       this.#answers.set(key, answer)
     }
@@ -78,21 +78,24 @@ export class UnreadablePaths {
     const { listener, failed } = this.#options
     // A new edge passes through restrictions that have long been lifted.
     if (confirmed === null) return
-    const before = this.#held.size
+    const before = this.#revisions.size
     this.#answers.clear()
-    this.#held = new Map(known.filter(([path, at]) => view.get(path, 'tree')?.modRevision === at))
+    this.#revisions = new Map(
+      known.filter(([path, at]) => view.get(path, 'tree')?.modRevision === at),
+    )
     const { seesAll, sees } = this.#ownFilter()
     const entries = seesAll ? [] : view.list('/', { limit: view.size }, 'tree')
-    for (const { path, modRevision } of entries) if (!sees(path)) this.#held.set(path, modRevision)
+    for (const { path, modRevision } of entries)
+      if (!sees(path)) this.#revisions.set(path, modRevision)
     const { problem } = this
     if (problem === null && before === 0) return
-    const record = jsonRecord(keys.unreadable, [...this.#held])
+    const record = jsonRecord(keys.unreadable, [...this.#revisions])
     this.#saved = this.#saved
       .then(() => store.write([record]))
       .catch((thrown: unknown) => {
         failed(CountersignError.from(thrown))
       })
-    if (problem !== null && this.#held.size > before) listener?.stale(problem)
+    if (problem !== null && this.#revisions.size > before) listener?.stale(problem)
     else if (problem === null && follower.freshness.isFresh) listener?.fresh(true)
   }
 }

@@ -34,7 +34,7 @@ import { SortedList, type WrittenPath } from '../../state-machine/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import { prefixesOf } from '../../node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import { deliveryAfter, isEverywhere, type HeldBatch } from './rollouts.js'
+import { deliveryAfter, isEverywhere, type StoredBatch } from './rollouts.js'
 
 const genesisRevision = 1
 
@@ -119,13 +119,13 @@ export class View {
    * Applies an activation and returns the part that took effect. An upstream may have withheld it until after later
    * ones, and then only paths that those have not written are applied.
    */
-  apply(held: HeldBatch): KeptBatch {
-    const { revision, at, changeId } = held
+  apply(stored: StoredBatch): KeptBatch {
+    const { revision, at, changeId } = stored
     const ofChange = this.#byChange.get(changeId) ?? []
-    const reaches = deliveryAfter(held, ofChange.at(-1)?.reaches)
+    const reaches = deliveryAfter(stored, ofChange.at(-1)?.reaches)
     const head = { revision, at, changeId, ...(reaches && { reaches }) }
     // The steps of a rollout share their values, which may be large.
-    const all = held.written.map((each) => this.#stagedAs(each)?.write ?? each)
+    const all = stored.written.map((each) => this.#stagedAs(each)?.write ?? each)
     const written = all.flatMap((each) => this.#take(each, changeId, reaches) ?? [])
     const batch = { ...head, written: all }
     this.#keep(batch)
@@ -175,8 +175,8 @@ export class View {
     this.#keep(batch)
     this.#byChange.clear()
     const isChanged = ({ path, content }: WrittenPath): boolean => {
-      const held = before.get(path)?.content ?? { kind: 'deleted' }
-      return staged.has(path) || canonicalText(held) !== canonicalText(content)
+      const stored = before.get(path)?.content ?? { kind: 'deleted' }
+      return staged.has(path) || canonicalText(stored) !== canonicalText(content)
     }
     return { ...batch, written: written.filter(isChanged) }
   }

@@ -11,12 +11,12 @@ export const selectionWaitMsMax = 15_000
 /** True if the unit lacks a value for which a stage may be about to select it. */
 export async function expectsMoreValues(
   unit: Pick<UnitSource, 'latestEntries' | 'adoptions'>,
-  held: ReadonlyMap<string, unknown>,
+  present: ReadonlyMap<string, unknown>,
   signal: AbortSignal,
 ): Promise<boolean> {
   const entries = (await unit.latestEntries(signal)).filter(({ path }) => !isLayoutPath(path))
   const lacked = new Set(
-    entries.flatMap(({ path, rollout }) => (held.has(path) ? [] : (rollout?.changeId ?? []))),
+    entries.flatMap(({ path, rollout }) => (present.has(path) ? [] : (rollout?.changeId ?? []))),
   )
   if (lacked.size === 0) return false
   // No value has passed its stages, so the service is new.

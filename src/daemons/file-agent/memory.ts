@@ -11,7 +11,7 @@ import type { Occasion } from '../../kubernetes/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Skip } from '../../client/follow/index.js'
-import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/held-sealed.js'
+import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/sealed-mark.js'
 import {
   recordOf,
   storedOf,

@@ -1,7 +1,7 @@
 /** Looks up what a template refers to: a value, the values under a prefix, or the item of a loop. */
 import { isLayoutPath, nameOfSegment } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedIn } from '../../client/held-sealed.js'
+import { sealedIn } from '../../client/sealed-mark.js'
 import {
   isRawMap,
   joinParts,
@@ -50,7 +50,7 @@ export interface Scope {
   readonly warn: (text: string) => void
   /** Cached results by path or prefix, because a loop looks up the same one many times. */
   readonly cache: Map<string, Found | undefined>
-  /** The number of iterations of all loops together. */
+  /** The number of time slices of all loops together. */
   readonly iterations: { count: number }
   readonly item?: Item
 }

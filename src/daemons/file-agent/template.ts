@@ -4,7 +4,7 @@
  */
 import { isPath, listOfPart, type FileInput } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedIn } from '../../client/held-sealed.js'
+import { sealedIn } from '../../client/sealed-mark.js'
 import type { FindingPlace } from '../../review/index.js'
 import { Plain, quotedFor, quotedTreeFor } from '../../formats/index.js'
 import {

@@ -2,7 +2,7 @@
 import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
-import { sealedIn } from '../../client/held-sealed.js'
+import { sealedIn } from '../../client/sealed-mark.js'
 import type { FindingPlace } from '../../review/index.js'
 import {
   formatOf,

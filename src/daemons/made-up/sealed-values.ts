@@ -1,6 +1,6 @@
 /** Stand-ins for sealed values. They follow from what every reader sees: the path, the type and the length. */
 import { isSealedBinary, isSealedJson, listOfPart } from '../../approval/index.js'
-import { sealedSetting } from '../../client/held-sealed.js'
+import { sealedSetting } from '../../client/sealed-mark.js'
 import type { OpenedValues } from '../../client/secret-opener.js'
 import type { Secret } from '../../formats/settings/deliver.js'
 import type { Json } from '../../signing/index.js'

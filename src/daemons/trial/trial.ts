@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isAtOrBelow, isLayoutPath, listOfPart } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedSetting } from '../../client/held-sealed.js'
+import { sealedSetting } from '../../client/sealed-mark.js'
 import type { Json } from '../../signing/index.js'
 import { failedStep, type StepName } from './observation.js'
 import type { Observe, Run } from './observe.js'

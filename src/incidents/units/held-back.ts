@@ -43,11 +43,11 @@ function hasGivenUp(unit: KnownUnit): boolean {
 }
 
 function asHolding(at: Revision | undefined, unit: KnownUnit): KnownUnit {
-  const held = gapsIn(unit, 'held-back')
-  if (held === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
+  const heldBack = gapsIn(unit, 'held-back')
+  if (heldBack === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
     return unit
   const { problem, trouble: _trouble, ...healthy } = unit
-  if (at === undefined || !held.includes(at)) return isHeldBack(unit, problem) ? healthy : unit
+  if (at === undefined || !heldBack.includes(at)) return isHeldBack(unit, problem) ? healthy : unit
   const isOwn = problem.kind === 'refused' && problem.revision === at
   return {
     ...healthy,

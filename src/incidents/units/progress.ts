@@ -42,7 +42,7 @@ export interface Progress {
   /** True if it is stopped only because the nodes' own rollback has helped none of the units that failed. */
   readonly isInVain: boolean
   /** True while units try a rollback that has not helped, and that nobody has run well yet. */
-  readonly isOnTrial: boolean
+  readonly isUnconfirmed: boolean
   /** How many units may be without a verdict at one time. */
   readonly budget: number
 }
@@ -113,9 +113,9 @@ export function* progressOf(
       isUndecided(reach, one.unit, dueOf(one), nowMs),
     ),
     isStopped: isInVain || !isEnough(healthy.length, healthy.length + harmed.length, applied),
-    isOnTrial:
+    isUnconfirmed:
       awaited.some(({ unit }) => nowMs - unit.heardAt < comesBackMs) ||
-      (rolledBackAt !== undefined && !isEnd && isOnTrial(reached, healthy, rolledBackAt)),
+      (rolledBackAt !== undefined && !isEnd && isUnconfirmed(reached, healthy, rolledBackAt)),
     budget: Math.max(1, Math.floor(budget)),
   }
 }
@@ -157,7 +157,7 @@ function isBehind({ state, unit }: Standing, due: Revision): boolean {
   return state === 'pending' || (state === 'failing' && isAwaitingTurn(unit, due))
 }
 
-function isOnTrial(
+function isUnconfirmed(
   reached: readonly Standing[],
   healthy: readonly Standing[],
   rolledBackAt: Revision,

@@ -16,7 +16,7 @@ import type { KnownUnit, Turn } from './types.js'
 /** A unit that takes turns has said so by then. Others, such as older builds, then hold nobody up. */
 export const announcedMs = 5000
 /** Healthy units wait this long to see whether a rollback helps the failing ones. */
-const trialMsMax = 60_000
+const unconfirmedMsMax = 60_000
 /** A unit waits this much longer for each unit before it, so that a long queue asks not much more than a short one. */
 const askAgainMsPerUnit = 4
 
@@ -38,7 +38,7 @@ interface Place {
   readonly lacks: Lacked[]
   isStopped: boolean
   /** True while the units that stopped with something that it lacks use up the budget. */
-  isHeld: boolean
+  isBlocked: boolean
   /** The units before it, and those of them that have said that they wait. */
   ahead: number
   aheadWaiting: number
@@ -167,7 +167,7 @@ function* lineUp(
         unit,
         lacks: [],
         isStopped: false,
-        isHeld: false,
+        isBlocked: false,
         ahead: 0,
         position: 0,
         aheadWaiting: 0,
@@ -183,11 +183,11 @@ function* lineUp(
         (one.isStopped && !isSuperseded(one, place.lacks)) ||
         one.fixes.some((fix) => fix.deliveredAt(place.unit) === undefined),
     )
-    const isHeld = place.lacks.some(
+    const isBlocked = place.lacks.some(
       (one) => one.undecided.length >= one.budget && !isSuperseded(one, place.lacks),
     )
-    Object.assign(place, { isStopped, isHeld, ahead, aheadWaiting, position: position++ })
-    if (isStopped || isHeld || busy.has(queueKeyOf(place.unit))) return
+    Object.assign(place, { isStopped, isBlocked, ahead, aheadWaiting, position: position++ })
+    if (isStopped || isBlocked || busy.has(queueKeyOf(place.unit))) return
     ahead += 1
     if (isQueued(place.unit)) aheadWaiting += 1
   })
@@ -268,10 +268,10 @@ export function turnAt(
   const mayHaveCrashed =
     isSettling && place.lacks.some(({ reach }) => reach.change.rolledBackAt !== undefined)
   const mayGo =
-    !place.isHeld &&
+    !place.isBlocked &&
     place.lacks.every(
-      ({ budget, isOnTrial }) =>
-        ahead < budget && (!isOnTrial || mayHaveCrashed || waitedMs >= trialMsMax),
+      ({ budget, isUnconfirmed }) =>
+        ahead < budget && (!isUnconfirmed || mayHaveCrashed || waitedMs >= unconfirmedMsMax),
     )
   // Only the failure of its own last run shows that. A deployment also starts units soon after another has failed.
   const isUrgent = problem?.kind === 'failing' || (mayHaveCrashed && follows !== undefined)

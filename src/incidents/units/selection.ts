@@ -170,7 +170,7 @@ function* standInsOf(reach: Reach, reporters: Reporters, share: number): Steps<r
     if (name !== undefined) firsts.push({ name, signer: own[0]?.unit.signer })
     yield 0
   }
-  const inTurns = [...groupedBy(firsts, ({ signer }) => signer).values()]
+  const interleaved = [...groupedBy(firsts, ({ signer }) => signer).values()]
     .flatMap((ofSigner) =>
       ofSigner
         .map(({ name }) => name)
@@ -178,7 +178,7 @@ function* standInsOf(reach: Reach, reporters: Reporters, share: number): Steps<r
         .map((name, turn) => ({ name, turn })),
     )
     .sort((a, b) => a.turn - b.turn || compareCodeUnits(a.name, b.name))
-  return [...new Set(inTurns.map(({ name }) => name))].slice(0, limits.unitsAddedMax)
+  return [...new Set(interleaved.map(({ name }) => name))].slice(0, limits.unitsAddedMax)
 }
 
 /**

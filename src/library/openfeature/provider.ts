@@ -9,7 +9,7 @@ import {
   type ResolutionDetails,
 } from '@openfeature/server-sdk'
 import { nameOfSegment, segmentsOfName } from '../../approval/index.js'
-import type { Config, HeldConfig } from '../config.js'
+import type { Config, LiveConfig } from '../config.js'
 import { evaluateFlag } from './evaluate-flag.js'
 
 /**
@@ -138,7 +138,7 @@ export class CountersignProvider implements Provider {
 
   /** Returns each key that finds a changed value: in both spellings, and also those of the folders above it. */
   #keysOf(paths: readonly string[]): string[] {
-    const config: Config & Partial<Pick<HeldConfig, 'pathsOf'>> = this.#config
+    const config: Config & Partial<Pick<LiveConfig, 'pathsOf'>> = this.#config
     const folders = config.pathsOf?.(this.#prefix) ?? [config.pathOf(this.#prefix)]
     const keys = new Set<string>()
     for (const path of paths) {

@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
 import { features, isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import type { Machine } from '../../queries/index.js'
 import type { Command, CommandResult, MachineEvent } from '../../state-machine/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
@@ -28,7 +28,7 @@ interface AnalyserOptions {
   readonly key: Signer
   readonly clusterId: string
   readonly machine: Machine
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly assess: (subject: Subject) => Promise<RiskReport>
   readonly services: Pick<ServiceReview, 'findings'>
   readonly clock: Clock
@@ -131,7 +131,7 @@ export class Analyser {
 
   /** Returns null if no report is needed, or this node's key may not sign one. */
   async #reportOn(changeId: string): Promise<Command | null> {
-    const { machine, key, log, assess, turns, services } = this.#options
+    const { machine, key, log, assess, timeSlices, services } = this.#options
     const person = this.#service.person()
     const change = machine.reads.reported(changeId)
     if (person === null || change === undefined) return null
@@ -144,7 +144,7 @@ export class Analyser {
     if (change.keyIds.includes(key.keyId)) return null
     try {
       const undeliverable = await services.findings(changeId)
-      const subject = await turns.run(machine.reads.subject(changeId, undeliverable))
+      const subject = await timeSlices.run(machine.reads.subject(changeId, undeliverable))
       return subject === undefined ? null : this.#signed(person, change, await assess(subject))
     } catch (thrown) {
       // Submit nothing: without a report the top tier applies, while a partial one could rate the change too low.

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import {
   withoutReferences,
   type Edit,
@@ -86,7 +86,7 @@ export class AnalysisThread {
     try {
       for (const portion of subject === undefined ? [] : this.#sender.portionsOf(subject)) {
         thread.postMessage(portion)
-        if (turns.isSpent()) await turns.next()
+        if (timeSlices.isSpent()) await timeSlices.next()
       }
       if (this.#thread !== thread) throw new Error('The thread has ended.')
       thread.postMessage(request)
@@ -158,7 +158,7 @@ export class SecretScanner {
   }
 
   async #scanNow(edits: readonly Edit[]): Promise<readonly KnownSecret[]> {
-    const { text, starts } = await turns.run(scanTextOf(edits))
+    const { text, starts } = await timeSlices.run(scanTextOf(edits))
     if (text === '') return []
     const hits = await this.#request(text)
     const found = new Map<string, KnownSecret>()

@@ -3,7 +3,7 @@
  * only the leader analyses changes. So each follower periodically sends its named watchers to the leader.
  */
 import { covers } from '../../base/prefixes.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import type { NodeId } from '../../raft/index.js'
 import type { RiskReport, Subject } from '../../risk/index.js'
 import { asJson, type Json } from '../../signing/index.js'
@@ -107,7 +107,7 @@ interface RiskReportsOptions {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly consumers: Pick<Consumers, 'of'>
   readonly services: Pick<ServiceReview, 'findings'>
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly assess: (subject: Subject) => Promise<RiskReport>
 }
 
@@ -127,7 +127,7 @@ export class RiskReports {
   }
 
   readonly preview = async (command: Command): Promise<Json | null> => {
-    const { machine, read, clock, turns, services } = this.#options
+    const { machine, read, clock, timeSlices, services } = this.#options
     // Previews share a queue with real reports, and clients can request any number of them.
     if (this.#previews >= previewsMax) return null
     this.#previews += 1
@@ -136,7 +136,7 @@ export class RiskReports {
       const steps = await read('linearizable', () =>
         machine.reads.proposedSubject(command, undeliverable),
       )
-      const subject = await turns.run(steps.value)
+      const subject = await timeSlices.run(steps.value)
       if (subject === undefined) return null
       // Log time, the cluster's agreed time, stands still in an idle cluster. The real proposal would advance it.
       const now = Math.max(subject.now, clock.wallMs())

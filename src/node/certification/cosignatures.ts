@@ -48,7 +48,7 @@ export class Cosigner {
   #isAnswering = false
   #answeredSize = 0
   /** Serializes signing, so that each signed tree is stored before the next. */
-  #turn: Promise<unknown> = Promise.resolve()
+  #queued: Promise<unknown> = Promise.resolve()
   #stopped = false
 
   constructor(ports: CosignerPorts) {
@@ -72,9 +72,9 @@ export class Cosigner {
    * node has confirmed.
    */
   sign(size: number): Promise<SignedRoot | null> {
-    const turn = this.#turn.then(() => this.#sign(size))
-    this.#turn = turn.catch(() => undefined)
-    return turn
+    const queued = this.#queued.then(() => this.#sign(size))
+    this.#queued = queued.catch(() => undefined)
+    return queued
   }
 
   stop(): void {

@@ -15,7 +15,7 @@ import {
 import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import {
   asJson,
   decodeCanonical,
@@ -47,8 +47,8 @@ interface ReceiptParts {
   readonly auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'inclusion' | 'size'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs' | 'after'>
   readonly identity: { readonly nodeId: string; readonly clusterId: string }
-  /** Spreads the work over event loop turns: a thousand services that start together request receipts together. */
-  readonly turns: Turns
+  /** Spreads the work over event loop iterations: a thousand services that start together request receipts together. */
+  readonly timeSlices: TimeSlices
   /** Signs promises: receipts that only this node has signed, issued before a checkpoint covers the leaf. */
   readonly nodeKey: Signer
   /** Calls `listener` after the leaves of each batch are written. */
@@ -65,7 +65,7 @@ const keptBytesMax = 8 * 1024 * 1024
 
 /** Serves receipts for activations and for values that predate a disaster restore. */
 export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
-  const { machine, read, auditLog, turns, checkpoint } = parts
+  const { machine, read, auditLog, timeSlices, checkpoint } = parts
   const receipts = new Receipts(parts)
   const previousValues = new PreviousValues(auditLog)
   const exposedAt = (level: CosignedLevel): ExposedLeaf =>
@@ -80,7 +80,7 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const make: NodePort['receipt'] = async (changeId, { level, lineage }) => {
     const untilMs = parts.clock.monotonicMs() + receiptWaitMs
     for (;;) {
-      const found = await turns.run(paced(() => machine.reads.evidence(changeId, lineage)))
+      const found = await timeSlices.run(paced(() => machine.reads.evidence(changeId, lineage)))
       if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
       if (found.kind === 'stood') return previousValues.compose(found.evidence)
       const file = await receipts.compose(found.evidence, level)
@@ -146,7 +146,7 @@ export class Receipts {
       members: steps,
       ...(evidence.lineage && { lineage: evidence.lineage }),
     })
-    const bytes = await this.#parts.turns.run(encoding)
+    const bytes = await this.#parts.timeSlices.run(encoding)
     if (bytes.length <= receiptBytesMax) return bytes
     throw new CountersignError('TOO_LARGE', 'The receipt is larger than the limit of 32 MiB.', {
       details: { bytes: bytes.length, most: receiptBytesMax },
@@ -273,14 +273,14 @@ export class Receipts {
     index: number,
     { checkpoint }: SignedCheckpoint,
   ): Promise<{ readonly leaf: JsonObject; readonly path: readonly Uint8Array[] }> {
-    const { auditLog, turns } = this.#parts
+    const { auditLog, timeSlices } = this.#parts
     const { size, root } = checkpoint
     const [leaf, path] = await Promise.all([
       readLeaf(auditLog, index),
       auditLog.inclusion(index, Number(size)),
     ])
     if (path === null) throw lackingLeaf(auditLog, index)
-    if (turns.isSpent()) await turns.next()
+    if (timeSlices.isSpent()) await timeSlices.next()
     const hash = leafHash(encodeCanonical(leaf))
     if (verifyInclusion({ index: BigInt(index), size, leafHash: hash, path, root })) {
       return { leaf, path }

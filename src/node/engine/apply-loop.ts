@@ -38,7 +38,7 @@ import { StateWriter, type StateWriterPorts } from './state-writer.js'
 /** Entries per batch: enough to share a write, few enough not to delay heartbeats. */
 const batchEntriesMax = 64
 /**
- * A batch also ends at this size or after `batchMs`. It does not share the time budget of `turns`, because readers and
+ * A batch also ends at this size or after `batchMs`. It does not share the time budget of `timeSlices`, because readers and
  * this loop would starve each other.
  */
 const batchBytesMax = 512 * 1024
@@ -74,7 +74,7 @@ export class ApplyLoop {
   readonly #ports: ApplyPorts
   readonly #writer: StateWriter
   #queue: Item[] = []
-  /** Set while the first entry of the queue is too slow for one turn of the event loop and needs another. */
+  /** Set while the first entry of the queue is too slow for one iteration of the event loop and needs another. */
   #unfinished: { readonly command: Command; readonly attempts: Steps<Applied> } | null = null
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
@@ -130,7 +130,7 @@ export class ApplyLoop {
     try {
       while (this.#queue.length > 0) {
         // Yield, so that Raft's messages reach the sockets and heartbeats pass between batches.
-        await this.#nextTurn()
+        await this.#nextIteration()
         const [next] = this.#queue
         if (next?.kind === 'restore') {
           this.#queue.shift()
@@ -147,7 +147,7 @@ export class ApplyLoop {
     }
   }
 
-  #nextTurn(): Promise<void> {
+  #nextIteration(): Promise<void> {
     return new Promise((resolve) => {
       this.#ports.defer(resolve)
     })
@@ -206,7 +206,7 @@ export class ApplyLoop {
     await hasRoom
   }
 
-  /** Returns null if the entry needs more reads than fit into one turn. It then starts the next batch. */
+  /** Returns null if the entry needs more reads than fit into one time slice. It then starts the next batch. */
   #apply(entry: Entry): { readonly applied: Applied; readonly command: Command | null } | null {
     if (entry.kind !== 'command') return { applied: this.#skip(entry), command: null }
     const { machine, verify, commandIn } = this.#ports
@@ -219,10 +219,11 @@ export class ApplyLoop {
     return attempt.done === true ? { applied: attempt.value, command } : null
   }
 
-  /** Resolves with the size of the audit log. Large parts are hashed and copied in a turn of their own. */
+  /** Resolves with the size of the audit log. Large parts are hashed and copied in a time slice of their own. */
   async #writeLeaves(leaves: readonly AuditLeaf[], isLarge: boolean): Promise<number> {
     const { auditLog, leavesWritten, rare } = this.#ports
-    if (rare?.('apply-loop: a portion is stored late') === true || isLarge) await this.#nextTurn()
+    if (rare?.('apply-loop: a portion is stored late') === true || isLarge)
+      await this.#nextIteration()
     await auditLog.append(leaves)
     leavesWritten()
     return auditLog.size
@@ -239,7 +240,8 @@ export class ApplyLoop {
   }
 
   async #restore(snapshot: SnapshotMeta): Promise<void> {
-    const { machine, stateStore, auditLog, snapshotStore, turns, restoring, restored } = this.#ports
+    const { machine, stateStore, auditLog, snapshotStore, timeSlices, restoring, restored } =
+      this.#ports
     const { index, term } = snapshot
     await restoring()
     const info = snapshotStore.info(index)
@@ -252,7 +254,12 @@ export class ApplyLoop {
     }
     const digest = info.stateDigest
     // Until the replacement is done, the state machine answers from the store's previous content.
-    await replaceStore(stateStore, snapshotStore.records(index), { index, term, digest }, turns)
+    await replaceStore(
+      stateStore,
+      snapshotStore.records(index),
+      { index, term, digest },
+      timeSlices,
+    )
     machine.replaceState(sourceIn(stateStore), { index, digest })
     await auditLog.startAt(treeOf(machine))
     this.#configuration = {

@@ -1,8 +1,8 @@
 /**
  * Measures how long log writes take, and how much of that is due to the disk.
  *
- * A node learns that the disk has answered only in a later turn of its event loop. If that wait counted, readers could
- * make a node's disk look slow, and drive the leadership from node to node. Only a few turns are discounted, so a slow
+ * A node learns that the disk has answered only in a later iteration of its event loop. If that wait counted, readers could
+ * make a node's disk look slow, and drive the leadership from node to node. Only a few iterations are discounted, so a slow
  * disk shows even on a node that is never idle.
  */
 import { upperMedianOf } from '../../base/numbers.js'
@@ -11,8 +11,8 @@ import type { Clock } from '../ports/index.js'
 /** The typical write time is the median of this many writes, ignoring those older than `writeCountsForMs`. */
 const writesKept = 7
 const writeCountsForMs = 120_000
-/** A write syncs the log and then the guard record. Each answer can just miss a turn, and wait for the next. */
-const turnsOfWrite = 4
+/** A write syncs the log and then the guard record. Each answer can just miss an iteration, and wait for the next. */
+const iterationsOfWrite = 4
 
 interface Write {
   readonly atMs: number
@@ -25,7 +25,7 @@ export class DiskLatency {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** Duration of the write in progress; 0 if there is none. */
   readonly #writingForMs: () => number
-  readonly #turnsMs: number[] = []
+  readonly #iterationsMs: number[] = []
   #writes: readonly Write[] = []
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, writingForMs: () => number) {
@@ -33,8 +33,8 @@ export class DiskLatency {
     this.#writingForMs = writingForMs
   }
 
-  readonly turnEnded = (busyMs: number): void => {
-    if (this.#turnsMs.push(busyMs) > turnsOfWrite) this.#turnsMs.shift()
+  readonly iterationEnded = (busyMs: number): void => {
+    if (this.#iterationsMs.push(busyMs) > iterationsOfWrite) this.#iterationsMs.shift()
   }
 
   wrote(ms: number): void {
@@ -60,7 +60,7 @@ export class DiskLatency {
   }
 
   #writeOf(ms: number): Write {
-    const lagMs = this.#turnsMs.reduce((sum, turnMs) => sum + turnMs, 0)
+    const lagMs = this.#iterationsMs.reduce((sum, ms) => sum + ms, 0)
     return { atMs: this.#clock.monotonicMs(), ms, lagMs }
   }
 }

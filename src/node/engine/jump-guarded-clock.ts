@@ -175,10 +175,10 @@ export class JumpGuardedClock implements Clock, ClockTrust {
 
   /** `isAccepted` is true if the accepted offset moved, false if the wall clock did. */
   #noteJump(isAccepted: boolean): void {
-    const isHeldBack = this.#aheadMs > smallJumpMs
-    if (isHeldBack === (this.#heldBackSince !== null)) return
-    this.#heldBackSince = isHeldBack ? this.#guardedMs(this.#last) : null
-    if (isHeldBack) this.#report({ kind: 'held back', aheadMs: Math.round(this.#aheadMs) })
+    const isIgnored = this.#aheadMs > smallJumpMs
+    if (isIgnored === (this.#heldBackSince !== null)) return
+    this.#heldBackSince = isIgnored ? this.#guardedMs(this.#last) : null
+    if (isIgnored) this.#report({ kind: 'held back', aheadMs: Math.round(this.#aheadMs) })
     else this.#report({ kind: isAccepted ? 'accepted' : 'back to normal' })
   }
 }

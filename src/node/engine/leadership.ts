@@ -82,23 +82,23 @@ export class LeadershipTracker {
 export class LeaderWait {
   readonly #leadership: LeadershipTracker
   readonly #clock: Pick<Clock, 'after'>
-  readonly #heldMax: number
+  readonly #parkedMax: number
   readonly #isStopping: () => boolean
   readonly #wanted: () => void
-  #held = 0
+  #parked = 0
 
   constructor(options: {
     readonly leadership: LeadershipTracker
     readonly clock: Pick<Clock, 'after'>
     /** The most requests held at a time. Further ones are not held. */
-    readonly heldMax: number
+    readonly parkedMax: number
     readonly isStopping: () => boolean
     /** Called when a client needs the leader and this node is not it. */
     readonly wanted: () => void
   }) {
     this.#leadership = options.leadership
     this.#clock = options.clock
-    this.#heldMax = options.heldMax
+    this.#parkedMax = options.parkedMax
     this.#isStopping = options.isStopping
     this.#wanted = options.wanted
   }
@@ -123,10 +123,10 @@ export class LeaderWait {
   }
 
   async #hold(until: (record: LeadershipTracker) => boolean, waitMs: number): Promise<void> {
-    if (this.#held >= this.#heldMax) return
-    this.#held += 1
+    if (this.#parked >= this.#parkedMax) return
+    this.#parked += 1
     await this.#leadership.until(until, (giveUp) => this.#clock.after(waitMs, giveUp))
-    this.#held -= 1
+    this.#parked -= 1
   }
 }
 

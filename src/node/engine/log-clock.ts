@@ -27,7 +27,7 @@ const unhurriedRetryMs = 3000
 const watchEveryMs = 5000
 /** The shortest interval between scans for pending deadlines. A scan visits every open change. */
 const scanGapMs = 200
-/** The reads of one attempt at a scan. It often shares its turn with the entry that caused it. */
+/** The reads of one attempt at a scan. It often shares its time slice with the entry that caused it. */
 const scanBytesMax = attemptBytesMax / 4
 /**
  * The Tick interval while a timer (a key's age, a deadline) needs a Tick to start. Short, because people are waiting.
@@ -202,7 +202,7 @@ export class LogClock {
     this.#cancelScan?.()
     this.#cancelScan = null
     this.#scannedAtMs = this.#ports.clock.monotonicMs()
-    // The scan may need more disk reads than fit into one turn of the event loop, as after a change of many paths.
+    // The scan may need more disk reads than fit into one iteration of the event loop, as after a change of many paths.
     this.#scanAttempts ??= paced(() => this.#ports.machine.timedPending(), scanBytesMax)
     const attempt = this.#scanAttempts.next()
     if (attempt.done !== true) {

@@ -66,7 +66,7 @@ export class NodeEngine {
   readonly #options: ClusterNodeOptions
   readonly #core: TimedCore
   readonly #applyLoop: ApplyLoop
-  #stopTimingTurns: (() => void) | undefined
+  #stopTimingIterations: (() => void) | undefined
 
   constructor({ options, clock, isStopping, failed }: NodeEngineParts) {
     const { raft, identity, limits, machine, log } = options
@@ -92,7 +92,7 @@ export class NodeEngine {
     const leaderWait = new LeaderWait({
       leadership: this.leadership,
       clock: options.clock,
-      heldMax: limits.commandsInFlightMax,
+      parkedMax: limits.commandsInFlightMax,
       isStopping,
       wanted: () => push({ kind: 'leaderWanted' }),
     })
@@ -107,7 +107,7 @@ export class NodeEngine {
     this.watches = new WatchHub({
       catchUp: (...args) => machine.catchUp(...args),
       appliedIndex,
-      turns: options.turns,
+      timeSlices: options.timeSlices,
       watchersMax: limits.watchersMax,
     })
     const removal = new Removal(options)
@@ -171,13 +171,13 @@ export class NodeEngine {
       this.membership.ticked()
     }
     this.#core.start({ due, paused })
-    this.#stopTimingTurns = this.#options.afterEachTurn?.(this.disk.turnEnded)
+    this.#stopTimingIterations = this.#options.afterEachIteration?.(this.disk.iterationEnded)
   }
 
   /** Fails all waiting requests, and starts nothing new. */
   close(): void {
     this.#core.stop()
-    this.#stopTimingTurns?.()
+    this.#stopTimingIterations?.()
     this.logClock.stop()
     this.audit.stop()
     this.submissions.close()

@@ -28,7 +28,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
   const { options, engine, health, identities, startedAt, transferRequested } = parts
   const { raft, snapshotStore: snapshots, log } = options
   const { loop, membership } = engine
-  const held = { snapshots, log: servedLogOf(raft), audit: engine.servedAuditLog }
+  const stored = { snapshots, log: servedLogOf(raft), audit: engine.servedAuditLog }
   const replacement = new Replacement({
     ...options,
     startedAt,
@@ -65,7 +65,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
     displaced: loop.fail,
     fetched: (peer, query) => {
       log.info({ peer, ...query }, 'a peer is fetching data')
-      return engine.snapshots.counted(peer, query, answerFetch(query, held))
+      return engine.snapshots.counted(peer, query, answerFetch(query, stored))
     },
     removedBy: (peer) => {
       log.debug({ peer }, 'the peer says that this node was removed')

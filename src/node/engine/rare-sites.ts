@@ -10,7 +10,7 @@ export const rareSites = [
   'drive: each event is a drain of its own',
   /** Queued effects are written one by one, not as a group. */
   'log-writer: a group is written one by one',
-  /** Acknowledgements and the `persisted` event are delayed by one turn of the event loop. */
+  /** Acknowledgements and the `persisted` event are delayed by one iteration of the event loop. */
   'log-writer: a durable write is told late',
   /** An apply batch ends after one entry, so heartbeats pass between entries. */
   'apply-loop: a portion is one entry',

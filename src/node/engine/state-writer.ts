@@ -2,7 +2,7 @@
  * Writes applied state to the state store in the background. The store is not synced and replay rebuilds it, so nothing
  * waits for it. Many batches are merged into one write, and a record that every entry changes is written once.
  */
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import type { ConfigurationInForce } from '../../raft/index.js'
 import type { Machine } from '../../queries/index.js'
 import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
@@ -45,7 +45,7 @@ export interface StateWriterPorts {
   /** Snapshots start only after a write, so a write must not span more than one snapshot interval. */
   readonly snapshots: { readonly snapshotEntries: number; readonly snapshotBytes: number }
   readonly clock: Pick<Clock, 'after'>
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly rare?: FaultPoint
   readonly failed: (thrown: unknown) => void
 }
@@ -60,7 +60,7 @@ export class StateWriter {
   #lastStored: StoredBatch | null = null
   #cancelWait: (() => void) | null = null
   /** The last queued operation on the store. Never rejects. */
-  #turn: Promise<void> = Promise.resolve()
+  #queue: Promise<void> = Promise.resolve()
   #hasFailed = false
 
   constructor(ports: StateWriterPorts) {
@@ -68,7 +68,7 @@ export class StateWriter {
   }
 
   /**
-   * Must be called in the turn in which the batch was applied. Resolves when there is room for the next batch, so a
+   * Must be called in the time slice in which the batch was applied. Resolves when there is room for the next batch, so a
    * slow store applies backpressure.
    */
   async add(batch: AppliedBatch): Promise<void> {
@@ -88,7 +88,7 @@ export class StateWriter {
       this.#cancelWait ??= clock.after(gatherMs, () => void this.flush())
       return
     }
-    const underWay = this.#turn
+    const underWay = this.#queue
     void this.flush()
     await underWay
   }
@@ -97,7 +97,7 @@ export class StateWriter {
   flush(): Promise<void> {
     this.#cancelWait?.()
     this.#cancelWait = null
-    return this.#inTurn(() => this.#storeGathered())
+    return this.#enqueue(() => this.#storeGathered())
   }
 
   /** Calls `batchStored` soon, with an empty batch if nothing is waiting to be written. */
@@ -106,7 +106,7 @@ export class StateWriter {
       void this.flush()
       return
     }
-    void this.#inTurn(async () => {
+    void this.#enqueue(async () => {
       if (this.#lastStored === null) return
       await this.#ports.batchStored({ ...this.#lastStored, entries: 0, bytes: 0 })
     })
@@ -116,11 +116,11 @@ export class StateWriter {
   async release(): Promise<void> {
     await this.flush()
     this.#lastStored = null
-    await this.#turn
+    await this.#queue
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    this.#turn = this.#turn.then(async () => {
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    this.#queue = this.#queue.then(async () => {
       try {
         if (!this.#hasFailed) await work()
       } catch (thrown) {
@@ -128,14 +128,14 @@ export class StateWriter {
         this.#ports.failed(thrown)
       }
     })
-    return this.#turn
+    return this.#queue
   }
 
   /** Until the first `await`, the state machine is exactly at the index being written. */
   async #storeGathered(): Promise<void> {
     if (this.#latest === null) return
     const { point, leaves: leavesWritten, configuration } = this.#latest
-    const { machine, turns } = this.#ports
+    const { machine, timeSlices } = this.#ports
     const derived = machine.unsaved()
     const writes = [...this.#writes.values(), ...derived.writes]
     const [entries, bytes] = [this.#entries, this.#bytes]
@@ -144,7 +144,7 @@ export class StateWriter {
     this.#bytes = 0
     this.#latest = null
     const leaves = await leavesWritten
-    if (turns.isSpent(writes.length * bytesOfWrite)) await turns.next()
+    if (timeSlices.isSpent(writes.length * bytesOfWrite)) await timeSlices.next()
     await this.#ports.stateStore.write(writes, point)
     derived.saved()
     this.#lastStored = { entries, bytes, leaves, configuration }

@@ -71,7 +71,7 @@ export class Submissions {
   readonly #scanning = new Set<string>()
   #lastId = 0
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
-  #heldBack: string | null = null
+  #whyTimeStands: string | null = null
 
   constructor(parts: SubmissionsParts) {
     this.#parts = parts
@@ -216,7 +216,7 @@ export class Submissions {
 
   /** Why the latest Tick was held back; null if it was appended. */
   get timeHeldBack(): string | null {
-    return this.#parts.leadership.leads ? this.#heldBack : null
+    return this.#parts.leadership.leads ? this.#whyTimeStands : null
   }
 
   #checkRoom(): void {
@@ -254,8 +254,8 @@ export class Submissions {
     const refusal = found.kind === 'noise' ? found.refusal : null
     if (command.kind === 'tick') {
       const why = refusal?.code === 'LEVEL_UNSUPPORTED' ? refusal.message : null
-      if (why !== null && why !== this.#heldBack) log.warn({ why }, 'log time has stopped')
-      this.#heldBack = why
+      if (why !== null && why !== this.#whyTimeStands) log.warn({ why }, 'log time has stopped')
+      this.#whyTimeStands = why
     }
     // DIVERGED means that a majority signed more leaves than this node has. Only applying the entry shows whether it
     // has really diverged.
@@ -281,7 +281,7 @@ export class Submissions {
    * first, and a key gets such entries into the log no faster than a node can check them.
    */
   async #scanAhead(command: Submit): Promise<void> {
-    const { machine, verify, turns } = this.#parts.options
+    const { machine, verify, timeSlices } = this.#parts.options
     if (!this.#parts.leadership.leads || machine.check(command, verify).kind !== 'append') return
     const { keyId } = command.envelope
     if (this.#scanning.has(keyId)) {
@@ -290,21 +290,21 @@ export class Submissions {
     }
     this.#scanning.add(keyId)
     try {
-      await turns.run(paced(() => machine.dryRun(command, verify)))
+      await timeSlices.run(paced(() => machine.dryRun(command, verify)))
     } finally {
       this.#scanning.delete(keyId)
     }
   }
 
-  /** Does the slow parts of the pre-check in several turns. The check that counts must share a turn with what follows. */
+  /** Does the slow parts of the pre-check in several time slices. The check that counts must share a time slice with what follows. */
   async #prepare(command: Command): Promise<Suspects | null | undefined> {
-    const { machine, verify, turns } = this.#parts.options
-    const found = await turns.run(paced(() => machine.check(command, verify)))
+    const { machine, verify, timeSlices } = this.#parts.options
+    const found = await timeSlices.run(paced(() => machine.check(command, verify)))
     if (found.kind !== 'append' || !this.#parts.leadership.leads) return undefined
     // This fills the caches for the entry itself.
-    if (hasLargeBody(command)) await turns.run(paced(() => machine.dryRun(command, verify)))
-    const suspects = await turns.run(findSuspects(command))
-    await turns.next()
+    if (hasLargeBody(command)) await timeSlices.run(paced(() => machine.dryRun(command, verify)))
+    const suspects = await timeSlices.run(findSuspects(command))
+    await timeSlices.next()
     return suspects
   }
 
@@ -382,7 +382,7 @@ class AppendGate {
     return this.#queue.length
   }
 
-  /** Calls `run` in the same turn in which `isReady` becomes true; immediately if it is true and the queue is empty. */
+  /** Calls `run` in the same time slice in which `isReady` becomes true; immediately if it is true and the queue is empty. */
   pass<Result>(
     isReady: () => boolean,
     run: (hasWaited: boolean) => Promise<Result>,

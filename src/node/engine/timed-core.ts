@@ -9,7 +9,7 @@
 import type { Event, Output, Raft } from '../../raft/index.js'
 import type { Clock, Defer } from '../ports/index.js'
 
-/** Up to this much of a delay is excused if the process spent it working. A longer turn can cost the leadership. */
+/** Up to this much of a delay is excused if the process spent it working. A longer iteration can cost the leadership. */
 const workedMsMax = 300
 /** A process that gets this share of a processor is working. Any busy process sometimes waits for one. */
 const workingShareMin = 0.25
@@ -92,7 +92,7 @@ export class TimedCore {
   }
 
   /**
-   * Several short turns are no pause, and neither is the process's own work. Otherwise readers could make a busy leader
+   * Several short iterations are no pause, and neither is the process's own work. Otherwise readers could make a busy leader
    * look unhealthy, and then each of its successors.
    */
   #reportPause(lateMs: number): void {
@@ -132,12 +132,12 @@ export class TimedCore {
 
   #wake(atMs: number): void {
     const { clock, defer, ticks } = this.#ports
-    const dueAfter = (turns: number): void => {
+    const dueAfter = (iterations: number): void => {
       this.#reportPause(clock.monotonicMs() - atMs)
-      if (turns === 0) this.#listener?.due()
-      else defer(() => dueAfter(turns - 1))
+      if (iterations === 0) this.#listener?.due()
+      else defer(() => dueAfter(iterations - 1))
     }
-    // In a turn of the event loop, timers run before sockets. After two turns the sockets have been read.
+    // In an iteration of the event loop, timers run before sockets. After two iterations the sockets have been read.
     dueAfter(clock.monotonicMs() - atMs <= ticks.tickMs ? 0 : 2)
   }
 }

@@ -1,15 +1,15 @@
 /**
  * Delivers to each watcher every activation (a change taking effect) under its prefix after its revision: in log order,
  * exactly once. A staged change is delivered when its rollout reaches the reader. A watcher first catches up from the
- * applied state in steps, then follows live. It goes live in the same turn of the event loop in which it finds nothing
+ * applied state in steps, then follows live. It goes live in the same iteration of the event loop in which it finds nothing
  * left to catch up on, so no activation falls between the two.
  *
- * Neither phase blocks the event loop. Live watchers that do not fit into a turn get their batches in a later one.
+ * Neither phase blocks the event loop. Live watchers that do not fit into an iteration get their batches in a later one.
  */
 import { readModeLengthMax } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { prefixesIn } from '../../base/prefixes.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import { isFor, type Audience, type WrittenBatch } from '../../queries/index.js'
 import type {
   Consumer,
@@ -55,7 +55,7 @@ interface Watcher {
 export class WatchHub {
   readonly #catchUp: CatchUp
   readonly #appliedIndex: () => number
-  readonly #turns: Turns
+  readonly #timeSlices: TimeSlices
   readonly #modes = new Map<string, { readonly mode: WatchMode; readonly watchers: Set<Watcher> }>()
   readonly #watchersMax: number
   readonly #watchers = new Set<Watcher>()
@@ -70,12 +70,12 @@ export class WatchHub {
   constructor(options: {
     readonly catchUp: CatchUp
     readonly appliedIndex: () => number
-    readonly turns: Turns
+    readonly timeSlices: TimeSlices
     readonly watchersMax: number
   }) {
     this.#catchUp = options.catchUp
     this.#appliedIndex = options.appliedIndex
-    this.#turns = options.turns
+    this.#timeSlices = options.timeSlices
     this.#watchersMax = options.watchersMax
   }
 
@@ -194,7 +194,7 @@ export class WatchHub {
 
   #give(watcher: Watcher, batches: readonly WatchBatch[]): void {
     const waiting = this.#queued.get(watcher)?.length ?? 0
-    if (waiting === 0 && !this.#turns.isSpent()) {
+    if (waiting === 0 && !this.#timeSlices.isSpent()) {
       this.#deliver(watcher, batches)
     } else if (waiting === queuedMax) {
       this.#fallBack(watcher, 0)
@@ -207,14 +207,14 @@ export class WatchHub {
   async #drainQueues(): Promise<void> {
     this.#isDraining = true
     while (this.#queued.size > 0) {
-      await this.#turns.next()
+      await this.#timeSlices.next()
       for (const [watcher, due] of this.#queued) {
         const batches = due.shift() ?? []
         // Move the watcher to the end of the queue, for fairness.
         this.#queued.delete(watcher)
         if (due.length > 0) this.#queued.set(watcher, due)
         this.#deliver(watcher, batches)
-        if (this.#turns.isSpent()) break
+        if (this.#timeSlices.isSpent()) break
       }
     }
     this.#isDraining = false
@@ -237,7 +237,7 @@ export class WatchHub {
 
   /** Reads nothing ahead, because a slow reader closes its watch after a few batches and opens another. */
   async #runCatchUp(watcher: Watcher): Promise<void> {
-    await this.#turns.next()
+    await this.#timeSlices.next()
     const steps = this.#catchUp(watcher.from, watcher.group.prefixes, watcher.reader)
     while (this.#watchers.has(watcher)) {
       const step = steps.next()
@@ -247,8 +247,8 @@ export class WatchHub {
       }
       this.#deliver(watcher, step.value)
       watcher.from = step.value.at(-1)?.revision ?? watcher.from
-      if (!this.#turns.isSpent()) continue
-      this.#catchUpQueue = this.#catchUpQueue.then(() => this.#turns.next())
+      if (!this.#timeSlices.isSpent()) continue
+      this.#catchUpQueue = this.#catchUpQueue.then(() => this.#timeSlices.next())
       await this.#catchUpQueue
     }
   }

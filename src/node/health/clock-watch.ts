@@ -22,7 +22,7 @@ import type { Clock, ClockFacts } from '../ports/index.js'
 const logAfterChecks = 3
 const clearAfterChecks = 10
 /** A larger difference between `clock` and `guarded` means that a jump is being ignored. */
-const heldBackMs = 1000
+const ignoredJumpMs = 1000
 
 interface ClockWatchOptions {
   readonly nodeId: NodeId
@@ -122,7 +122,7 @@ export class ClockWatch {
   #jump(): string | null {
     const { nodeId } = this.#options
     const aheadMs = this.#now().wallMs - this.#guardedMs()
-    return aheadMs > heldBackMs ? jumpProblem(nodeId, aheadMs) : null
+    return aheadMs > ignoredJumpMs ? jumpProblem(nodeId, aheadMs) : null
   }
 
   #guardedMs(): number {
@@ -134,7 +134,7 @@ export class ClockWatch {
     if (this.#isOutdated) this.#compare()
     const now = this.#now()
     const guardedMs = this.#guardedMs()
-    if (now.wallMs - guardedMs > heldBackMs) return guardedMs
+    if (now.wallMs - guardedMs > ignoredJumpMs) return guardedMs
     // If the clock was set since the comparison, the correction is stale. New readings arrive within a second or two.
     return hasJumped(this.#comparedAt, now)
       ? now.wallMs

@@ -158,13 +158,13 @@ export function fittingTiming(
   const ceiling = Math.max(bounds.electionTicksCeiling, electionTicksMin)
   const steps = Math.ceil(target / stepTicks) * stepTicks
   const min = Math.max(ticksMin, Math.min(steps, ceiling))
-  const turnTicks = Math.max(2, Math.ceil((1.5 * (roundTripMs ?? 0) + (diskMs ?? 0)) / tickMs))
+  const staggerTicks = Math.max(2, Math.ceil((1.5 * (roundTripMs ?? 0) + (diskMs ?? 0)) / tickMs))
   return {
     electionTicksMin: min,
     electionTicksMax: Math.ceil((min * electionTicksMax) / electionTicksMin),
-    turnTicks,
+    staggerTicks,
     // A node that knows the leader is down must not wait longer than one that only sees silence.
-    refusalTicksMax: Math.min(Math.ceil((refusalTicksMax * turnTicks) / 2), min),
+    refusalTicksMax: Math.min(Math.ceil((refusalTicksMax * staggerTicks) / 2), min),
     // An idle node sleeps through most of its pauses, so one that has seen pauses stays awake to measure them.
     restTicks: pausedMs > 0 ? 0 : Math.min(bounds.restTicks, electionTicksMin),
     doubtTicks: usualGapMs === null ? 0 : doubtTicksOf({ usualGapMs, answerMs }, min, bounds),

@@ -218,7 +218,7 @@ export class Responder implements ResponsePort {
     )
   }
 
-  /** Returns null if more rows have to be read from the disk than fit into this turn. The next call gets further. */
+  /** Returns null if more rows have to be read from the disk than fit into this time slice. The next call gets further. */
   #liveChanges(): readonly LiveChange[] | null {
     const { machine, clock } = this.#options
     const attempt = (this.#liveAttempts ??= paced(() => machine.reads.live())).next()

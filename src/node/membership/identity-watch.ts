@@ -266,12 +266,12 @@ export class SetBackMembers {
   }
 
   answered({ from, term, session, result }: AppendReply): void {
-    const held = this.#acknowledged.get(from)
-    const isSameTerm = held?.term === term
+    const known = this.#acknowledged.get(from)
+    const isSameTerm = known?.term === term
     // A reply from an earlier stream may arrive late.
-    if (isSameTerm && session < held.session) return
-    const acknowledged = isSameTerm ? held.index : logIndex(0)
-    const earlier = isSameTerm && session === held.session ? held.earlier : acknowledged
+    if (isSameTerm && session < known.session) return
+    const acknowledged = isSameTerm ? known.index : logIndex(0)
+    const earlier = isSameTerm && session === known.session ? known.earlier : acknowledged
     if (result.kind === 'matched') {
       const index = logIndex(Math.max(acknowledged, result.matchIndex))
       this.#acknowledged.set(from, { term, session, index, earlier })

@@ -6,7 +6,7 @@ import type { Logger } from 'pino'
 import { trialName } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { OngoingIncident } from '../../queries/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
@@ -34,7 +34,7 @@ const scanEveryMs = 5000
 /** Delay after an event, so that its immediate consequences are sent with it. */
 const gatherMs = 200
 /** Polling interval while a notice waits for a trial. */
-const heldScanEveryMs = 1000
+const waitingScanEveryMs = 1000
 const changesOfOneRead = 16
 
 export interface NotifierOptions {
@@ -51,7 +51,7 @@ export interface NotifierOptions {
     unwellForMs(changeId: string): number
   }
   readonly isBeingTried: (changeId: string) => boolean
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly clock: Clock
   readonly random: Random
   readonly log: Pick<Logger, 'debug' | 'info' | 'warn'>
@@ -176,7 +176,7 @@ export class Notifier {
         'could not read the events for webhooks',
       )
     }
-    return this.#trialWaits.takeHeld() ? heldScanEveryMs : scanEveryMs
+    return this.#trialWaits.takePostponed() ? waitingScanEveryMs : scanEveryMs
   }
 
   /** Goes round all unfinished changes, a few in each scan, so that the oldest get their reminders too. */
@@ -210,7 +210,7 @@ export class Notifier {
 
   /** Reads only a few whole changes at once, because a new leader may have hundreds of notices to build. */
   async #newNotices({ nowMs, changeIds, adoptions, unwell }: Due): Promise<readonly Notice[]> {
-    const { node, sources, turns } = this.#options
+    const { node, sources, timeSlices } = this.#options
     const notices: Notice[] = []
     const taken = new Set<string>()
     const fixed = {
@@ -236,7 +236,7 @@ export class Notifier {
       const { value: steps } = await node.read('linearizable', (reads) =>
         noticesIn({ ...fixed, reads, isNew, mayRead }),
       )
-      pushAll(notices, await turns.run(steps))
+      pushAll(notices, await timeSlices.run(steps))
       if (read < most || read >= noticesWaitingMax || this.#isStopped) {
         return notices.sort((a, b) => a.at - b.at)
       }

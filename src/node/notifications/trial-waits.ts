@@ -7,7 +7,7 @@ export class TrialWaits {
   readonly #isUnderWay: (changeId: string) => boolean
   /** The soonest first. Log time moves in steps of ten seconds, so the node's own clock measures the wait. */
   readonly #untilMs = new Map<string, number>()
-  #hasHeld = false
+  #hasPostponed = false
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, isUnderWay: (changeId: string) => boolean) {
     this.#clock = clock
@@ -27,14 +27,14 @@ export class TrialWaits {
   holds(changeId: string): boolean {
     const isRecent = this.#clock.monotonicMs() < (this.#untilMs.get(changeId) ?? -Infinity)
     const holds = isRecent && this.#isUnderWay(changeId)
-    this.#hasHeld ||= holds
+    this.#hasPostponed ||= holds
     return holds
   }
 
   /** Reports whether a request was held back since the last call. */
-  takeHeld(): boolean {
-    const hasHeld = this.#hasHeld
-    this.#hasHeld = false
-    return hasHeld
+  takePostponed(): boolean {
+    const hasPostponed = this.#hasPostponed
+    this.#hasPostponed = false
+    return hasPostponed
   }
 }

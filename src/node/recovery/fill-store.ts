@@ -1,6 +1,6 @@
 /** Fills a state store with records and their indexes, in portions, so that the state need not fit in memory. */
 import { CountersignError } from '../../base/errors.js'
-import { noPauses, type Turns } from '../../base/turns.js'
+import { noPauses, type TimeSlices } from '../../base/time-slices.js'
 import { StateIndexer, type RecordSource } from '../../state-machine/index.js'
 import type { AppliedPoint, StateStore, StateWrite, SnapshotRecord } from '../../storage/index.js'
 
@@ -30,14 +30,14 @@ export function sourceIn(store: StateStore): RecordSource {
 
 /**
  * Replaces the store's content with these records. The real applied point is written last, so after a crash the next
- * start discards the store. Throws STORE_DAMAGED if the records do not match its digest. A running node passes `turns`,
+ * start discards the store. Throws STORE_DAMAGED if the records do not match its digest. A running node passes `timeSlices`,
  * so that other work can run in between.
  */
 export async function replaceStore(
   store: StateStore,
   portions: Portions,
   applied: AppliedPoint,
-  turns: Turns = noPauses,
+  timeSlices: TimeSlices = noPauses,
 ): Promise<void> {
   await store.clear()
   const unfinished = { ...applied, digest: digestOfNothing }
@@ -48,7 +48,7 @@ export async function replaceStore(
       yield portion
     }
   }
-  if (await derive(store, written(), { applied, meanwhile: unfinished, turns })) return
+  if (await derive(store, written(), { applied, meanwhile: unfinished, timeSlices })) return
   throw new CountersignError(
     'STORE_DAMAGED',
     `The records of the snapshot at ${applied.index} do not match its state digest.`,
@@ -61,7 +61,7 @@ export function indexStore(store: StateStore, applied: AppliedPoint): Promise<bo
   return derive(store, inPortions(store.readAll()), {
     applied,
     meanwhile: applied,
-    turns: noPauses,
+    timeSlices: noPauses,
   })
 }
 
@@ -69,25 +69,25 @@ interface Derivation {
   readonly applied: AppliedPoint
   /** The applied point for all writes except the last. */
   readonly meanwhile: AppliedPoint
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
 }
 
 async function derive(
   store: StateStore,
   portions: Portions,
-  { applied, meanwhile, turns }: Derivation,
+  { applied, meanwhile, timeSlices }: Derivation,
 ): Promise<boolean> {
   const write = async (writes: readonly StateWrite[]): Promise<void> => {
     for (let at = 0; at < writes.length; at += recordsAtOnce) {
       await store.write(writes.slice(at, at + recordsAtOnce), meanwhile)
     }
-    if (turns.isSpent(writes.length * pageBytes)) await turns.next()
+    if (timeSlices.isSpent(writes.length * pageBytes)) await timeSlices.next()
   }
   const source = sourceIn(store)
   try {
     const indexer = new StateIndexer(source)
     const writePages = async (): Promise<void> => {
-      const { writes, saved } = await turns.run(indexer.unsaved())
+      const { writes, saved } = await timeSlices.run(indexer.unsaved())
       await write(writes)
       saved()
     }
@@ -96,7 +96,7 @@ async function derive(
     for await (const portion of portions) {
       for (const [key, value] of portion) {
         indexer.add(key, value)
-        if (turns.isSpent(value.length)) await turns.next()
+        if (timeSlices.isSpent(value.length)) await timeSlices.next()
       }
       waiting += portion.length
       if (waiting < indexedAtOnce) continue

@@ -105,7 +105,7 @@ async function* entryAnswers(
 }
 
 /** Returns consecutive entries from `first` on, up to `bytesMax`, but at least one if `first` exists. */
-export function heldEntries(
+export function storedEntries(
   entryAt: (index: LogIndex) => Entry | null,
   first: LogIndex,
   bytesMax: number,
@@ -130,8 +130,8 @@ export function servedLogOf(raft: Raft): ServedLog {
      * entry, so this node cannot have helped to commit this one.
      */
     holding: (index, term) => {
-      const held = raft.termAt(index)
-      if (held !== null) return term === null || held === term ? 'held' : 'never'
+      const stored = raft.termAt(index)
+      if (stored !== null) return term === null || stored === term ? 'held' : 'never'
       return index > raft.status().lastIndex ? 'never' : 'unknown'
     },
   }
@@ -166,7 +166,7 @@ export async function* leafAnswers(
         if (bytes !== null)
           yield { kind: 'leaf', leaf: { bytes, parts: await partsOf(store, bytes) } }
       }
-      yield { kind: 'leavesProof', path: held(await store.consistency(next, size)) }
+      yield { kind: 'leavesProof', path: stored(await store.consistency(next, size)) }
       continue
     }
     for (const bytes of entries) {
@@ -175,7 +175,7 @@ export async function* leafAnswers(
       next += 1
       unproven += bytesOf(leaf)
       if (unproven < unprovenBytesMax && next % tileWidthMax > 0 && next < size) continue
-      const path = held(await store.consistency(next, size))
+      const path = stored(await store.consistency(next, size))
       yield { kind: 'leavesProof', path }
       unproven = 0
     }
@@ -194,7 +194,7 @@ export async function treeAnswer(
     if (auditLog.follows()) return null
     throw lacking()
   }
-  const root = held(await store.rootAt(size))
+  const root = stored(await store.rootAt(size))
   const last = await lastLeafOf(store, size)
   // A log with a gap has no consistency proof, and the nodes with the missing leaves may all be gone. Report this
   // node's tree anyway, or nodes that wait for a second confirmation of a snapshot would never cosign again.
@@ -203,7 +203,7 @@ export async function treeAnswer(
   const certified = {
     note: new TextEncoder().encode(checkpoint.note),
     last: await lastLeafOf(store, checkpoint.size),
-    consistency: held(await store.consistency(first, second)),
+    consistency: stored(await store.consistency(first, second)),
   }
   return { root, last, certified }
 }
@@ -212,7 +212,7 @@ async function lastLeafOf(store: AuditLogStore, size: number): Promise<ProvedLea
   const bytes = await store.entry(size - 1)
   if (bytes === null && size <= store.entriesFrom) return { bytes: new Uint8Array(), inclusion: [] }
   // The inclusion proof of a last leaf is the frontier before it, which is known even without older leaves.
-  return { bytes: held(bytes), inclusion: held(await store.frontierAt(size - 1)).toReversed() }
+  return { bytes: stored(bytes), inclusion: stored(await store.frontierAt(size - 1)).toReversed() }
 }
 
 export const bytesOf = ({ bytes, parts }: FetchedLeaf): number =>
@@ -227,7 +227,7 @@ async function entriesFrom(
   const tile = tileWith(from, size)
   const bundle = await store.resource(pathOf({ kind: 'entries', tile }))
   if (bundle === null && from < store.entriesFrom) return null
-  const entries = decodeBundle(held(bundle), tile.width)
+  const entries = decodeBundle(stored(bundle), tile.width)
   if (entries.kind === 'refused') throw lacking()
   return entries.value.slice(from % tileWidthMax)
 }
@@ -235,23 +235,23 @@ async function entriesFrom(
 /** Returns the leaf hashes from `from` to the end of their tile. */
 async function hashesFrom(store: AuditLogStore, from: number, size: number): Promise<Uint8Array> {
   const tile = tileWith(from, size)
-  const hashes = held(await store.resource(pathOf({ kind: 'hashes', tile })))
+  const hashes = stored(await store.resource(pathOf({ kind: 'hashes', tile })))
   return hashes.subarray((from % tileWidthMax) * hashBytes)
 }
 
 function tileWith(leaf: number, size: number): Tile {
-  return held(tileAt(0, BigInt(Math.floor(leaf / tileWidthMax)), BigInt(size)))
+  return stored(tileAt(0, BigInt(Math.floor(leaf / tileWidthMax)), BigInt(size)))
 }
 
 async function partsOf(store: AuditLogStore, leaf: Uint8Array): Promise<readonly Uint8Array[]> {
   const parts: Uint8Array[] = []
   for (const digest of partsInLeaf(leaf)) {
-    parts.push(held(await store.resource(`parts/${digest}`)))
+    parts.push(stored(await store.resource(`parts/${digest}`)))
   }
   return parts
 }
 
-function held<Found>(found: Found | null): Found {
+function stored<Found>(found: Found | null): Found {
   if (found === null) throw lacking()
   return found
 }

@@ -5,7 +5,7 @@
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
-import { noPauses } from '../../base/turns.js'
+import { noPauses } from '../../base/time-slices.js'
 import {
   decodeConfiguration,
   type Configuration,
@@ -34,7 +34,7 @@ const roundGapMs = 1000
 
 export interface RepairStorage {
   repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome>
-  heldLog(report: DamageReport): ServedLog
+  storedLog(report: DamageReport): ServedLog
 }
 
 export interface RepairModeOptions {
@@ -64,7 +64,7 @@ export class RepairMode {
 
   constructor(options: RepairModeOptions) {
     this.#options = options
-    this.#trust = new SnapshotTrust({ ...options, turns: noPauses })
+    this.#trust = new SnapshotTrust({ ...options, timeSlices: noPauses })
     this.#pause = new Pause(options.clock)
   }
 
@@ -130,7 +130,7 @@ export class RepairMode {
   /** Only fetches are served, so that other nodes can repair from this one. */
   #peerEvents(): PeerEvents {
     const { report, storage } = this.#options
-    const log = storage.heldLog(report)
+    const log = storage.storedLog(report)
     const nothing = (): void => undefined
     return {
       frame: nothing,

@@ -93,8 +93,8 @@ export class SnapshotFetcher {
     const { store, fetched } = this.#ports
     for (const source of this.#sourcesOf(request)) {
       try {
-        const held = store.info(request.snapshot.index)
-        const info = held ?? (await this.#receive(request, source))
+        const stored = store.info(request.snapshot.index)
+        const info = stored ?? (await this.#receive(request, source))
         if (info !== null) fetched(info)
         return
       } catch (thrown) {

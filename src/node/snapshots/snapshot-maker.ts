@@ -8,7 +8,7 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import { MultisetDigest, recordHash } from '../../state-machine/index.js'
 import { logIndex, term, type SnapshotMeta } from '../../raft/index.js'
 import type {
@@ -53,7 +53,7 @@ export interface SnapshotMakerPorts extends SnapshotThresholds {
   readonly logStore: LogStore
   readonly auditLog: AuditLogStore
   readonly snapshotStore: SnapshotStore
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly rare?: FaultPoint
   readonly featureLevel: () => number
   /** Schedules another call of `stored`, even if no entry arrives. */
@@ -227,7 +227,7 @@ export class SnapshotMaker {
       if (replaced !== undefined) digest.remove(BigInt(`0x${replaced}`))
       if (value !== null) digest.add(recordHash(key, value))
       yield [key, value]
-      if (this.#interrupted || this.#ports.turns.isSpent(value?.length)) await this.#yield()
+      if (this.#interrupted || this.#ports.timeSlices.isSpent(value?.length)) await this.#yield()
     }
     if (digest.hex() === applied.digest) return
     throw new CountersignError(
@@ -245,7 +245,7 @@ export class SnapshotMaker {
       const [key, value] = next.value
       digest.add(recordHash(key, value))
       yield next.value
-      if (this.#interrupted || this.#ports.turns.isSpent(value.length)) await this.#yield()
+      if (this.#interrupted || this.#ports.timeSlices.isSpent(value.length)) await this.#yield()
     }
     if (digest.hex() === applied.digest) return
     const error = new CountersignError(
@@ -260,7 +260,7 @@ export class SnapshotMaker {
   }
 
   async #yield(): Promise<void> {
-    await this.#ports.turns.next()
+    await this.#ports.timeSlices.next()
     if (this.#interrupted) throw new Interrupted()
   }
 }

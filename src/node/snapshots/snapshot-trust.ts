@@ -15,7 +15,7 @@ import {
   type TreeVerdict,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import type { NodeId } from '../../raft/index.js'
 import { ed25519NoteVerifier, noteKeyTypes, verifierKey, type Json } from '../../signing/index.js'
 import type { Machine } from '../../queries/index.js'
@@ -36,7 +36,7 @@ export interface SnapshotTrustPorts {
   readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly clock: Clock
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** Records that the state is accepted from one node alone, and that other voters could confirm it later. */
   readonly relied: (on: Reliance) => Promise<void>
@@ -70,17 +70,17 @@ export class SnapshotTrust {
   /** Returns the check for a snapshot from this peer. The check throws SNAPSHOT_REFUSED or SNAPSHOT_UNCERTIFIED. */
   checkOf(from: NodeId, isWanted: () => boolean): StateCheck {
     return async ({ stateDigest }, records) => {
-      const { turns } = this.#ports
+      const { timeSlices } = this.#ports
       const sum = new StateSum()
       for await (const portion of records) {
         for (const [key, value] of portion) {
           sum.add(key, value)
-          if (turns.isSpent(value.length)) await turns.next()
+          if (timeSlices.isSpent(value.length)) await timeSlices.next()
         }
       }
       if (sum.digest !== stateDigest) return false
       const { epoch } = sum
-      const tree = await turns.run(sum.tree())
+      const tree = await timeSlices.run(sum.tree())
       if (tree !== null) await this.#requireKnown({ tree, epoch }, from, isWanted)
       else if (this.#ports.machine.audit() !== null)
         throw refused(from, from, 'it has no audit log')

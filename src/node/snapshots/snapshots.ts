@@ -1,6 +1,6 @@
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import { logIndex, type Event, type NodeId, type SnapshotMeta } from '../../raft/index.js'
 import type { Machine } from '../../queries/index.js'
 import type {
@@ -36,7 +36,7 @@ interface SnapshotsOptions {
   readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership' | 'retention' | 'status'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly clock: Clock
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly thresholds: SnapshotThresholds
   readonly appliedBefore: AppliedSince
   readonly rare?: FaultPoint

@@ -164,7 +164,7 @@ class OrderedIds implements IdGenerator {
   #trace: string | null = null
   #span: string | null = null
 
-  /** The caller must start its span in the same turn, so that no other span gets these ids. */
+  /** The caller must start its span in the same iteration, so that no other span gets these ids. */
   order(ids: { readonly trace?: string; readonly span?: string }): void {
     this.#trace = ids.trace ?? null
     this.#span = ids.span ?? null

@@ -35,7 +35,7 @@ import {
   type Standing,
 } from '../../incidents/index.js'
 import type { MachineReads } from '../../queries/index.js'
-import { callersHarmedBy, Doubts, isHeldBy, type Circumstances } from './doubts.js'
+import { callersHarmedBy, Doubts, isDelayedBy, type Circumstances } from './doubts.js'
 import type { RecentChange } from './recent-changes.js'
 
 export type Tally = Pick<
@@ -162,7 +162,7 @@ export class Conclusions {
       doubts.add('outweighed')
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
-    if (yield* isHeldBy(callers, reach, reporters, situation)) {
+    if (yield* isDelayedBy(callers, reach, reporters, situation)) {
       doubts.add('callers')
       this.#good.delete(changeId)
       return null

@@ -149,7 +149,7 @@ export function callersHarmedBy(
 }
 
 /** One service that no document connects with the change holds its stage only long enough for people to pause it. */
-export function* isHeldBy(
+export function* isDelayedBy(
   callers: readonly OutsideCause[],
   reach: Reach,
   reporters: Reporters,

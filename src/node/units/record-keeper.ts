@@ -11,7 +11,7 @@ import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import { Reach, type KnownUnit } from '../../incidents/index.js'
 import type { RecordedSource } from '../../queries/index.js'
 import { inRounds } from '../clock.js'
@@ -33,7 +33,7 @@ const olderMax = 200
 interface RecordKeeperOptions extends DetectorOptions {
   readonly units: UnitsPort
   readonly isInTouch: () => boolean
-  readonly turns: Pick<Turns, 'run'>
+  readonly timeSlices: Pick<TimeSlices, 'run'>
 }
 
 interface Watched {
@@ -60,10 +60,10 @@ export class RecordKeeper {
   }
 
   start(): void {
-    const { clock, turns } = this.#options
+    const { clock, timeSlices } = this.#options
     let running: Promise<unknown> | null = null
     this.#cancel = inRounds(clock, checkEveryMs, () => {
-      running ??= turns.run(this.#untilStopped(this.#check())).finally(() => (running = null))
+      running ??= timeSlices.run(this.#untilStopped(this.#check())).finally(() => (running = null))
     })
   }
 

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { features, hasFeature, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import {
   findOutsideCauses,
   isFailing,
@@ -46,7 +46,7 @@ interface UnitResponderOptions extends DetectorOptions {
   readonly isInTouch: () => boolean
   /** True if the signal has data, and this node sees no problem in it. */
   readonly isSignalGood: (name: string) => boolean
-  readonly turns: Pick<Turns, 'run'>
+  readonly timeSlices: Pick<TimeSlices, 'run'>
 }
 
 /** A statement that is resent for as long as the node would sign it again. */
@@ -86,7 +86,7 @@ export class UnitResponder {
   }
 
   start(): void {
-    const { node, clock, turns } = this.#options
+    const { node, clock, timeSlices } = this.#options
     this.#subscription = node.onApplied(({ events, index }) => {
       this.#heardIndex = index
       this.#recent.applied(events, index, clock.wallMs())
@@ -97,7 +97,7 @@ export class UnitResponder {
       this.#skipsRound = false
       if (isSkipped) return
       this.#isChecking = true
-      void turns.run(this.#untilStopped(this.#check())).finally(() => {
+      void timeSlices.run(this.#untilStopped(this.#check())).finally(() => {
         this.#isChecking = false
       })
     })

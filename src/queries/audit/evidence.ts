@@ -39,7 +39,7 @@ import { lineageOf } from './lineage.js'
 import { riskOf, signedBy } from './signed-messages.js'
 import { auditFrom } from '../../state-machine/audit/retention.js'
 import { fitPaths } from '../../audit/index.js'
-import { inOwnTurn, loadEach, loadHistory } from '../../state-machine/state/large-change.js'
+import { inOwnSlice, loadEach, loadHistory } from '../../state-machine/state/large-change.js'
 
 export interface ActivationEvidence {
   readonly leaf: number
@@ -123,9 +123,9 @@ export function evidenceOf(
   if (change.takenBack !== undefined) loadHistory(state, change)
   const lineage =
     withLineage || requiresLineage(genesis) || activation.standing !== undefined
-      ? inOwnTurn(state, 'lineage', change.paths, () => lineageOf(state, change))
+      ? inOwnSlice(state, 'lineage', change.paths, () => lineageOf(state, change))
       : null
-  const records = inOwnTurn(state, 'records', change.paths, () =>
+  const records = inOwnSlice(state, 'records', change.paths, () =>
     recordsOf(state, change, activation, rules as unknown as readonly EffectiveRule[]),
   )
   loadEach(state, 'proofs', [...records.keys()], (key) => state.map.load(key))

@@ -18,7 +18,7 @@ import type { CommandResult, EntryContent } from '../../state-machine/events.js'
 import { findReplaced } from '../../state-machine/stages/replacement.js'
 import { isChoice } from '../../state-machine/standing/use.js'
 import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
-import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
+import { inOwnSlice, loadValues } from '../../state-machine/state/large-change.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { safeguardsOf, type Proposal } from '../risk/subject.js'
 import { withTiming } from '../timing/timing-view.js'
@@ -50,7 +50,7 @@ export function previewOf(
   const signed = signedBodyOf(context, command)
   const subject = subjectOf(context, command, signed)
   loadValues(context.state, subject.ops)
-  const diff = inOwnTurn(context.state, 'diff', subject.ops, () =>
+  const diff = inOwnSlice(context.state, 'diff', subject.ops, () =>
     subject.ops.map((op) => diffOf(context, op, subject.parts)),
   )
   const look = (step: ApplyContext, result: CommandResult | null): PreviewView => {

@@ -17,7 +17,7 @@ import {
   sparedPaths,
 } from '../../state-machine/rollback/rests-on.js'
 import { lastWriter, type Write } from '../../state-machine/state/config-tree.js'
-import { loadHistory, inOwnTurn } from '../../state-machine/state/large-change.js'
+import { loadHistory, inOwnSlice } from '../../state-machine/state/large-change.js'
 import { indexOfActivationRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { RollbackStep, RollbackView } from '../views.js'
@@ -116,7 +116,7 @@ function overwrittenChoices(
   activation: Activation,
   writes: readonly Write[],
 ): readonly Hex16[] {
-  return inOwnTurn(state, `choices over ${activation.changeId}`, activation.written, () => {
+  return inOwnSlice(state, `choices over ${activation.changeId}`, activation.written, () => {
     const since = writes.filter(({ op }) => !stillRestsOn(state, activation, op.path))
     const writers = new Set(since.flatMap(({ op }) => lastWriter(state, op.path) ?? []))
     return [...writers].filter((id) => state.changes.get(id)?.state === 'ACTIVE')

@@ -43,7 +43,7 @@ export function warnOfSideEffects(
         ]),
     ...warnOfSchemas(state, reader.body(change)),
     ...warnOfCopies(context, change),
-    ...warnOfHeldRollbacks(context, change),
+    ...warnOfBlockedRollbacks(context, change),
     ...warnOfStanding(context, change),
     ...warnOfTemporary(context, change),
     ...(target === undefined ? warnOfLapses(state, change, (stages?.length ?? 0) > 1) : []),
@@ -77,10 +77,10 @@ export function warnOfChoice(
   return warnings.length === 0 ? {} : { warnings }
 }
 
-function warnOfHeldRollbacks(context: ReadContext, change: ChangeRow): readonly string[] {
+function warnOfBlockedRollbacks(context: ReadContext, change: ChangeRow): readonly string[] {
   const { state, reader } = context
   if (change.kind === 'emergency' || !hasFeature(state.governance, 'dependents')) return []
-  const held = findDependencies(state, reader.body(change)).filter((id) => {
+  const blocked = findDependencies(state, reader.body(change)).filter((id) => {
     const other = state.changes.get(id)
     return (
       other !== undefined &&
@@ -88,9 +88,9 @@ function warnOfHeldRollbacks(context: ReadContext, change: ChangeRow): readonly 
       grantInForce(context, other).kind === 'granted'
     )
   })
-  if (held.length === 0) return []
+  if (blocked.length === 0) return []
   return [
-    `It depends on ${held.map(shortId).join(', ')}, whose pre-approved rollback may then have to wait for that of this change.`,
+    `It depends on ${blocked.map(shortId).join(', ')}, whose pre-approved rollback may then have to wait for that of this change.`,
   ]
 }
 
@@ -105,10 +105,10 @@ function warnOfLapses(
   const own = new Set(paths)
   return [...underReview].sort(compareCodeUnits).flatMap((changeId) => {
     const activation = state.activationOf(state.changes.get(changeId))
-    const held =
+    const resting =
       activation?.written.filter(({ path }) => stillRestsOn(state, activation, path)) ?? []
-    const shared = held.filter(({ path }) => own.has(path)).length
-    const isPart = shared < held.length
+    const shared = resting.filter(({ path }) => own.has(path)).length
+    const isPart = shared < resting.length
     if (shared === 0 || (kind === 'emergency' && !isPart)) return []
     const id = shortId(changeId)
     const end = kind === 'emergency' ? 'ratified' : 'fully rolled out'

@@ -110,9 +110,9 @@ export class Configurations {
             revision === gap || delivery?.moves.some(({ index }) => index === gap),
         )
         if (origin === undefined) continue
-        const held = new Set(origin.paths)
+        const ofOrigin = new Set(origin.paths)
         traced.push(origin)
-        rest = { ...rest, paths: rest.paths.filter((path) => !held.has(path)) }
+        rest = { ...rest, paths: rest.paths.filter((path) => !ofOrigin.has(path)) }
       }
       traced.push(rest)
     }

@@ -60,8 +60,8 @@ export function healingView(context: ReadContext): HealingView {
     episodes: [...state.episodes.entries()].map(([, row]) => row),
     experience: [...state.experience.entries()].map(([, row]) => {
       const { action, symptom } = row
-      const held = autopilot && blockedFor(state, autopilot, { action, symptoms: [symptom] })
-      return { ...row, ...(held && { held: held.why }) }
+      const blocked = autopilot && blockedFor(state, autopilot, { action, symptoms: [symptom] })
+      return { ...row, ...(blocked && { held: blocked.why }) }
     }),
   }
 }

@@ -4,7 +4,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { stillRestsOn } from '../../state-machine/rollback/rests-on.js'
 import { hasEnded, isTemporary } from '../../state-machine/state/change-index.js'
-import { inOwnTurn, loadHistory } from '../../state-machine/state/large-change.js'
+import { inOwnSlice, loadHistory } from '../../state-machine/state/large-change.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { couldChoose, rollbackLinesOf } from '../../state-machine/temporary/returning.js'
 import type { EndView, TemporaryFacts } from '../views.js'
@@ -30,7 +30,7 @@ export function temporaryFacts(context: ReadContext, change: ChangeRow): Tempora
   const activation = paths && state.activationOf(change)
   if (paths === undefined || activation === undefined) return {}
   loadHistory(state, change)
-  const holds = inOwnTurn(state, `held by ${change.changeId}`, paths, () =>
+  const holds = inOwnSlice(state, `held by ${change.changeId}`, paths, () =>
     paths.filter((path) => stillRestsOn(state, activation, path)),
   )
   const mayEnd = isRunning ? whoMayEnd(context, change) : []

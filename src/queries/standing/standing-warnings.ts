@@ -146,14 +146,14 @@ function* warnOfHindrances({ state, reader }: ReadContext, change: ChangeRow): I
 
 interface Shift {
   readonly name: Id
-  readonly held: boolean
+  readonly wasInForce: boolean
   readonly holds: boolean
   /** Those who can choose only after the change. */
   readonly gained: readonly Id[]
 }
 
-/** Matching the rules of all standing approvals is too much work for one turn. */
-const shiftsInTurn = 8
+/** Matching the rules of all standing approvals is too much work for one time slice. */
+const shiftsPerSlice = 8
 
 function* warnOfGovernance(context: ReadContext, change: ChangeRow): Iterable<string> {
   const { state, reader } = context
@@ -166,16 +166,16 @@ function* warnOfGovernance(context: ReadContext, change: ChangeRow): Iterable<st
     if (standing === undefined || change.paths.includes(standingPathOf(name))) return []
     const key = `shift of ${standing.change.changeId} by ${change.contentDigest}`
     const shift = (keptResult(key) as Shift | undefined) ?? shiftOf(context, standing, after)
-    spend(key, attemptBytesMax / shiftsInTurn, shift)
+    spend(key, attemptBytesMax / shiftsPerSlice, shift)
     return shift
   })
   const namesWhere = (test: (shift: Shift) => boolean): string =>
     names(shifts.filter(test).map(({ name }) => name))
-  const stopped = namesWhere(({ held, holds }) => held && !holds)
+  const stopped = namesWhere(({ wasInForce, holds }) => wasInForce && !holds)
   if (stopped !== '') {
     yield `It stops these standing approvals, which would no longer satisfy their rules: ${stopped}. Approve their renewals with it, or propose those afterwards: countersign allow --renew`
   }
-  const revived = namesWhere(({ held, holds }) => !held && holds)
+  const revived = namesWhere(({ wasInForce, holds }) => !wasInForce && holds)
   if (revived !== '') yield `It puts these standing approvals back in force: ${revived}.`
   const gainers = sortedIds(new Set(shifts.flatMap(({ gained }) => gained)))
   if (gainers.length > 0) {
@@ -190,8 +190,13 @@ function shiftOf(context: ReadContext, standing: Standing, after: Governed): Shi
   const policies = { featureLevel: governance.featureLevel, policies: () => after.policies() }
   const effect = new Effect(paths, policies, () => [], [], effectOfStanding(document, policies))
   const rules = effectiveRules(policies, { kind, paths, effect })
-  const held = checkStillApproved(context, standing, context.reader.binding(change)) === null
+  const wasInForce = checkStillApproved(context, standing, context.reader.binding(change)) === null
   const holds = checkStillApproved(context, standing, { rules }, after) === null
   const choosers = holds && document.choices ? namedBy(document, after) : []
-  return { name, held, holds, gained: choosers.filter((id) => !mayUse(document, id, governance)) }
+  return {
+    name,
+    wasInForce,
+    holds,
+    gained: choosers.filter((id) => !mayUse(document, id, governance)),
+  }
 }

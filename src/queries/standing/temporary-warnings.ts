@@ -12,7 +12,7 @@ import {
   writeBefore,
 } from '../../state-machine/rollback/rests-on.js'
 import { isTemporary } from '../../state-machine/state/change-index.js'
-import { inOwnTurn, loadHistory, loadValues } from '../../state-machine/state/large-change.js'
+import { inOwnSlice, loadHistory, loadValues } from '../../state-machine/state/large-change.js'
 import type { ChangeRow, WriteRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 
@@ -27,7 +27,7 @@ export function* warnOfTemporary(
   const { ops, lasts, target } = reader.body(change)
   const index = state.activationOf(change)?.index ?? Infinity
   loadValues(state, ops)
-  const byEarlier = inOwnTurn(state, `temporary under ${change.changeId}`, ops, () =>
+  const byEarlier = inOwnSlice(state, `temporary under ${change.changeId}`, ops, () =>
     groupedBy(ops, ({ path }) => findTemporaryBefore(state, path, index)?.changeId ?? ''),
   )
   for (const [changeId, over] of byEarlier) {
@@ -58,7 +58,7 @@ function* warnOfRest(state: State, change: ChangeRow, earlier: ChangeRow): Itera
   const activation = others.length === 0 ? undefined : state.activationOf(earlier)
   if (activation === undefined) return
   loadHistory(state, earlier)
-  const rest = inOwnTurn(state, `rest of ${earlier.changeId} by ${change.changeId}`, others, () =>
+  const rest = inOwnSlice(state, `rest of ${earlier.changeId} by ${change.changeId}`, others, () =>
     others.filter((path) => stillRestsOn(state, activation, path)),
   )
   if (rest.length === 0) return

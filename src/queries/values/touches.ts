@@ -1,5 +1,5 @@
 /**
- * Tracks recent writes, for reads that span several turns of the event loop, and for answers that are used again. It is
+ * Tracks recent writes, for reads that span several iterations of the event loop, and for answers that are used again. It is
  * not part of the replicated state.
  */
 import { caches, type Cache } from '../../base/caches.js'

@@ -13,19 +13,19 @@ export interface RiskEstimate {
 }
 
 /** An example with the estimate that was made before its outcome was known. */
-interface Trial extends Example {
+interface ScoredExample extends Example {
   readonly logOdds: number
 }
 
 /** The number of recent labelled changes used for calibration. */
-const trialsMax = 3000
+const scoredMax = 3000
 const labelsBetweenCalibrations = 100
 
 export class RiskLearner {
   readonly #model: LinearModel
   #calibration: Calibration = uncalibrated
-  readonly #pending = new PendingLabels<Trial>()
-  #trials: Trial[] = []
+  readonly #pending = new PendingLabels<ScoredExample>()
+  #scored: ScoredExample[] = []
   #labels = 0
 
   /** `start` is a pretrained model, which serves until the cluster has labels of its own. */
@@ -39,7 +39,7 @@ export class RiskLearner {
 
   /** Estimates a change, after learning from all labels that are available at `now`. Any unit of time will do. */
   estimate(features: readonly number[], now: number): RiskEstimate {
-    for (const trial of this.#pending.takeUntil(now)) this.#learn(trial)
+    for (const example of this.#pending.takeUntil(now)) this.#learn(example)
     const opinion = this.#model.opinion(features)
     return { chance: chanceOf(this.#calibration, opinion.logOdds), opinion }
   }
@@ -68,13 +68,13 @@ export class RiskLearner {
     }
   }
 
-  #learn(trial: Trial): void {
+  #learn(example: ScoredExample): void {
     this.#labels += 1
-    this.#model.learn(trial)
-    this.#trials.push(trial)
+    this.#model.learn(example)
+    this.#scored.push(example)
     if (this.#labels % labelsBetweenCalibrations !== 0) return
-    this.#trials = this.#trials.slice(-trialsMax)
-    this.#calibration = calibrate(this.#trials)
+    this.#scored = this.#scored.slice(-scoredMax)
+    this.#calibration = calibrate(this.#scored)
   }
 }
 
@@ -101,13 +101,13 @@ const stepMax = 1
 
 /** Minimises the logistic loss with Newton's method. Two parameters need only a few rounds. */
 export function calibrate(
-  trials: readonly { readonly logOdds: number; readonly bad: boolean }[],
+  scored: readonly { readonly logOdds: number; readonly bad: boolean }[],
 ): Calibration {
   let { slope, offset } = uncalibrated
   for (let round = 0; round < roundsMax; round += 1) {
     let [slopeGradient, offsetGradient] = [slopePull * (slope - 1), offsetPull * offset]
     let [slopeTwice, mixed, offsetTwice] = [slopePull, 0, offsetPull]
-    for (const { logOdds, bad } of trials) {
+    for (const { logOdds, bad } of scored) {
       const chance = sigmoid(slope * logOdds + offset)
       const error = chance - (bad ? 1 : 0)
       const curvature = chance * (1 - chance)

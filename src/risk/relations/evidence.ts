@@ -43,13 +43,13 @@ export function evidenceOf(source: EvidenceSource): (found: Break) => number {
           .map(([own, its]) => [textAt(tree, node, own), textAt(tree, other, its)] as const)
           .filter((texts) => !texts.includes('')),
     )
-    const held = [...past, ...elsewhere].filter(([own, its]) => holds(own, its))
-    if (held.length * 2 < past.length + elsewhere.length) return -1
+    const agreeing = [...past, ...elsewhere].filter(([own, its]) => holds(own, its))
+    if (agreeing.length * 2 < past.length + elsewhere.length) return -1
     // Values that were merely copied or left alone say less than values that moved together.
     const movedTogether =
-      held.some(([own]) => !holds(own, textOf(other.before))) ||
-      held.some(([, its]) => !holds(textOf(node.before), its))
-    return movedTogether ? 2 : Number(held.length >= longMin)
+      agreeing.some(([own]) => !holds(own, textOf(other.before))) ||
+      agreeing.some(([, its]) => !holds(textOf(node.before), its))
+    return movedTogether ? 2 : Number(agreeing.length >= longMin)
   }
 }
 

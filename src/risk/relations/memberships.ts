@@ -112,14 +112,14 @@ function crossing(
   if (is === undefined ? isRefusal : !isRefusal && kind !== 'address') return undefined
   // Another entry of the same list may hold the value instead, or have held it all along.
   const [side, parts] = is === undefined ? (['after', now] as const) : (['before', old] as const)
-  const isHeld =
+  const isContained =
     all.some(
       (each) => fieldPathOf(each.node) === fieldPath && parts.some((part) => each[side]?.has(part)),
     ) ||
     index.values
       .slice(0, valuesMax)
       .some((each) => parts.includes(textOf(each[side])) && fieldPathOf(each) === fieldPath)
-  if (isHeld) return undefined
+  if (isContained) return undefined
   const [own, other] = isChanged(node) ? [node, setValue.node] : [setValue.node, node]
   const value = shownAt(was ?? is ?? '', node)
   const set = shownAt(writtenAt(index, setValue.node, 'after'), setValue.node)

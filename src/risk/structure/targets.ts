@@ -30,7 +30,7 @@ interface Target {
   readonly after: string
 }
 
-const isTrial = vocabulary(
+const isNonProduction = vocabulary(
   'staging stage stg dev development test testing qa uat sandbox sbx preprod nonprod demo mock fake dummy stub testnet',
 )
 const isProduction = vocabulary('prod production prd live')
@@ -48,12 +48,12 @@ function otherEnvironment({ leaf, before, after }: Target): string | undefined {
     namesIn(text.replace(/\.(test|dev)(?=$|[:/])/, '')),
   )
   if (isDenial(leaf.name)) return undefined
-  if (isTrial(around)) {
+  if (isNonProduction(around)) {
     const isCrossing =
-      before !== undefined && isProduction(now) && !isProduction(old) && !isTrial(now)
+      before !== undefined && isProduction(now) && !isProduction(old) && !isNonProduction(now)
     return isCrossing ? 'points from a test environment at production' : undefined
   }
-  if (!isTrial(now) || isTrial(old)) return undefined
+  if (!isNonProduction(now) || isNonProduction(old)) return undefined
   const isNewTarget =
     leaf.isItem && leaf.within === 'kept' && isAddress(after) && isProduction(around)
   return before !== undefined || isNewTarget ? 'points at a test environment' : undefined
@@ -69,7 +69,7 @@ function ownMachine({ leaf, before, after }: Target): string | undefined {
     return undefined
   if (
     isPrivateService(leaf.words) ||
-    isTrial(namesIn(leaf.path)) ||
+    isNonProduction(namesIn(leaf.path)) ||
     /allow|trust/.test(leaf.words.join())
   )
     return undefined

@@ -6,7 +6,7 @@ import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, RolledBack } from '../../queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, readFor, withQuery, type RouteRow } from '../http/index.js'
-import { readInTurns, type ViewClock } from '../reading/index.js'
+import { readInSlices, type ViewClock } from '../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
 import { changeRows, searchInSteps, type ChangeRow } from './changes-view.js'
 import { deploymentsView, type DeploymentsAnswer } from './deployments-view.js'
@@ -87,7 +87,7 @@ export function addFindRoutes(
     async (request, reply): Promise<SearchAnswer> => {
       const { node } = readerOf(request)
       const search = searchOf(node, request.query)
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         node,
         readFor(reply),
         (now: () => ConfigReads) => found(now, search),
@@ -138,7 +138,7 @@ export function addDeploymentsRoute(
       const prefix = `${deploymentsPrefix}${under}`.replace(/\/?$/, '/')
       const search = { ...searchOf(node, query), prefix }
       const isWhole = query.cursor === undefined && (query.q ?? '').trim() === ''
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         node,
         readFor(reply),
         (now: () => ConfigReads) => deploymentsView(now, search, isWhole),

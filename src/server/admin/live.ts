@@ -9,7 +9,7 @@ import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/in
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
 import type { Maintenance } from '../maintenance/index.js'
-import { readForAll, readInTurns, type ViewClock } from '../reading/index.js'
+import { readForAll, readInSlices, type ViewClock } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
 import { changeRows, searchInSteps } from './changes-view.js'
 import { changesInEventMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
@@ -203,7 +203,7 @@ export class LiveUpdates {
 
   look: LiveOptions['look'] = async ({ touched, needsSnapshot }): Promise<LiveEvents> => {
     const { node, signals, response, units, maintenance, clock, others: asked } = this.#parts
-    const { value, revision } = await readInTurns(
+    const { value, revision } = await readInSlices(
       node,
       readForAll,
       function* (now: () => ConfigReads) {

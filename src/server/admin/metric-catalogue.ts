@@ -20,7 +20,7 @@ import type { StandingView } from '../../queries/index.js'
 /** What is gathered once for each scrape. */
 export interface Scrape extends NodeStatus {
   readonly tickMs: number
-  readonly longestTurnMs: number
+  readonly longestIterationMs: number
   readonly logLinesLost: number
   readonly signals: readonly SignalFacts[]
   readonly response: ResponseFacts | undefined
@@ -170,8 +170,8 @@ export const metricCatalogue = {
     loopBusySeconds,
   ),
   countersign_loop_longest_turn_seconds: gauge(
-    'Longest turn of the event loop in the last one to two minutes. For so long the node answered nobody. From 0.3 on, a leader can be deposed.',
-    ({ longestTurnMs }) => seconds(longestTurnMs),
+    'Longest iteration of the event loop in the last one to two minutes. For so long the node answered nobody. From 0.3 seconds on, a leader can be deposed.',
+    ({ longestIterationMs }) => seconds(longestIterationMs),
   ),
   countersign_repairing: gauge(
     '1 while the node repairs its log from its peers. It then reports only the repair, `ready` and the load of the event loop.',

@@ -1,10 +1,10 @@
 /** The Prometheus registries of a running node, and of one that repairs its log. */
 import { performance } from 'node:perf_hooks'
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { afterEachTurn, turns } from '../../base/turns.js'
+import { afterEachIteration, timeSlices } from '../../base/time-slices.js'
 import type { ConfigReads, NodePort, RepairFacts, WebhookFacts } from '../../node/ports/index.js'
 import { publicReads, type Callers } from '../access/index.js'
-import { LongestTurn } from './longest-turn.js'
+import { LongestIteration } from './longest-iteration.js'
 import {
   loopBusySeconds,
   metricCatalogue,
@@ -13,7 +13,7 @@ import {
   type Sample,
   type Scrape,
 } from './metric-catalogue.js'
-import { readForAll, readInTurns, readPaced, type Watching } from '../reading/index.js'
+import { readForAll, readInSlices, readPaced, type Watching } from '../reading/index.js'
 import type { NodeReports } from '../reports/index.js'
 import { collectProcessMetrics } from './process-metrics.js'
 
@@ -50,9 +50,9 @@ export function createMetrics(
   const latencies = node.onLatency((stage, ms) => {
     timed.get(stage)?.observe(ms / 1000)
   })
-  const longestTurn = new LongestTurn()
-  const stopTiming = afterEachTurn((ms) => {
-    longestTurn.add(ms, performance.now())
+  const longestIteration = new LongestIteration()
+  const stopTiming = afterEachIteration((ms) => {
+    longestIteration.add(ms, performance.now())
   })
   return {
     contentType: registry.contentType,
@@ -61,17 +61,17 @@ export function createMetrics(
       const blocked = await readPaced(node, readForAll, (reads: ConfigReads) =>
         reads.blockedByChecks(),
       ).catch(() => null)
-      const standing = await readInTurns(node, readForAll, (now: () => ConfigReads) =>
+      const standing = await readInSlices(node, readForAll, (now: () => ConfigReads) =>
         publicReads(now()).standingApprovals(Date.now()),
       ).catch(() => null)
-      const knownUnits = options.units ? await turns.run(options.units.units()) : []
+      const knownUnits = options.units ? await timeSlices.run(options.units.units()) : []
       const stragglers = options.units
         ? await options.units.stragglers(knownUnits).catch(() => null)
         : 0
       const scrape: Scrape = {
         ...node.status(),
         tickMs: options.tickMs,
-        longestTurnMs: longestTurn.ms(performance.now()),
+        longestIterationMs: longestIteration.ms(performance.now()),
         logLinesLost: options.logLinesLost?.() ?? 0,
         signals: options.signals?.list() ?? [],
         response: options.response?.facts(),

@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type {
   ChangeFilter,
   ConfigReads,
@@ -11,7 +11,7 @@ import type {
 import type { NodeReads } from '../access/index.js'
 import { answerError, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
 import type { Maintenance } from '../maintenance/index.js'
-import { incidentsPage, readInTurns, type ViewClock } from '../reading/index.js'
+import { incidentsPage, readInSlices, type ViewClock } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
@@ -60,12 +60,12 @@ function addAuditLogRoutes(server: FastifyInstance, parts: RouteParts): void {
 
 type ReadResource = (path: string) => Promise<Uint8Array | null>
 
-/** A bundle can have megabytes, which are hashed when the disk has answered. Many at once would end in the same turn. */
+/** A bundle can have megabytes, which are hashed when the disk has answered. Many at once would end in the same time slice. */
 function oneAtATime(read: ReadResource): ReadResource {
   let line: Promise<unknown> = Promise.resolve()
   return (path) => {
     const reading = line.then(() => read(path))
-    line = Promise.allSettled([reading]).then(() => turns.next())
+    line = Promise.allSettled([reading]).then(() => timeSlices.next())
     return reading
   }
 }
@@ -245,7 +245,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     withQuery(incidentsQuery),
     async (request, reply) => {
       const { query } = request
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         readerOf(request).node,
         readFor(reply),
         (now: () => ConfigReads) => incidentsPage(now, query),
@@ -318,7 +318,7 @@ function addIncidentRoutes(
       const { node } = readerOf(request)
       const { changeId } = request.params
       const { nowMs } = clock()
-      const { value } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+      const { value } = await readInSlices(node, readFor(reply), (now: () => ConfigReads) =>
         signalsAround(now, signals, { changeId, nowMs }),
       )
       return { nodeId: node.status().nodeId, ...found(changeId, value) }
@@ -331,7 +331,7 @@ async function readChanges(
   filter: ChangeFilter,
   reply: FastifyReply,
 ): Promise<ChangesView> {
-  const { value, revision } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+  const { value, revision } = await readInSlices(node, readFor(reply), (now: () => ConfigReads) =>
     changesView(now, filter),
   )
   return { ...value, revision }

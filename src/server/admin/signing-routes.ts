@@ -18,7 +18,7 @@ import { unlessRefused } from '../../base/failures.js'
 import type { Preview } from '../../client/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
@@ -41,7 +41,7 @@ import type { ChangeView, CommentView, EntryView, TrialView } from '../../querie
 import type { CheckResultView, CheckView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
-import { changesPage, readInTurns } from '../reading/index.js'
+import { changesPage, readInSlices } from '../reading/index.js'
 import { warnedChange, withServiceWarnings, type Fleet } from '../reports/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
@@ -107,7 +107,7 @@ export function addChangeRoute(
     async (request, reply) => {
       admit(request, callers)
       const { changeId } = request.params
-      const { value } = await readInTurns(
+      const { value } = await readInSlices(
         readerOf(request).node,
         readFor(reply),
         (now: () => ConfigReads) =>
@@ -304,13 +304,13 @@ export function addMessageRoutes(
   const { submit, preview } = port
   const guarded = { ...senderChecks(port), schema: messageSchema, bodyLimit: proposalBytesMax }
   server.post<{ Body: Body }>('/messages', guarded, async ({ body }) => {
-    const message = await inOwnTurn(() => messageIn(body, acceptedTypes))
+    const message = await inOwnSlice(() => messageIn(body, acceptedTypes))
     await requireSigned(node, message.envelope, verifyStrict)
     return submit(message)
   })
   server.post<{ Body: Body }>('/previews', guarded, async (request): Promise<PreviewAnswer> => {
     admit(request, readers.callers)
-    const message = await inOwnTurn(() => messageIn(request.body, ['propose']))
+    const message = await inOwnSlice(() => messageIn(request.body, ['propose']))
     await requireSigned(node, message.envelope, verifyPreview)
     const seen = await preview(message, readers.of(request).token)
     const { result, rules, risk } = seen
@@ -340,11 +340,11 @@ export function senderChecks({ callers, noise }: MessagesPort): RouteShorthandOp
   }
 }
 
-/** Runs `work` in its own event-loop turn. Parsing, decoding and forwarding a megabyte are each slow. */
-async function inOwnTurn<T>(work: () => T): Promise<T> {
-  await turns.next()
+/** Runs `work` in its own event-loop iteration. Parsing, decoding and forwarding a megabyte are each slow. */
+async function inOwnSlice<T>(work: () => T): Promise<T> {
+  await timeSlices.next()
   const result = work()
-  await turns.next()
+  await timeSlices.next()
   return result
 }
 

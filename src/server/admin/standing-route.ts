@@ -4,7 +4,7 @@ import type { Steps } from '../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { admit, Encoded, readFor, sendJson } from '../http/index.js'
-import { listStanding, readInTurns, type ViewClock } from '../reading/index.js'
+import { listStanding, readInSlices, type ViewClock } from '../reading/index.js'
 import type { ReaderOf } from './page-reader.js'
 
 export function addStandingRoute(
@@ -14,7 +14,7 @@ export function addStandingRoute(
 ): void {
   server.get('/standing', async (request, reply) => {
     admit(request, readers.callers)
-    const { value, firstRevision: revision } = await readInTurns(
+    const { value, firstRevision: revision } = await readInSlices(
       readers.of(request).node,
       readFor(reply),
       function* (now: () => ConfigReads) {

@@ -157,7 +157,7 @@ export function statusView(
       last: raft.lastIndex,
       durable: raft.durableIndex,
       commit: raft.commitIndex,
-      // Raft's own applied index lags by a turn of the event loop, so it would not match `stateDigest`.
+      // Raft's own applied index lags by an iteration of the event loop, so it would not match `stateDigest`.
       applied: machine.appliedIndex,
       first: raft.firstIndex,
     },

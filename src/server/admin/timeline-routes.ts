@@ -6,7 +6,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads, NodeFailure, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import type { FreezeSpan, Period, TimelineEvents } from '../../queries/index.js'
 import { isAdmitted, readFor, withQuery, type RouteRow } from '../http/index.js'
-import { readInTurns, type ViewClock } from '../reading/index.js'
+import { readInSlices, type ViewClock } from '../reading/index.js'
 import { changeRows } from './changes-view.js'
 import {
   freezeNoticeMs,
@@ -112,7 +112,7 @@ export function addTimelineRoutes(
       const period = periodOf(request.query, nowMs)
       const query = { ...period, limit, examinedMax: timelineExaminedMax }
       const isWhole = only === undefined
-      const { value, revision } = await readInTurns(
+      const { value, revision } = await readInSlices(
         node,
         readFor(reply),
         function* (now: () => ConfigReads) {
@@ -143,7 +143,7 @@ export function addTimelineRoutes(
   server.get('/freezes', async (request, reply): Promise<FreezesAnswer> => {
     const { nowMs } = clock()
     const query = { from: nowMs, to: nowMs + freezeNoticeMs, examinedMax: 0 }
-    const { value } = await readInTurns(
+    const { value } = await readInSlices(
       readers.of(request).node,
       readFor(reply),
       (now: () => ConfigReads) => now().freezes(query),

@@ -7,7 +7,7 @@ import type { ConfigReads } from '../../node/ports/index.js'
 import type { EntryView, HistoryView } from '../../queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, Encoded, readFor, sendJson, withQuery } from '../http/index.js'
-import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
+import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
 import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import { browse, bytesOf, search, type ValuesAnswer } from './values-view.js'
@@ -81,7 +81,7 @@ export function addValueRoutes(
       const { q, in: within, prefix: given, ...page } = request.query
       const prefix = requirePrefix(given)
       const words = q.toLowerCase().match(/\S+/g) ?? []
-      const { value, revision } = await readInTurns(
+      const { value, revision } = await readInSlices(
         node,
         readFor(reply),
         (now: () => ConfigReads) =>
@@ -99,7 +99,7 @@ export function addValueRoutes(
     async (request, reply): Promise<CurrentAnswer> => {
       const node = admitted(request)
       const path = requirePath(request.query.path)
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         node,
         readFor(reply),
         (now: () => ConfigReads) => valueAt(now, path, 'tree'),
@@ -115,7 +115,7 @@ export function addValueRoutes(
       const node = admitted(request)
       const prefix = requirePrefix(request.query.prefix)
       const query = { ...request.query, prefix, bytesMax: historyBytesMax, viewer: 'tree' } as const
-      const { value } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+      const { value } = await readInSlices(node, readFor(reply), (now: () => ConfigReads) =>
         entriesPage(now, query, (item) => ({ item, bytes: bytesOf(item.content) })),
       )
       return value
@@ -129,7 +129,7 @@ export function addValueRoutes(
       const node = admitted(request)
       const { limit, before = Number.MAX_SAFE_INTEGER } = request.query
       const path = requirePath(request.query.path)
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         node,
         readFor(reply),
         (now: () => ConfigReads) => history(now, path, { limit, before }),

@@ -2,7 +2,7 @@
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { Due, RolloutNeed, RolloutWait, WaitingListed } from '../../queries/index.js'
-import { isStop, rankWaiting, readInTurns, type Caller, type Ranked } from '../reading/index.js'
+import { isStop, rankWaiting, readInSlices, type Caller, type Ranked } from '../reading/index.js'
 import { changeRows, type ChangeRow } from './changes-view.js'
 import type { PageReader } from './page-reader.js'
 
@@ -42,7 +42,7 @@ export async function waitingView(
 ): Promise<WaitingAnswer> {
   const { own, others, rollouts } = await rankWaiting({ node, name: token }, person, nowMs)
   const how = { consistency: 'local', caller } as const
-  const { value, revision } = await readInTurns(node, how, function* (now: () => ConfigReads) {
+  const { value, revision } = await readInSlices(node, how, function* (now: () => ConfigReads) {
     return {
       own: yield* listOf(now, own, limit),
       rollouts: yield* listOf(now, rollouts.map(asListed), limit),

@@ -80,7 +80,7 @@ class CallStream {
   readonly #peer: string
   readonly #authorization: string | undefined
   readonly #isIdentityRequired: boolean
-  /** Responses that are sent together at the end of this turn. */
+  /** Responses that are sent together at the end of this iteration. */
   #answers: StreamedAnswer[] = []
   #unanswered = 0
   #state: 'open' | 'finishing' | 'over' = 'open'

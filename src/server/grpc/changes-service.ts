@@ -10,7 +10,7 @@ import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { PreviewView } from '../../queries/index.js'
@@ -30,7 +30,7 @@ import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js
 import {
   changesPage,
   differenceOf,
-  readInTurns,
+  readInSlices,
   readPaced,
   listStanding,
 } from '../reading/index.js'
@@ -105,7 +105,7 @@ export function changesService(
           details: { changeId: id, ...(value === 'taken' && { isShortIdTaken: true }) },
         })
       }
-      const warned = await readInTurns(
+      const warned = await readInSlices(
         reads,
         { consistency: 'local', caller },
         (now: () => ConfigReads) => warnedChange(now, context.units, value, reads.seesAllOf()),
@@ -116,7 +116,7 @@ export function changesService(
       const filter = filterOf(request)
       const { response } = methods.list
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readInTurns(reads, how, (now: () => ConfigReads) =>
+      const { value, revision } = await readInSlices(reads, how, (now: () => ConfigReads) =>
         changesPage(now, filter, (summary) => {
           const row = request.withDifference
             ? { ...summary, difference: differenceOf(now(), summary) }
@@ -142,7 +142,7 @@ export function changesService(
     }),
     listStanding: unary(context, methods.listStanding, async (request, caller) => {
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         reads,
         how,
         (now: () => ConfigReads) =>
@@ -158,7 +158,7 @@ export function changesService(
       const { value: found, revision } = await readPaced(reads, how, (state: ConfigReads) =>
         state.preview(command, context.wallMs()),
       )
-      const { value } = await readInTurns(
+      const { value } = await readInSlices(
         reads,
         { consistency: 'local', caller },
         (now: () => ConfigReads) => warnedPreview(now, context.units, found, message.envelope),
@@ -169,9 +169,9 @@ export function changesService(
       // The review of services uses all that the author may read, and a preview can name any author.
       const isReviewed = isAccepted && reads.seesAsSignerOf(command)
       const warned = isReviewed ? await withServiceWarnings(context.units, value, command) : value
-      const diff = await turns.run(encodeDiff(value))
+      const diff = await timeSlices.run(encodeDiff(value))
       const tier = readReport(risk)?.tier ?? 'low'
-      const refusal = isAccepted && (await turns.run(firstRefusal(checks, command, tier)))
+      const refusal = isAccepted && (await timeSlices.run(firstRefusal(checks, command, tier)))
       const result = refusal ? ({ kind: 'refused', refusal } as const) : warned.result
       const preview = { ...explainedPreview({ ...warned, result }, context.wallMs()), diff: [] }
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])

@@ -5,7 +5,7 @@ import { prefixesIn } from '../../base/prefixes.js'
 import type { Steps } from '../../base/steps.js'
 import type { EntryReads } from '../../node/ports/index.js'
 import { configMethods } from '../../wire/index.js'
-import { readInTurns, valueAt } from '../reading/index.js'
+import { readInSlices, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
 import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
@@ -29,7 +29,7 @@ export function configService(
       const path = fields.path(request.path)
       const viewer = fields.viewer(request.reader)
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInTurns(node, how, (now: Now) =>
+      const { value, firstRevision: revision } = await readInSlices(node, how, (now: Now) =>
         valueAt(now, path, viewer),
       )
       if (value === undefined) {
@@ -55,7 +55,7 @@ export function configService(
           prefix: query.prefix,
         }))
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readInTurns(node, how, listPage(node.versions, query))
+      const { value, revision } = await readInSlices(node, how, listPage(node.versions, query))
       const { entries, next, changeIds } = value
       // The pages of a longer list would repeat each other's receipts.
       const isWhole = request.after === '' && next === ''
@@ -98,7 +98,7 @@ export function configService(
         bytesMax: context.pageBytesMax,
       }
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInTurns(node, how, (now: Now) =>
+      const { value, firstRevision: revision } = await readInSlices(node, how, (now: Now) =>
         encodedHistory(now, path, page),
       )
       return joined([...value, configMethods.history.response.encode({ items: [], revision })])

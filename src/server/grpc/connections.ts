@@ -12,7 +12,7 @@ import {
 } from '@grpc/grpc-js'
 import { parseAddress, type HostPort } from '../../base/address.js'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
-import { arrivals } from '../../base/turns.js'
+import { arrivals } from '../../base/time-slices.js'
 import { callsMethods } from '../../wire/index.js'
 import type { Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
@@ -167,8 +167,8 @@ export async function listen(options: {
 }
 
 /**
- * Waits for the client's first bytes, and for a turn with budget left. TLS would answer hundreds of clients in one
- * turn, so a fleet that connects at once could cost a leader its heartbeats.
+ * Waits for the client's first bytes, and for a time slice with budget left. TLS would answer hundreds of clients in one
+ * time slice, so a fleet that connects at once could cost a leader its heartbeats.
  */
 function whenHandshakeIsDue(socket: net.Socket, begin: () => void): void {
   const beginIfOpen = (): void => {

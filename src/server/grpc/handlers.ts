@@ -11,7 +11,7 @@ import type {
 import { toBuffer } from '../../base/bytes.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { Tracing } from '../../node/ports/index.js'
 import type { Envelope } from '../../signing/index.js'
 import {
@@ -98,9 +98,9 @@ export function unary<Request, Response>(
         return run(request, caller)
       })
       const isEncoded = response instanceof Uint8Array
-      // Reads that waited for the same ReadIndex round finish together, so spread their encoding over turns. The
+      // Reads that waited for the same ReadIndex round finish together, so spread their encoding over time slices. The
       // response to a signed message is small and need not wait.
-      if (!isEncoded && envelopeOf === undefined && turns.isSpent()) await turns.next()
+      if (!isEncoded && envelopeOf === undefined && timeSlices.isSpent()) await timeSlices.next()
       const encoded = isEncoded ? response : method.response.encode(response)
       arrival.ended()
       return encoded
@@ -157,8 +157,9 @@ export function serverStream<Request, Response>(
       failStream(call, error)
     }
   }
-  // When another node fails, all of its watchers arrive at once. Spread them over turns.
-  return (call) => (turns.isSpent() ? void turns.next().then(() => begin(call)) : begin(call))
+  // When another node fails, all of its watchers arrive at once. Spread them over time slices.
+  return (call) =>
+    timeSlices.isSpent() ? void timeSlices.next().then(() => begin(call)) : begin(call)
 }
 
 export function bidiStream(

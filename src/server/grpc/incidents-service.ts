@@ -2,7 +2,7 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { incidentsMethods } from '../../wire/index.js'
-import { incidentsPage, readInTurns, timelinePage } from '../reading/index.js'
+import { incidentsPage, readInSlices, timelinePage } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
@@ -19,7 +19,7 @@ export function incidentsService(
       const limit = fields.limit(request.limit, defaultLimit)
       const before = request.before === 0 ? {} : { before: request.before }
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         node,
         how,
         (now: () => ConfigReads) => incidentsPage(now, { limit, ...before }),
@@ -35,7 +35,7 @@ export function incidentsService(
         ...(request.before !== 0 && { before: request.before }),
       }
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInTurns(
+      const { value, firstRevision: revision } = await readInSlices(
         node,
         how,
         (now: () => ConfigReads) => timelinePage(now, query),

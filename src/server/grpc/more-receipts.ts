@@ -3,7 +3,7 @@ import { promisify } from 'node:util'
 import { deflateRaw } from 'node:zlib'
 import { packReceipts, receiptSetMax, type NamedReceipt } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { ReceiptLevel } from '../../node/ports/index.js'
 import { shownByReceipt, type Shown } from '../../queries/index.js'
 import { auditMethods } from '../../wire/index.js'
@@ -28,7 +28,7 @@ type Source = Pick<ReaderPort, 'recentReceipt' | 'seesReceipts' | 'versions'>
 const moreMax = { bytes: 1024 * 1024, ms: 200 }
 /** A receipt may wait seconds for its cosignatures, and must not hold the rest of the answer back. */
 const waitMsMax = 1000
-/** Each receipt is packed in one turn. */
+/** Each receipt is packed in one time slice. */
 const packedBytesMax = 256 * 1024
 
 /** Returns the receipts of the first few changes, for an answer that has `bytesBefore` already. */
@@ -82,11 +82,11 @@ async function packSet(context: Context, node: Source, wanted: WantedReceipts): 
   const { receipts, isFinal } = await gather(context, node, wanted, room)
   const shown = new Map<string, readonly Shown[]>()
   for (const { changeId, file } of receipts) {
-    if (turns.isSpent(file.length)) await turns.next()
+    if (timeSlices.isSpent(file.length)) await timeSlices.next()
     shown.set(changeId, shownByReceipt(file))
   }
   if (receipts.length === 0) return { bytes: undefined, shown, isFinal }
-  const packed = await turns.run(packReceipts(receipts))
+  const packed = await timeSlices.run(packReceipts(receipts))
   // The copy frees the rest of zlib's buffer.
   const bytes =
     wanted.deflate === true ? new Uint8Array(await promisify(deflateRaw)(packed)) : packed

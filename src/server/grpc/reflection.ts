@@ -1,4 +1,4 @@
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import protoLoader, { type PackageDefinition } from '@grpc/proto-loader'
 import { ReflectionService } from '@grpc/reflection'
 import { protoPath as healthProto } from 'grpc-health-check'
@@ -7,21 +7,21 @@ import descriptor, {
   type IFileDescriptorProto,
 } from 'protobufjs/ext/descriptor.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 
 /** Yields between its steps, so that the node can send heartbeats. */
 export async function reflectionOf(
   root: string,
   files: readonly string[],
 ): Promise<ReflectionService> {
-  await nextTurn()
+  await nextIteration()
   const definitions = await protoLoader.load([...files, healthProto], {
     includeDirs: [root],
     keepCase: true,
   })
-  await nextTurn()
-  const service = new ReflectionService(await turns.run(withEntryNames(definitions)))
-  await nextTurn()
+  await nextIteration()
+  const service = new ReflectionService(await timeSlices.run(withEntryNames(definitions)))
+  await nextIteration()
   return service
 }
 

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Server } from '@grpc/grpc-js'
 import type { HealthImplementation } from 'grpc-health-check'
@@ -73,10 +73,10 @@ export function addHealth(
   }
 }
 
-/** Loads the .proto parser and the health library in separate turns: together they block for too long. */
+/** Loads the .proto parser and the health library in separate time slices: together they block for too long. */
 async function loadHealthLibrary(): Promise<{ HealthImplementation: typeof HealthImplementation }> {
   await import('@grpc/proto-loader')
-  await nextTurn()
+  await nextIteration()
   return import('grpc-health-check')
 }
 
@@ -97,7 +97,7 @@ export function addReflection(server: Server, services: readonly string[]): bool
   addOnDemand(server, reflectionMethods, {
     load: async () => {
       await loadHealthLibrary()
-      await nextTurn()
+      await nextIteration()
       return (await import('./reflection.js')).reflectionOf(root, files)
     },
   })

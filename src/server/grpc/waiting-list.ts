@@ -4,7 +4,7 @@ import type { WaitingFor, WaitingListed, WaitingRollout } from '../../queries/in
 import {
   differenceOf,
   rankWaiting,
-  readInTurns,
+  readInSlices,
   rowsOf,
   type Caller,
   type WaitingReader,
@@ -42,7 +42,7 @@ export async function waitingList(
     return summary && needs && { ...summary, difference: differenceOf(reads, summary), needs }
   }
   const how = { consistency: 'local', caller } as const
-  const { value, revision } = await readInTurns(
+  const { value, revision } = await readInSlices(
     reader.node,
     how,
     function* (now: () => ConfigReads) {

@@ -7,7 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { ReceiptLevel, WatchBatch } from '../../node/ports/index.js'
 import { configMethods, type WatchResponse } from '../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
@@ -35,7 +35,7 @@ export class WatchOutbox {
   readonly #limits: ApiLimits
   readonly #budget: QueueBudget
   readonly #prove: Prove | null
-  readonly #whyHeld: string
+  readonly #whyWaiting: string
   readonly #emptied: () => void
   readonly #failed: (error: unknown) => void
   #queue: QueuedMessage[] = []
@@ -55,7 +55,7 @@ export class WatchOutbox {
     readonly budget: QueueBudget
     readonly prove: Prove | null
     /** The error code for a receipt that does not come. */
-    readonly whyHeld: string
+    readonly whyWaiting: string
     /** Called after each write that leaves the queue empty. */
     readonly emptied: () => void
     readonly failed: (error: unknown) => void
@@ -64,7 +64,7 @@ export class WatchOutbox {
     this.#limits = options.limits
     this.#budget = options.budget
     this.#prove = options.prove
-    this.#whyHeld = options.whyHeld
+    this.#whyWaiting = options.whyWaiting
     this.#emptied = options.emptied
     this.#failed = options.failed
   }
@@ -114,7 +114,7 @@ export class WatchOutbox {
   sendKeepAlive(caughtUp: boolean): void {
     if (this.#isWriting) return
     const isLate = performance.now() - this.#askedAtMs > this.#limits.watchProgressMs
-    const stale = (!caughtUp || (this.#awaitsReceipt && isLate)) && { stale: this.#whyHeld }
+    const stale = (!caughtUp || (this.#awaitsReceipt && isLate)) && { stale: this.#whyWaiting }
     const response = {
       kind: 'progress',
       revision: this.#reportedRevision,
@@ -158,8 +158,8 @@ export class WatchOutbox {
     this.#askedAtMs = performance.now()
     try {
       const response = await prove(batch)
-      // Thousands of watches may get the same receipt at once. Spread them over turns.
-      if (turns.isSpent()) await turns.next()
+      // Thousands of watches may get the same receipt at once. Spread them over time slices.
+      if (timeSlices.isSpent()) await timeSlices.next()
       if (response === null || this.#isClosed) return
       const proven = { response, bytes: encoded(response) }
       this.#awaitsReceipt = false
@@ -171,10 +171,10 @@ export class WatchOutbox {
     }
   }
 
-  /** Writes are spread over turns, because each one copies and encrypts the bytes. */
+  /** Writes are spread over time slices, because each one copies and encrypts the bytes. */
   #write(waiting: QueuedMessage): void {
     this.#isWriting = true
-    if (turns.isSpent()) void turns.next().then(() => this.#writeNow(waiting))
+    if (timeSlices.isSpent()) void timeSlices.next().then(() => this.#writeNow(waiting))
     else this.#writeNow(waiting)
   }
 
@@ -183,7 +183,7 @@ export class WatchOutbox {
       this.#isWriting = false
       return
     }
-    turns.isSpent(bytes.length)
+    timeSlices.isSpent(bytes.length)
     this.#writtenAtMs = performance.now()
     this.#call.write(bytes, () => {
       this.#isWriting = false
@@ -273,7 +273,7 @@ export class WatchReceipts {
       pending.wantedBy.add(isWanted)
       pending.receipt ??= this.#fetchWithRetry(name, changeId, { level, lineage }, pending.wantedBy)
       const receipt = await pending.receipt
-      if (turns.isSpent()) await turns.next()
+      if (timeSlices.isSpent()) await timeSlices.next()
       if (receipt !== null) return isWanted() ? this.#admitted(changeId, receipt) : null
     }
     return null

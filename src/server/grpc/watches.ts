@@ -3,7 +3,7 @@ import type { ServerWritableStream } from '@grpc/grpc-js'
 import { epochStartIndex } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
 import { digestOfMembers } from '../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
@@ -105,7 +105,7 @@ export class Watches {
       whyStale: this.#whyStale,
       membersDigest: () =>
         this.#members && (this.#membersDigest ??= digestOfMembers(this.#members())),
-      whyHeld: receipts?.level === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
+      whyWaiting: receipts?.level === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
       prove:
         receipts &&
         (async (batch) => {
@@ -156,7 +156,7 @@ export class Watches {
     const error = this.#isReady() ? null : notReady()
     for (const stream of [...this.#open]) {
       stream.tick(error)
-      if (turns.isSpent()) await turns.next()
+      if (timeSlices.isSpent()) await timeSlices.next()
     }
   }
 }
@@ -195,7 +195,7 @@ class WatchStream {
   /** The changes of the next revision that are already queued or sent. One revision may have several. */
   readonly #ofNextRevision = new Set<string>()
   /** A batch that is held back until it is known whether its revision has another activation. */
-  #held: WatchBatch | null = null
+  #buffered: WatchBatch | null = null
   #reportedRevision: number
   /** False until a resuming client has been told that it is up to date. */
   #isCaughtUp: boolean
@@ -214,7 +214,7 @@ class WatchStream {
       readonly budget: QueueBudget
       readonly whyStale: WhyStale | undefined
       readonly membersDigest: () => string | undefined
-      readonly whyHeld: string
+      readonly whyWaiting: string
       /** Gets the receipt of each batch. Null for a watch without receipts. */
       readonly prove: Prove | null
       readonly closed: (why: 'ended' | 'stalled') => void
@@ -292,7 +292,7 @@ class WatchStream {
     }
     // To a client before 0.5, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
     if (!this.#isCaughtUp && this.#countSilentTicks() <= silentTicksMax) return
-    const isBusy = !this.#outbox.isIdle || this.#held !== null
+    const isBusy = !this.#outbox.isIdle || this.#buffered !== null
     const sent = isBusy ? this.#outbox.reportedRevision : (this.#subscription?.delivered() ?? 0)
     const isCaughtUp = this.#isCaughtUp || sent >= (this.#backlogEnd ?? Infinity)
     if (isBusy || !isCaughtUp) this.#outbox.sendKeepAlive(isCaughtUp)
@@ -324,7 +324,7 @@ class WatchStream {
 
   /** Reports without waiting for the next tick, because a starting service waits for this message. */
   readonly #reportCaughtUp = (): void => {
-    if (this.#isCaughtUp || this.#isOver || this.#held !== null || !this.#outbox.isIdle) return
+    if (this.#isCaughtUp || this.#isOver || this.#buffered !== null || !this.#outbox.isIdle) return
     if (this.#subscription === null) return
     if (this.#subscription.delivered() < this.#completeRevision) {
       setImmediate(this.#reportCaughtUp)
@@ -363,28 +363,28 @@ class WatchStream {
       return
     }
     if (batch.revision <= this.#completeRevision) return
-    const held = this.#held
-    if (held === null) void turns.next().then(this.#releaseWhenComplete)
-    else this.#release(held, held.revision === batch.revision)
+    const buffered = this.#buffered
+    if (buffered === null) void timeSlices.next().then(this.#releaseWhenComplete)
+    else this.#release(buffered, buffered.revision === batch.revision)
     if (this.#ofNextRevision.has(batch.changeId)) return
     if (this.#outbox.isFull()) this.#unsubscribe()
-    else this.#held = batch
+    else this.#buffered = batch
   }
 
   /** Sends the held batch once the node has delivered its whole revision. */
   readonly #releaseWhenComplete = (): void => {
-    const held = this.#held
-    if (held === null || this.#isOver) return
-    if (this.#subscription !== null && this.#subscription.delivered() >= held.revision) {
-      this.#release(held, false)
+    const buffered = this.#buffered
+    if (buffered === null || this.#isOver) return
+    if (this.#subscription !== null && this.#subscription.delivered() >= buffered.revision) {
+      this.#release(buffered, false)
       if (this.#outbox.isFull()) this.#unsubscribe()
     } else if (this.#subscription !== null) {
-      void turns.next().then(this.#releaseWhenComplete)
+      void timeSlices.next().then(this.#releaseWhenComplete)
     }
   }
 
   #release(batch: WatchBatch, more: boolean): void {
-    this.#held = null
+    this.#buffered = null
     this.#outbox.send({ kind: 'batch', ...batch, more })
     if (more) {
       this.#ofNextRevision.add(batch.changeId)
@@ -398,7 +398,7 @@ class WatchStream {
   #unsubscribe(): void {
     this.#subscription?.close()
     this.#subscription = null
-    this.#held = null
+    this.#buffered = null
   }
 
   #resubscribe(): void {

@@ -16,7 +16,7 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigPort, EntryReads, LocalRead } from '../../node/ports/index.js'
 import { isIdentityRequired, readerHeader, writeNotCounted } from '../../wire/index.js'
-import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
+import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
 import type { ReportIntake } from '../reports/index.js'
 import { answerError, securityHeaders } from './server.js'
 import { Encoded, sendJson } from './send-json.js'
@@ -245,7 +245,7 @@ async function value(
   isAbsenceKnown: boolean,
   response: FastifyReply,
 ): Promise<Answer> {
-  const found = await readInTurns(source, readFor(response), (now: () => EntryReads) =>
+  const found = await readInSlices(source, readFor(response), (now: () => EntryReads) =>
     valueAt(now, path, reader),
   )
   const { value: entry, firstRevision: revision, discard } = found
@@ -273,7 +273,7 @@ async function list(
     bytesMax: listBytesMax,
     ...(after !== undefined && { after }),
   }
-  const found = await readInTurns(source, readFor(response), (now: () => EntryReads) =>
+  const found = await readInSlices(source, readFor(response), (now: () => EntryReads) =>
     entriesPage(now, selection, ({ path, modRevision, content }) => {
       const json = Buffer.from(JSON.stringify(shownEntry({ path, modRevision, content })))
       // The limit is on the values, so that long paths do not shorten a page.
@@ -300,7 +300,7 @@ async function tree(
   if (after !== undefined || limit !== entriesListedMax) {
     throw invalid('tree', 'has no pages: leave out `limit` and `after`')
   }
-  const found = await readInTurns(selection.source, readFor(response), (now: () => EntryReads) =>
+  const found = await readInSlices(selection.source, readFor(response), (now: () => EntryReads) =>
     treeAnswer(now, selection, (tag) => isKnown(request, tag)),
   )
   // A change may come while the tree is written, and a reader that waits must not miss it.

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
 import { isLayoutPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { EntryView } from '../../queries/index.js'
@@ -201,7 +201,7 @@ export class ConfigStreams {
     }
     const nowMs = performance.now()
     for (const reader of [...this.#readers]) {
-      if (turns.isSpent()) await turns.next()
+      if (timeSlices.isSpent()) await timeSlices.next()
       const { response, stuckSinceMs, watch } = reader
       if (!this.#readers.has(reader) || response.writableEnded) continue
       if (stuckSinceMs !== null) {
@@ -224,7 +224,7 @@ function requestOf({
 }
 
 function write(reader: Reader, text: Buffer | string): void {
-  turns.isSpent(text.length)
+  timeSlices.isSpent(text.length)
   if (reader.response.write(text)) return
   reader.stuckSinceMs = performance.now()
   closeWatch(reader)

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
-import { arrivals } from '../../base/turns.js'
+import { arrivals } from '../../base/time-slices.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { Tracing } from '../../node/ports/index.js'
 import {
@@ -84,7 +84,7 @@ export function followRequests(server: FastifyInstance, tracing?: Tracing): void
 const probes: ReadonlySet<string> = new Set(['/healthz', '/readyz'])
 
 /**
- * Begins reads only while the turn has budget left. Hundreds of cheap ones in a single turn would cost a leader its
+ * Begins reads only while the time slice has budget left. Hundreds of cheap ones in a single time slice would cost a leader its
  * heartbeats. Signed messages and reports do not wait behind them.
  */
 export function paceReads(server: FastifyInstance): void {

@@ -2,7 +2,7 @@
 import type { Ajv, ErrorObject, ValidateFunction } from 'ajv'
 import Fastify, { type FastifyHttpOptions, type FastifyInstance } from 'fastify'
 import type { Server } from 'node:http'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 
 interface Check {
   (data: unknown): boolean
@@ -25,7 +25,7 @@ export function fastifyWithSchemasOnDemand(options: FastifyHttpOptions<Server>):
     Promise.resolve(ajv ?? loadAjv()).then(async (loaded) => {
       ajv ??= loaded
       // A page asks for many routes at once, and compiling takes milliseconds for each.
-      await turns.next()
+      await timeSlices.next()
       compiled.add(schema)
       done()
     }, done)

@@ -1,4 +1,4 @@
-/** Reads that are too much work for one turn of the event loop (docs/guides/reading-configuration.md#large-configurations). */
+/** Reads that are too much work for one iteration of the event loop (docs/guides/reading-configuration.md#large-configurations). */
 export { differenceOf } from './differences.js'
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
 export { Prepared } from './prepared.js'
@@ -10,9 +10,9 @@ export { isStop, rankWaiting, type WaitingReader } from './waiting.js'
 export {
   readFewAtOnce,
   readForAll,
-  readInTurns,
+  readInSlices,
   readPaced,
   readWhenDue,
   type Caller,
-} from './read-in-turns.js'
+} from './read-in-slices.js'
 export { reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'

@@ -1,5 +1,5 @@
 /**
- * Collects a page of a list over several turns of the event loop. The page is consistent with the state at its last
+ * Collects a page of a list over several iterations of the event loop. The page is consistent with the state at its last
  * step, because items that were written in the meantime are read again.
  */
 import { pushAll } from '../../base/lists.js'

@@ -3,7 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import { pushAll } from '../../base/lists.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import type { RolloutWait, WaitingChange, WaitingPage } from '../../queries/index.js'
-import { readForAll, readInTurns } from './read-in-turns.js'
+import { readForAll, readInSlices } from './read-in-slices.js'
 import { byUrgency, type Ranked } from './urgency.js'
 
 export interface WaitingReader {
@@ -87,7 +87,7 @@ class WaitingScans {
   /** Scans all waiting changes. `limits.openChanges` in the genesis bounds their number. */
   async #scan(node: WaitingReader['node']): Promise<Scanned> {
     let workedMs = 0
-    const { value: scanned } = await readInTurns(
+    const { value: scanned } = await readInSlices(
       node,
       readForAll,
       function* (now: () => ConfigReads) {

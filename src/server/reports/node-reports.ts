@@ -3,7 +3,7 @@ import type { Id, ReportBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import { TurnTimes, type KnownUnit, type Taken } from '../../incidents/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
@@ -108,12 +108,12 @@ export class NodeReports implements Fleet {
         return key === null || person === undefined ? null : { person, key }
       },
       send: async (envelope) => {
-        if (turns.isSpent(envelope.body.length)) await turns.next()
+        if (timeSlices.isSpent(envelope.body.length)) await timeSlices.next()
         await this.intake.signed(envelope)
       },
     })
     const node = { signed: this.#keep.bind(this), missed: this.#missed.bind(this) }
-    const queues = new TurnQueues({ fleet: this, reads: options.reads, present, clock, turns })
+    const queues = new TurnQueues({ fleet: this, reads: options.reads, present, clock, timeSlices })
     this.intake = new ReportIntake({
       present,
       clock,
@@ -162,15 +162,17 @@ export class NodeReports implements Fleet {
 
   async stragglers(units: readonly KnownUnit[]): Promise<number> {
     if (units.length === 0) return 0
-    const changes = await turns.run(paced(this.#options.deliveries))
-    return (await turns.run(findStragglers(this, units, changes))).stragglers.size
+    const changes = await timeSlices.run(paced(this.#options.deliveries))
+    return (await timeSlices.run(findStragglers(this, units, changes))).stragglers.size
   }
 
   /** Call it every `reportTickMs`. Never rejects. */
   async tick(): Promise<void> {
     const { registry } = this.#listening
     const nowMs = this.#listening.now()
-    this.#advancing ??= turns.run(registry.advance(nowMs)).finally(() => (this.#advancing = null))
+    this.#advancing ??= timeSlices
+      .run(registry.advance(nowMs))
+      .finally(() => (this.#advancing = null))
     if (registry.size > 0 && Math.abs(nowMs - this.#sentAtMs) >= heartbeatMs) this.#flushSoon()
     if (Math.abs(nowMs - this.#surveyedAtMs) >= surveyEveryMs) {
       this.#surveyedAtMs = nowMs
@@ -195,8 +197,8 @@ export class NodeReports implements Fleet {
 
   async #runSurveys(): Promise<void> {
     // A node that cannot read its state keeps the last lists.
-    await turns.run(this.incidents.update(this.#listening.now())).catch(() => undefined)
-    await turns.run(this.#survey.update()).catch(() => undefined)
+    await timeSlices.run(this.incidents.update(this.#listening.now())).catch(() => undefined)
+    await timeSlices.run(this.#survey.update()).catch(() => undefined)
     const { own, ownOlder } = this.#survey
     if (own.length + ownOlder.length === 0) return
     for (const peer of this.#options.peers.ids()) {
@@ -282,7 +284,7 @@ export class NodeReports implements Fleet {
     this.#incomingBytes += bytes
     this.#incoming = this.#incoming.then(async () => {
       for (const envelope of passed.envelopes) {
-        if (turns.isSpent(envelope.body.length)) await turns.next()
+        if (timeSlices.isSpent(envelope.body.length)) await timeSlices.next()
         // The intake counts a refusal, and the unit has had its answer from the other node.
         await this.intake.signed(envelope, from).catch(() => undefined)
       }

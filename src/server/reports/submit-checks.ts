@@ -2,7 +2,7 @@
 import type { Tier } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { NodePort } from '../../node/ports/index.js'
 import type { Command } from '../../state-machine/index.js'
 
@@ -33,7 +33,8 @@ export function withChecks(node: Submitter, checks: readonly SubmitCheck[]): Sub
     submit: async (command) => {
       if (checking === undefined && !checks.some((one) => one.mayApply(command)))
         return node.submit(command)
-      const check = (): Promise<Refusal | null> => turns.run(firstRefusal(checks, command, 'low'))
+      const check = (): Promise<Refusal | null> =>
+        timeSlices.run(firstRefusal(checks, command, 'low'))
       const checked = checking?.then(check, check) ?? check()
       checking = checked
       const found = await checked

@@ -5,7 +5,7 @@ import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { minOf } from '../../base/lists.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import type { Turns } from '../../base/turns.js'
+import type { TimeSlices } from '../../base/time-slices.js'
 import {
   announcedMs,
   countingReporters,
@@ -45,7 +45,7 @@ interface TurnQueuesOptions {
   readonly fleet: Pick<Fleet, 'units' | 'isComplete' | 'listensSince' | 'deliveries'>
   readonly present: Pick<PresentState, 'get' | 'revision'>
   readonly clock: { wallMs(): number }
-  readonly turns: Pick<Turns, 'run'>
+  readonly timeSlices: Pick<TimeSlices, 'run'>
 }
 
 type Change = QueuedChange & Pick<DeliveredChange, 'reports'>
@@ -72,7 +72,7 @@ export class TurnQueues {
   }
 
   async turn(question: TurnQuestion): Promise<Turn> {
-    const { fleet, present, turns } = this.#options
+    const { fleet, present, timeSlices } = this.#options
     const { reads, running, waitedMs } = question
     if (question.revision === 0)
       return { state: 'free', askAgainMs: 0, ...(await this.#leftOut(question)) }
@@ -111,7 +111,8 @@ export class TurnQueues {
     const isAlone = listed.byService.get(serviceOf(own))?.length === 1
     const members = isAlone ? reads.join() : `${own.signer} ${serviceOf(own)}`
     const queueKey = `${revision} ${members} ${changes.map(idOf).join()}`
-    const making = listed.queues.get(queueKey) ?? turns.run(this.#queueOf(own, listed, changes))
+    const making =
+      listed.queues.get(queueKey) ?? timeSlices.run(this.#queueOf(own, listed, changes))
     listed.queues.set(queueKey, making)
     const queue = await making
     // A unit that has gone ahead no longer has a place, so the harmed ones are counted too.
@@ -130,7 +131,7 @@ export class TurnQueues {
   }
 
   async #leftOut({ person, relay, reads }: TurnQuestion): Promise<LeftOut> {
-    const { reads: past, turns } = this.#options
+    const { reads: past, timeSlices } = this.#options
     const { byService, leftOut } = await this.#list()
     const paths = reads.join()
     function* find(): Steps<LeftOut> {
@@ -152,13 +153,13 @@ export class TurnQueues {
       })
     }
     const key = `${person} ${relay} ${paths}`
-    const finding = leftOut.get(key) ?? turns.run(find())
+    const finding = leftOut.get(key) ?? timeSlices.run(find())
     leftOut.set(key, finding)
     return finding
   }
 
   #changesAt(revision: Revision): Promise<readonly Change[]> {
-    const { fleet, turns } = this.#options
+    const { fleet, timeSlices } = this.#options
     function* read(): Steps<readonly Change[]> {
       const changes: Change[] = []
       for (const change of yield* paced(fleet.deliveries)) {
@@ -170,7 +171,7 @@ export class TurnQueues {
       return changes
     }
     if (this.#changes?.revision !== revision) {
-      this.#changes = { revision, all: turns.run(read()) }
+      this.#changes = { revision, all: timeSlices.run(read()) }
       // The next question tries again after a failed read.
       this.#changes.all.catch(() => (this.#changes = undefined))
     }
@@ -178,7 +179,7 @@ export class TurnQueues {
   }
 
   async #list(): Promise<Listed> {
-    const { fleet, clock, turns } = this.#options
+    const { fleet, clock, timeSlices } = this.#options
     const [listed, beganMs] = [this.#listed, clock.wallMs()]
     const keptMs = Math.max(kept.msMin, kept.times * (listed?.tookMs ?? 0))
     if (listed !== undefined && Math.abs(beganMs - listed.atMs) < keptMs) return listed
@@ -197,7 +198,7 @@ export class TurnQueues {
         tookMs: atMs - beganMs,
       }
     }
-    this.#listing ??= turns.run(list()).finally(() => (this.#listing = undefined))
+    this.#listing ??= timeSlices.run(list()).finally(() => (this.#listing = undefined))
     return (this.#listed = await this.#listing)
   }
 

@@ -1,6 +1,6 @@
 import { featureLevelPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { afterEachTurn, turns } from '../../base/turns.js'
+import { afterEachIteration, timeSlices } from '../../base/time-slices.js'
 import { commit, version as versionOfBuild } from '../../base/version.js'
 import {
   AnalysisThread,
@@ -102,8 +102,8 @@ export async function startEngine(
     clockTrust: clock,
     processorMs,
     defer: setImmediate,
-    turns,
-    afterEachTurn,
+    timeSlices,
+    afterEachIteration,
     log,
     verify: verifyStrict,
     assess: (subject) => analysis.assess(subject),
@@ -249,7 +249,7 @@ async function clockMemoryIn(directory: string): Promise<ClockAnchorStore> {
 async function openPeerRecords({ config, log, self }: NodeParts) {
   const { dataDirectory } = config
   let writing = Promise.resolve()
-  const inTurn = (write: () => Promise<void>): void => {
+  const enqueue = (write: () => Promise<void>): void => {
     writing = writing.then(write).catch((thrown: unknown) => {
       const { code, message } = CountersignError.from(thrown)
       log.warn({ code, reason: message }, 'cannot save what is known of the members')
@@ -261,15 +261,15 @@ async function openPeerRecords({ config, log, self }: NodeParts) {
       peerDisksBefore: await readPeerDisks(dataDirectory),
       usualTripsBefore: await readUsualTrips(dataDirectory),
       keepUsualTrips: (trips: readonly UsualTrip[]): void => {
-        inTurn(() => keepUsualTrips(dataDirectory, trips))
+        enqueue(() => keepUsualTrips(dataDirectory, trips))
       },
       wasRemoved: await readRemoved(dataDirectory, self.id),
-      keepRemoved: (): void => inTurn(() => keepRemoved(dataDirectory, self.id)),
+      keepRemoved: (): void => enqueue(() => keepRemoved(dataDirectory, self.id)),
       keepSetBack: (members: readonly SetBackRecord[]): void => {
-        inTurn(() => keepSetBack(dataDirectory, members))
+        enqueue(() => keepSetBack(dataDirectory, members))
       },
       keepPeerDisks: (disks: readonly PeerDiskRecord[]): void => {
-        inTurn(() => keepPeerDisks(dataDirectory, disks))
+        enqueue(() => keepPeerDisks(dataDirectory, disks))
       },
     },
     written: (): Promise<void> => writing,

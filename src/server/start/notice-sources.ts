@@ -1,4 +1,4 @@
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import { escapeLine, readFindings } from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { NoticeSources } from '../../node/index.js'
@@ -36,7 +36,7 @@ export async function publicAdoption(
 ): Promise<Adoption | undefined> {
   const query = { changeIds: [changeId], paths: [], seesAllOf: () => false }
   const isOpen = reads.filterFor(null).seesChange(changeId)
-  const [adoption] = await turns.run(
+  const [adoption] = await timeSlices.run(
     adoptionsOf(() => (isOpen ? publicReads(reads) : reads), units, query),
   )
   if (isOpen || adoption === undefined) return adoption

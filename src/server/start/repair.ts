@@ -1,7 +1,7 @@
 import { CountersignError } from '../../base/errors.js'
 import {
   genesisSnapshotOf,
-  heldEntries,
+  storedEntries,
   RepairMode,
   systemClock,
   type RepairStorage,
@@ -99,9 +99,9 @@ async function repair(parts: NodeParts, report: DamageReport, stop: AbortSignal)
 
 const repairStorageOn = (disk: Disk): RepairStorage => ({
   repair: (report, sources) => repairStores(report, sources, disk),
-  heldLog: (report) => ({
+  storedLog: (report) => ({
     entries: (first, bytesMax) =>
-      Promise.resolve(heldEntries((index) => soundEntry(report, index), first, bytesMax)),
+      Promise.resolve(storedEntries((index) => soundEntry(report, index), first, bytesMax)),
     holding: (index, term) => holdingWithDamage(report, index, term),
   }),
 })

@@ -1,7 +1,7 @@
 import { readersLevel } from '../../approval/index.js'
 import { durationMs } from '../../approval/index.js'
 import { caches } from '../../base/caches.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { SignalProblem } from '../../incidents/index.js'
 import {
   Healer,
@@ -60,7 +60,7 @@ export async function startWatching(
 
   const notifier = new Notifier({
     ...ports,
-    turns,
+    timeSlices,
     webhooks,
     peers: node.peerNotices,
     disk: {
@@ -163,11 +163,11 @@ async function startDetector(
   const responder = new Responder(options)
   const healer = new Healer(options)
   const isInTouch = (): boolean => node.leadership().leader !== null
-  const recordKeeper = new RecordKeeper({ ...options, units, turns, isInTouch })
+  const recordKeeper = new RecordKeeper({ ...options, units, timeSlices, isInTouch })
   const unitResponder = new UnitResponder({
     ...options,
     units,
-    turns,
+    timeSlices,
     isInTouch,
     isSignalGood: (name) => responder.isSignalGood(name),
   })

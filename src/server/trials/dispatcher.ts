@@ -12,7 +12,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { paced } from '../../base/pacing.js'
 import { atOnce, type Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { timeSlices } from '../../base/time-slices.js'
 import type { Clock, NodePort } from '../../node/ports/index.js'
 import type { ChangeView, MachineReads, TrialView } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
@@ -20,7 +20,7 @@ import type { LeaseAnswer, LeaseRequest, TrialProgram } from '../../wire/index.j
 import type { Caller } from '../reading/index.js'
 import { awaitedOf, dueTrials, isUnderWay, runnerOf } from './due.js'
 import { Leases } from './leases.js'
-import { gatherProgramsMs, heldMs } from './limits.js'
+import { gatherProgramsMs, longPollMs } from './limits.js'
 import { OpenTrials, openTrialsOf, type OpenTrial, type TrialReads } from './open-trials.js'
 
 export interface DispatcherOptions {
@@ -35,7 +35,7 @@ export class TrialDispatcher {
   readonly #leases: Leases
   readonly #open: OpenTrials
   /** Wakes the call that waits for news, by service and program. Its argument says whether the call must end. */
-  readonly #held = new Map<Id, Map<Id, (isOver: boolean) => void>>()
+  readonly #waiting = new Map<Id, Map<Id, (isOver: boolean) => void>>()
   #lastUpdate: Promise<unknown> = Promise.resolve()
   #nextUpdate: Promise<void> | null = null
   #leads = false
@@ -45,7 +45,7 @@ export class TrialDispatcher {
     this.#options = options
     this.#leases = new Leases(() => options.clock.monotonicMs())
     this.#open = new OpenTrials(options.reads, (service) => {
-      for (const wake of this.#held.get(service)?.values() ?? []) wake(false)
+      for (const wake of this.#waiting.get(service)?.values() ?? []) wake(false)
     })
   }
 
@@ -77,7 +77,7 @@ export class TrialDispatcher {
     caller.whenOver(() => {
       if (isWaiting) hangUp()
     })
-    const untilMs = clock.monotonicMs() + heldMs
+    const untilMs = clock.monotonicMs() + longPollMs
     for (let isOver = false; !isOver && answer.version === known;) {
       isOver = await this.#news(service, program, untilMs)
       answer = this.#answer(service, request, 0)
@@ -93,7 +93,7 @@ export class TrialDispatcher {
     this.#leads = this.#options.leads()
     if (!this.#leads) this.release()
     // The next call reports a state that cannot be read.
-    if (this.#held.size > 0) this.#update().catch(() => undefined)
+    if (this.#waiting.size > 0) this.#update().catch(() => undefined)
     return this.#leads ? news : []
   }
 
@@ -103,7 +103,7 @@ export class TrialDispatcher {
 
   /** Answers the calls that wait. */
   release(): void {
-    for (const calls of this.#held.values()) for (const wake of calls.values()) wake(true)
+    for (const calls of this.#waiting.values()) for (const wake of calls.values()) wake(true)
   }
 
   *withRunners(change: ChangeView): Steps<ChangeView> {
@@ -158,14 +158,14 @@ export class TrialDispatcher {
   ): LeaseAnswer {
     const trials = this.#open.of(service)
     const programs = this.#leases.known(service)
-    const held = programs.find(
+    const leased = programs.find(
       (one) => one.program === program && unit !== undefined && one.holder?.unit === unit,
     )
-    const asker = unit === undefined ? { program, reads } : held
+    const asker = unit === undefined ? { program, reads } : leased
     const isEarly =
-      held !== undefined && this.#options.clock.monotonicMs() < held.sinceMs + gatherProgramsMs
+      leased !== undefined && this.#options.clock.monotonicMs() < waiting.sinceMs + gatherProgramsMs
     const content = {
-      holds: held !== undefined,
+      holds: leased !== undefined,
       due: asker === undefined ? [] : dueTrials(trials.values(), asker, isEarly ? null : programs),
       isObsolete: trying !== undefined && trials.get(trying.changeId)?.revision !== trying.revision,
     }
@@ -176,17 +176,17 @@ export class TrialDispatcher {
   #news(service: Id, program: Id, untilMs: number): Promise<boolean> {
     const { clock } = this.#options
     // One call waits for each program, so a key cannot fill the node with waiting calls.
-    this.#held.get(service)?.get(program)?.(true)
+    this.#waiting.get(service)?.get(program)?.(true)
     return new Promise((resolve) => {
-      const calls = this.#held.get(service) ?? new Map<Id, typeof wake>()
+      const calls = this.#waiting.get(service) ?? new Map<Id, typeof wake>()
       const wake = (isOver: boolean): void => {
         cancel()
         calls.delete(program)
-        if (calls.size === 0) this.#held.delete(service)
+        if (calls.size === 0) this.#waiting.delete(service)
         resolve(isOver)
       }
       const cancel = clock.after(Math.max(0, untilMs - clock.monotonicMs()), () => wake(true))
-      this.#held.set(service, calls.set(program, wake))
+      this.#waiting.set(service, calls.set(program, wake))
     })
   }
 
@@ -194,7 +194,7 @@ export class TrialDispatcher {
   #update(): Promise<void> {
     this.#nextUpdate ??= this.#lastUpdate.then(() => {
       this.#nextUpdate = null
-      return turns.run(this.#open.update())
+      return timeSlices.run(this.#open.update())
     })
     this.#lastUpdate = this.#nextUpdate.catch(() => undefined)
     return this.#nextUpdate

@@ -9,7 +9,7 @@ export const awayMs = 60_000
 
 // Users do not meet the rest.
 /** The holder's call waits this long for news. */
-export const heldMs = 4000
+export const longPollMs = 4000
 /** One more unit of each program stands by. All of them together ask about once in `gap`. */
 export const standbyMs = { least: 2000, most: 5000, gap: 10 }
 /** The remaining units only look whether the place of the standby is free. */

@@ -271,14 +271,14 @@ const stepsPerFault = 50
 /** The cost of a step of validation and of one path, in the same unit as the bytes of a large value. */
 const bytesPerStep = 16
 const bytesPerPath = 1024
-const bytesPerTurn = 128 * 1024
+const bytesPerSlice = 128 * 1024
 
 function* inLargerSteps<T>(steps: Steps<T>): Steps<T> {
   for (let bytes = 0; ;) {
     const step = steps.next()
     if (step.done === true) return step.value
     bytes += bytesPerPath + step.value
-    if (bytes < bytesPerTurn) continue
+    if (bytes < bytesPerSlice) continue
     yield bytes
     bytes = 0
   }

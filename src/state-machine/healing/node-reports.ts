@@ -112,9 +112,9 @@ function checkAction(
     if (!isIsolated) return notNow(`${node} is not isolated.`)
     return episode?.by === 'people' ? notNow(machineText.isolatedByPeople({ node })) : null
   }
-  const held = blockedFor(state, autopilot, { action, symptoms })
-  if (held !== undefined)
-    return refusal('ACTION_HELD', blockedText(action, held), { action, ...held })
+  const blocked = blockedFor(state, autopilot, { action, symptoms })
+  if (blocked !== undefined)
+    return refusal('ACTION_HELD', blockedText(action, blocked), { action, ...blocked })
   return action === 'isolate'
     ? checkIsolation(context, body, isIsolated)
     : checkReplacement(context, autopilot, body)

@@ -21,7 +21,7 @@ import type { BindingRules, ReadContext } from '../apply-context.js'
 import type { EntryContent } from '../events.js'
 import { onlyGoesBack } from '../rollback/exemption.js'
 import { isSame, contentAfter, type Parts } from '../state/config-tree.js'
-import { inOwnTurn, loadValues } from '../state/large-change.js'
+import { inOwnSlice, loadValues } from '../state/large-change.js'
 import { writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { bringsNewDigest, isDeployed, whyNotDeployed } from './deployments.js'
@@ -169,7 +169,7 @@ export function standings(context: ReadContext, change: ChangeRow): readonly Sta
     return { ...one, ...stood }
   }
   const all = comparisons(context, change)
-  return inOwnTurn(context.state, `standings of ${change.changeId}`, all, () => all.map(withTime))
+  return inOwnSlice(context.state, `standings of ${change.changeId}`, all, () => all.map(withTime))
 }
 
 function comparisons(context: ReadContext, change: ChangeRow): readonly Compared[] {
@@ -241,7 +241,7 @@ function promotionsOf(
     return namesakes.find(promote, path, hasMembers) !== undefined
   }
   const withDigests = hasFeature(state.governance, 'promotedDeployments')
-  const required = inOwnTurn(state, `promotions of ${changeId} under ${digest}`, ops, () =>
+  const required = inOwnSlice(state, `promotions of ${changeId} under ${digest}`, ops, () =>
     requiredPromotions(rules, effect, withDigests).filter(isRequired),
   )
   // Where a rule has the same source, its time holds.
@@ -278,7 +278,7 @@ function compareWithSources(
   }
   const sources = promotions.map(({ source }) => ({ path: source }))
   loadValues(state, sources)
-  return inOwnTurn(state, `sources of ${body.changeId}`, promotions, () => promotions.map(compare))
+  return inOwnSlice(state, `sources of ${body.changeId}`, promotions, () => promotions.map(compare))
 }
 
 function isInPlan({ rollback }: ProposeBody, path: Path): boolean {

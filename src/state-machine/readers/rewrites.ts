@@ -10,7 +10,7 @@ import type { WrittenPath } from '../events.js'
 import { findUnratified } from '../rollback/rests-on.js'
 import { isUnfinished } from '../state/change-index.js'
 import { contentAfter, valueIn, type Parts } from '../state/config-tree.js'
-import { inOwnTurn, loadValues } from '../state/large-change.js'
+import { inOwnSlice, loadValues } from '../state/large-change.js'
 import { writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.js'
@@ -31,7 +31,7 @@ export function isRewrite(state: State, body: ProposeBody, partsOf?: () => Parts
   const hidden = restrictionsAgainst(state.governance, body.person)
   if (ops.some(({ path }) => isRestrictedBy(hidden, path))) return false
   loadValues(state, ops)
-  return inOwnTurn(state, `rewrite ${changeId} ${partsOf === undefined}`, ops, () =>
+  return inOwnSlice(state, `rewrite ${changeId} ${partsOf === undefined}`, ops, () =>
     ops.every((op) => isTrimmed(op) || signedText(op) === contentText(settledAt(state, op.path))),
   )
 }

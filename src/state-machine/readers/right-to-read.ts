@@ -23,7 +23,7 @@ import type { Json } from '../../signing/json.js'
 import { writesSchemas } from '../check-values.js'
 import { pathsOfAll } from '../paths-of-all.js'
 import type { Parts } from '../state/config-tree.js'
-import { inOwnTurn } from '../state/large-change.js'
+import { inOwnSlice } from '../state/large-change.js'
 import { pathsShownBy } from './same-readers.js'
 
 export interface Unreadable {
@@ -94,7 +94,7 @@ function findHiddenChange(
   const change = state.changes.get(changeId)
   const restrictions = restrictionsAgainst(state.governance, person)
   if (change === undefined || restrictions.length === 0) return null
-  const isHidden = inOwnTurn(state, `${changeId} hidden from ${person}`, change.paths, () =>
+  const isHidden = inOwnSlice(state, `${changeId} hidden from ${person}`, change.paths, () =>
     hidesSome(restrictions, pathsOfAll(context, change)),
   )
   return isHidden ? { what: `change ${shortId(changeId)}`, details: { changeId } } : null

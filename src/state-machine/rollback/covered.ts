@@ -19,7 +19,7 @@ import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-reader
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isTemporary } from '../state/change-index.js'
 import { lastWriter, type Write, contentAt, isSame } from '../state/config-tree.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { usableGrant, grantInForce } from './grant.js'
@@ -84,14 +84,14 @@ function findUndoing(
   const { state } = context
   loadHistory(state, change)
   const { changeId, written } = activation
-  const writes = inOwnTurn(state, `undoing ${changeId}`, written, () => {
+  const writes = inOwnSlice(state, `undoing ${changeId}`, written, () => {
     const over = overwrittenPaths(state, change)
     const restored = restoredBy(context, change, grant, written).filter(
       ({ op }) => !atPath(over, op.path),
     )
     return grant.plan === 'inverse' ? withWhatTheyRestOn(state, activation, restored) : restored
   })
-  return inOwnTurn(state, `covering ${changeId}`, writes, () => {
+  return inOwnSlice(state, `covering ${changeId}`, writes, () => {
     const whole = coverRestored(context, change, activation, writes, { overChoices: true })
     if (whole.kind === 'refused' || grant.plan !== 'inverse') return whole
     const spared = sparedPaths(state, change)

@@ -6,7 +6,7 @@ import type { Activation } from '../events.js'
 import { positionOf } from '../readers/rewrites.js'
 import { isUnderReview } from '../state/change-index.js'
 import { isSame, contentAfter, type Parts, contentAt } from '../state/config-tree.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import { writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { findUnfinishedBefore, findUnratifiedBefore, findTemporaryBefore } from './rests-on.js'
@@ -50,7 +50,7 @@ function undoesRollback(state: State, body: ProposeBody, partsOf: () => Parts): 
       isSame(contentAfter(op, parts), contentAt(state, path, previousModRevision))
     )
   }
-  return inOwnTurn(state, `undoes rollback ${changeId}`, ops, () => ops.every(bringsBack))
+  return inOwnSlice(state, `undoes rollback ${changeId}`, ops, () => ops.every(bringsBack))
 }
 
 /** Returns the activation that wrote the path last, if it is a rollback. */

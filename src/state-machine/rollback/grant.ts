@@ -16,7 +16,7 @@ import { isUnfinished } from '../state/change-index.js'
 import type { ChangeRow, DecisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { activationToUndo, mustBeWhole } from './plan.js'
-import { inOwnTurn } from '../state/large-change.js'
+import { inOwnSlice } from '../state/large-change.js'
 import { withTwoForPolicies } from './revocations.js'
 
 export type FoundGrant =
@@ -45,7 +45,7 @@ export function usableGrant(context: ReadContext, change: ChangeRow): FoundGrant
   const found = grantInForce(context, change)
   if (found.kind === 'refused' || !hasFeature(state.governance, 'authorities')) return found
   const signed = found.grant
-  const now = inOwnTurn(state, `usable grant of ${change.changeId}`, change.paths, () =>
+  const now = inOwnSlice(state, `usable grant of ${change.changeId}`, change.paths, () =>
     decideGrantByPath(reader.binding(change), reader.body(change), signed.stays),
   )
   if (now.kind === 'none' || (mustBeWhole(state, change) && signed.stays.length > 0)) {

@@ -40,9 +40,9 @@ export function findLapse(context: ReadContext, change: ChangeRow): Covered {
   const oneWay = oneWayAmong(state, change.paths)
   const restored = withWhatTheyRestOn(state, activation, restoredByLapse(state, activation))
   if (hasFeature(state.governance, 'lapseByPath')) {
-    const held = restored.filter(({ op }) => stillRestsOn(state, activation, op.path))
-    const left = findRuledOut(state, change, held)
-    const writes = held.filter(({ op }) => !left.has(op.path))
+    const resting = restored.filter(({ op }) => stillRestsOn(state, activation, op.path))
+    const left = findRuledOut(state, change, resting)
+    const writes = resting.filter(({ op }) => !left.has(op.path))
     if (writes.length > 0) return { kind: 'covered', writes: withoutIdleDeletions(state, writes) }
   }
   if (oneWay.length === 0) return coverRestored(context, change, activation, restored)
@@ -69,10 +69,10 @@ function findRuledOut(
 export function findLeftByLapse({ state }: ReadContext, change: ChangeRow): readonly Path[] {
   const activation = state.activationOf(change)
   if (activation === undefined) return []
-  const held = restoredByLapse(state, activation).filter(({ op }) =>
+  const resting = restoredByLapse(state, activation).filter(({ op }) =>
     stillRestsOn(state, activation, op.path),
   )
-  return [...findRuledOut(state, change, held)]
+  return [...findRuledOut(state, change, resting)]
 }
 
 /**

@@ -33,7 +33,7 @@ import {
   restoringOp,
   isSame,
 } from '../state/config-tree.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import {
@@ -61,7 +61,7 @@ type GrantOf =
 /** Returns the grant under the current rules, which approvers see before they sign. */
 export function decideGrant(context: ReadContext, change: ChangeRow): GrantOf {
   const [body, binding] = [context.reader.body(change), context.reader.binding(change)]
-  return inOwnTurn(context.state, `grant of ${change.changeId}`, body.ops, () =>
+  return inOwnSlice(context.state, `grant of ${change.changeId}`, body.ops, () =>
     grantFor(context, body, binding),
   )
 }

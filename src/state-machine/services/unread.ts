@@ -13,7 +13,7 @@ import type { BindingRules, ReadContext } from '../apply-context.js'
 import { hasNeighbour, hasOtherReader, reachesOthers, wasWritten } from '../stages/first-values.js'
 import { isRollingOut, isTemporary, isUnderReview } from '../state/change-index.js'
 import { isSame, contentAfter, contentAt, valueIn, type Parts } from '../state/config-tree.js'
-import { inOwnTurn, loadValues } from '../state/large-change.js'
+import { inOwnSlice, loadValues } from '../state/large-change.js'
 import { revisionRowId, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { findServicesOf } from './pending.js'
@@ -98,7 +98,7 @@ export function equalsOriginals(
     state,
     ops.map(({ path }) => ({ path: originOf(path) })),
   )
-  const areEqual = inOwnTurn(state, `copies in ${changeId}`, ops, () =>
+  const areEqual = inOwnSlice(state, `copies in ${changeId}`, ops, () =>
     ops.every((op) => isCopy(state, originOf(op.path), contentAfter(op, parts))),
   )
   compared.set(ops, { reader: context.reader, version, areEqual })

@@ -12,7 +12,7 @@ type Content = WrittenPath['content']
 const encoded = caches.byObject<object, Uint8Array>()
 const valueName = Buffer.from('"value":')
 
-/** Encodes a large value early, so that many can be spread over several turns of the event loop (base/pacing.ts). */
+/** Encodes a large value early, so that many can be spread over several iterations of the event loop (base/pacing.ts). */
 export function encodeAhead(content: Content | undefined): void {
   if (content?.kind !== 'detached') return
   const { value, digest, size } = content

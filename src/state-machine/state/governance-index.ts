@@ -2,7 +2,7 @@ import { decidesAccess } from '../../approval/access.js'
 import {
   locateDocument,
   type DocumentName,
-  type HeldBy,
+  type ValueOfKind,
 } from '../../approval/documents/registry.js'
 import type {
   GenesisNode,
@@ -21,7 +21,7 @@ import type { PublicKey } from '../../signing/verify.js'
 import type { EntryRow, KeyRow, MetaRow } from './records.js'
 import type { Table } from './table.js'
 
-type Documents<Kind extends DocumentName> = Map<string, Exclude<HeldBy<Kind>, 'deleted'>>
+type Documents<Kind extends DocumentName> = Map<string, Exclude<ValueOfKind<Kind>, 'deleted'>>
 
 /**
  * The documents under `/sys/`, typed and indexed by name. They were validated before they were written, and are not

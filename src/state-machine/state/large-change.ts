@@ -1,5 +1,5 @@
 /**
- * Spreads the reading and hashing for a change of thousands of paths over many turns (base/pacing.ts). It alters no
+ * Spreads the reading and hashing for a change of thousands of paths over many time slices (base/pacing.ts). It alters no
  * result: work that is not paced does the same at once.
  */
 import { limits } from '../../approval/limits.js'
@@ -57,7 +57,7 @@ interface Found<T> {
  * Ends the attempt after a pass over a long list, and gives its result to the next attempts. `find` must not write, and
  * must depend only on the state, the name and the list. Attempts repeat the same writes, so their count tells the state.
  */
-export function inOwnTurn<T>(
+export function inOwnSlice<T>(
   state: State,
   name: string,
   list: readonly unknown[],
@@ -85,7 +85,7 @@ const parkedName = 'parked entry'
 
 /**
  * Calls `run` in an open transaction. If it writes many values, they are taken out of the state again, hashed in steps
- * while readers see the old state, and put back in one turn. Only entries alter the state, so it is still the same then.
+ * while readers see the old state, and put back in one time slice. Only entries alter the state, so it is still the same then.
  */
 export function runAndHash<Outcome extends { readonly events: readonly MachineEvent[] }>(
   state: State,

@@ -112,11 +112,11 @@ export class Table<Row extends object> {
   onListed: (id: string) => void = () => undefined
 
   get(id: string): Row | undefined {
-    return this.loadRow(id, this.held(id))
+    return this.loadRow(id, this.lookUp(id))
   }
 
   has(id: string): boolean {
-    return this.held(id) !== undefined
+    return this.lookUp(id) !== undefined
   }
 
   /** Scans all ids, so use it only on a small table. */
@@ -174,14 +174,14 @@ export class Table<Row extends object> {
   }
 
   put(id: string, row: Row): void {
-    const before = this.held(id)
+    const before = this.lookUp(id)
     this.loadRow(id, before)
     this.journal.note(this, id, before)
     this.set(id, before, { row, hash: '', bytes: 0 })
   }
 
   delete(id: string): void {
-    const before = this.held(id)
+    const before = this.lookUp(id)
     if (before === undefined) return
     if (!this.isDeletedUnread) this.loadRow(id, before)
     this.journal.note(this, id, before)
@@ -214,9 +214,9 @@ export class Table<Row extends object> {
   /** Yields every record as it is stored, in no defined order. */
   *records(): IterableIterator<readonly [key: string, value: Uint8Array]> {
     for (const id of this.ids()) {
-      const held = this.held(id)
-      if (held === undefined) continue
-      const { row = this.read(id, held) } = held
+      const cached = this.lookUp(id)
+      if (cached === undefined) continue
+      const { row = this.read(id, cached) } = cached
       yield [this.keyOf(id), row instanceof Uint8Array ? row : this.encode(row)]
     }
   }
@@ -225,8 +225,8 @@ export class Table<Row extends object> {
   verify(listedAs: string): void {
     const id = this.layout.idOf(listedAs)
     if (id === undefined || this.cache.unsaved(id) !== undefined) return
-    const held = this.listed(id)
-    if (held !== undefined) this.read(id, held)
+    const cached = this.listed(id)
+    if (cached !== undefined) this.read(id, cached)
   }
 
   /** Updates the checksums in the record index. Call the returned function once the store has the rows. */
@@ -237,7 +237,7 @@ export class Table<Row extends object> {
   }
 
   restoreRow(id: string, before: unknown): void {
-    this.set(id, this.held(id), before as CachedRow<Row> | undefined)
+    this.set(id, this.lookUp(id), before as CachedRow<Row> | undefined)
   }
 
   unsavedRow(id: string): unknown {
@@ -268,7 +268,7 @@ export class Table<Row extends object> {
 
   private readonly idOf = ({ key }: IndexItem): string => this.layout.idOf(key) as string
 
-  private held(id: string): CachedRow<Row> | undefined {
+  private lookUp(id: string): CachedRow<Row> | undefined {
     return this.resident.get(id) ?? this.cache.get(id) ?? this.listed(id)
   }
 
@@ -305,44 +305,45 @@ export class Table<Row extends object> {
     this.recordIndex.set(this.layout.keyOf(id), listed)
   }
 
-  private loadRow(id: string, held: CachedRow<Row> | undefined): Row | undefined {
-    if (held === undefined) return undefined
-    if (held.row === undefined) this.fetch(id, held)
-    if (held.row instanceof Uint8Array) held.row = this.decode(this.keyOf(id), held.row)
-    return held.row
+  private loadRow(id: string, cached: CachedRow<Row> | undefined): Row | undefined {
+    if (cached === undefined) return undefined
+    if (cached.row === undefined) this.fetch(id, cached)
+    if (cached.row instanceof Uint8Array) cached.row = this.decode(this.keyOf(id), cached.row)
+    return cached.row
   }
 
   /** The caller may be interrupted here and retried (base/pacing.ts). The retry reuses the row if unchanged. */
-  private fetch(id: string, held: CachedRow<Row>): void {
+  private fetch(id: string, cached: CachedRow<Row>): void {
     const key = this.keyOf(id)
     const kept = keptResult(key) as CachedRow<Row> | undefined
-    if (kept?.hash.startsWith(held.hash) === true) {
-      Object.assign(held, kept)
+    if (kept?.hash.startsWith(cached.hash) === true) {
+      Object.assign(cached, kept)
       return
     }
-    held.row = this.decode(key, this.read(id, held))
-    this.cache.add(id, held)
-    this.reside(id, held)
-    spend(key, lookupBytes + held.bytes, held)
+    cached.row = this.decode(key, this.read(id, cached))
+    this.cache.add(id, cached)
+    this.reside(id, cached)
+    spend(key, lookupBytes + cached.bytes, cached)
   }
 
-  private reside(id: string, held: CachedRow<Row> | undefined): void {
+  private reside(id: string, cached: CachedRow<Row> | undefined): void {
     if (this.isResident === undefined) return
-    const isDecoded = held?.row !== undefined && !(held.row instanceof Uint8Array)
-    if (isDecoded && this.isResident(held.row as Row)) this.resident.set(id, held)
+    const isDecoded = cached?.row !== undefined && !(cached.row instanceof Uint8Array)
+    if (isDecoded && this.isResident(cached.row as Row)) this.resident.set(id, cached)
     else this.resident.delete(id)
   }
 
-  /** Reads and checks the record, and fills in the hash and size of `held`. */
-  private read(id: string, held: CachedRow<Row>): Uint8Array {
+  /** Reads and checks the record, and fills in the hash and size of `cached`. */
+  private read(id: string, cached: CachedRow<Row>): Uint8Array {
     const key = this.keyOf(id)
     const bytes = this.recordReader.get(key)
     if (bytes === undefined) throw this.recordReader.damaged(key, 'is missing')
     const hash = recordHashHex(key, bytes)
-    if (!hash.startsWith(held.hash)) throw this.recordReader.damaged(key, 'is not what was written')
+    if (!hash.startsWith(cached.hash))
+      throw this.recordReader.damaged(key, 'is not what was written')
     this.confirm(key, hash)
-    held.hash = hash
-    held.bytes = bytes.length
+    cached.hash = hash
+    cached.bytes = bytes.length
     return bytes
   }
 

@@ -9,7 +9,7 @@ import { oneWayAmong } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { findTemporaryBefore } from '../rollback/rests-on.js'
 import { findRevocations, sealsForNewKey } from '../rollback/revocations.js'
-import { inOwnTurn } from '../state/large-change.js'
+import { inOwnSlice } from '../state/large-change.js'
 import type { End, Temporary } from '../state/records.js'
 import { findExtended } from './extension.js'
 import { sortedIds } from '../../approval/governed.js'
@@ -67,11 +67,11 @@ export function checkKeepsChoiceWhole(state: State, body: ProposeBody): Refusal 
   for (const changeId of sortedIds(state.changeIndex.temporary)) {
     const choice = state.changes.get(changeId)
     if (!choice?.isChoice || choice.paths.length === 1) continue
-    const held = choice.paths.filter(
+    const resting = choice.paths.filter(
       (path) => findTemporaryBefore(state, path, Infinity)?.changeId === changeId,
     )
-    const left = held.filter((path) => !atPath(body.ops, path))
-    if (left.length === 0 || left.length === held.length) continue
+    const left = resting.filter((path) => !atPath(body.ops, path))
+    if (left.length === 0 || left.length === resting.length) continue
     const id = shortId(changeId)
     const message = `The temporary change ${id} has set these paths together with ${left.join(', ')}, which would return alone at its end. Set all of them, or end it first: \`countersign withdraw ${id}\`.`
     return refusal('TRANSITION_NOT_ALLOWED', message, { changeId })
@@ -85,7 +85,7 @@ export function findTemporaryUnder(
   { stages, ops, changeId }: ProposeBody,
 ): readonly Hex16[] {
   if (stages === undefined || state.changeIndex.temporary.size === 0) return []
-  return inOwnTurn(state, `temporary under ${changeId}`, ops, () =>
+  return inOwnSlice(state, `temporary under ${changeId}`, ops, () =>
     sortedIds(
       new Set(
         ops.flatMap(({ path }) => findTemporaryBefore(state, path, Infinity)?.changeId ?? []),
@@ -96,7 +96,7 @@ export function findTemporaryUnder(
 
 /** An end passes through all layers to find the earlier value, so their number is limited. */
 function depthOf(state: State, { ops, changeId }: ProposeBody): number {
-  return inOwnTurn(
+  return inOwnSlice(
     state,
     `depth of ${changeId}`,
     ops,

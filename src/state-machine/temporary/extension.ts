@@ -5,7 +5,7 @@ import type { Op, ProposeBody } from '../../approval/types.js'
 import { contentText, signedText } from '../readers/rewrites.js'
 import { findTemporaryBefore, stillRestsOn } from '../rollback/rests-on.js'
 import { isTemporary, isUnfinished } from '../state/change-index.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import type { Temporary } from '../state/records.js'
 
 /** Returns the change that this one extends. All readers have its values, so stages and promotion would protect nobody. */
@@ -24,11 +24,11 @@ export function findExtended(state: State, body: ProposeBody): Temporary | undef
   const hidden = restrictionsAgainst(state.governance, person)
   if (!isAsStrong || ops.some(({ path }) => isRestrictedBy(hidden, path))) return undefined
   loadHistory(state, earlier)
-  const repeatsAll = inOwnTurn(state, `extension ${changeId}`, ops, () => {
-    const held = earlier.paths.filter((path) => stillRestsOn(state, activation, path))
+  const repeatsAll = inOwnSlice(state, `extension ${changeId}`, ops, () => {
+    const resting = earlier.paths.filter((path) => stillRestsOn(state, activation, path))
     return (
-      held.length === ops.length &&
-      ops.every((op, at) => op.path === held[at] && repeats(state, op))
+      resting.length === ops.length &&
+      ops.every((op, at) => op.path === resting[at] && repeats(state, op))
     )
   })
   return repeatsAll && !isUnfinished(earlier) ? earlier : undefined

@@ -20,7 +20,7 @@ import { isOver, stillRestsOn, withWhatTheyRestOn } from '../rollback/rests-on.j
 import { isForRetiredKey } from '../rollback/revocations.js'
 import { isRollingOut, isTemporary } from '../state/change-index.js'
 import type { Write } from '../state/config-tree.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import type { ChangeRow, End, Temporary } from '../state/records.js'
 import { refuse } from '../refused.js'
 
@@ -43,9 +43,9 @@ export function findReturning(context: ReadContext, change: Temporary): Returnin
   const activation = state.activationOf(change)
   invariant(activation !== undefined, 'A change ends that was never activated.')
   loadHistory(state, change)
-  return inOwnTurn(state, `end of ${change.changeId}`, activation.written, () => {
-    const held = activation.written.filter(({ path }) => stillRestsOn(state, activation, path))
-    const restored = restoredBy(context, change, { plan: 'inverse', stays: [] }, held)
+  return inOwnSlice(state, `end of ${change.changeId}`, activation.written, () => {
+    const resting = activation.written.filter(({ path }) => stillRestsOn(state, activation, path))
+    const restored = restoredBy(context, change, { plan: 'inverse', stays: [] }, resting)
     const all = withoutIdleDeletions(
       state,
       withWhatTheyRestOn(state, activation, restored, { mustEnd: true }),

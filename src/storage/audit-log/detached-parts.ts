@@ -84,7 +84,7 @@ export class DetachedParts implements PartStore {
   }
 }
 
-/** Bounds one write, which hashes and copies its parts in a single turn of the event loop. */
+/** Bounds one write, which hashes and copies its parts in a single iteration of the event loop. */
 const portionBytes = 2 * 1024 * 1024
 
 function* inPortions(parts: readonly Uint8Array[]): Generator<readonly Uint8Array[]> {

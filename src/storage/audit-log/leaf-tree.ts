@@ -204,7 +204,7 @@ export class LeafTail {
 export function leavesBetween(
   { first, target }: { readonly first: Frontier; readonly target: Frontier },
   runs: readonly PendingRun[],
-  requireSame: (held: Frontier, right: Frontier) => void,
+  requireSame: (stored: Frontier, right: Frontier) => void,
 ): readonly PendingLeaf[] | null {
   const run = runs.find((each) => covers(each, target.size))
   if (run === undefined || run.before.size > first.size) {

@@ -43,14 +43,14 @@ export class LogMirror {
   readonly entriesFrom: bigint
   readonly #files: Files
   readonly #lock: BinaryLevel
-  #held: SignedCheckpoint | null
+  #stored: SignedCheckpoint | null
   #pending: SignedCheckpoint | null
 
   private constructor(
     directory: string,
     files: Files,
     lock: BinaryLevel,
-    held: SignedCheckpoint | null,
+    stored: SignedCheckpoint | null,
     pending: SignedCheckpoint | null,
     entriesFrom: bigint,
   ) {
@@ -58,7 +58,7 @@ export class LogMirror {
     this.directory = directory
     this.#files = files
     this.#lock = lock
-    this.#held = held
+    this.#stored = stored
     this.#pending = pending
   }
 
@@ -74,9 +74,9 @@ export class LogMirror {
     const { files } = disk
     const lock = await lockFolder(directory, disk)
     try {
-      const held = await readNote(join(directory, recordName), files)
+      const stored = await readNote(join(directory, recordName), files)
       const pending = await readNote(join(directory, pendingName), files)
-      return new LogMirror(directory, files, lock, held, pending, entriesFrom)
+      return new LogMirror(directory, files, lock, stored, pending, entriesFrom)
     } catch (thrown) {
       await lock.close()
       throw thrown
@@ -85,24 +85,24 @@ export class LogMirror {
 
   /** The checkpoint that is mirrored. Null while the mirror is empty. */
   get held(): SignedCheckpoint | null {
-    return this.#held
+    return this.#stored
   }
 
   /** The accepted checkpoint, if it is larger than the mirrored one. */
   get pending(): SignedCheckpoint | null {
     const size = this.#pending?.checkpoint.size ?? 0n
-    return size > (this.#held?.checkpoint.size ?? 0n) ? this.#pending : null
+    return size > (this.#stored?.checkpoint.size ?? 0n) ? this.#pending : null
   }
 
   get tiles(): StoredTiles {
-    return new StoredTiles(this.directory, this.#held?.checkpoint.size ?? 0n, this.#files, {
+    return new StoredTiles(this.directory, this.#stored?.checkpoint.size ?? 0n, this.#files, {
       entriesFrom: () => this.entriesFrom,
     })
   }
 
   /** Opens the tiles for appending. Throws TILES_DAMAGED if they do not match the checkpoint. */
   async openStore(): Promise<TileStore> {
-    return TileStore.open(this.directory, this.#held?.checkpoint ?? emptyTree, this.#files)
+    return TileStore.open(this.directory, this.#stored?.checkpoint ?? emptyTree, this.#files)
   }
 
   /** Returns an unverified full bundle that an interrupted run left beyond the mirrored tree, or null. */
@@ -119,7 +119,7 @@ export class LogMirror {
   /** Makes the entries in `store` durable, and then the checkpoint that covers them. */
   async commit(store: TileStore, signed: SignedCheckpoint): Promise<void> {
     await store.commit(() => this.#replace(recordName, signed))
-    this.#held = signed
+    this.#stored = signed
   }
 
   /** Durably stores detached parts by their digests. */
@@ -176,11 +176,11 @@ export async function readMirror(
   files: Files = publicFiles,
   entriesFrom = 0n,
 ): Promise<(SignedCheckpoint & { readonly tiles: StoredTiles }) | null> {
-  const held = await readNote(join(directory, recordName), files)
-  if (held === null) return null
+  const stored = await readNote(join(directory, recordName), files)
+  if (stored === null) return null
   return {
-    ...held,
-    tiles: new StoredTiles(directory, held.checkpoint.size, files, {
+    ...stored,
+    tiles: new StoredTiles(directory, stored.checkpoint.size, files, {
       entriesFrom: () => entriesFrom,
     }),
   }

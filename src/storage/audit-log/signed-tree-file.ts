@@ -107,7 +107,7 @@ export class SignedTreeFile implements SignedTreeStore {
   }
 
   async #write(change: Partial<SlotRecord>): Promise<void> {
-    await this.#writer.inTurn(async () => {
+    await this.#writer.enqueue(async () => {
       const before = this.#newest ?? { ...nothingSigned, reliance: null }
       const generation = before.generation + 1
       const record = { ...before, ...change, generation }

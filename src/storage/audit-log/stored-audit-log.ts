@@ -100,12 +100,12 @@ export class StoredAuditLog implements AuditLogStore {
   }
 
   continueAt(state: TreePoint): Promise<'ready' | 'behind'> {
-    return this.#writer.inTurn(() => this.#load(frontierAt(state)))
+    return this.#writer.enqueue(() => this.#load(frontierAt(state)))
   }
 
   async startAt(snapshot: TreePoint): Promise<void> {
     const target = frontierAt(snapshot)
-    await this.#writer.inTurn(async () => {
+    await this.#writer.enqueue(async () => {
       if (this.#tiles.isOpen) await this.#flushPending()
       if ((await this.#load(target)) === 'ready') return
       await this.#make()
@@ -117,7 +117,7 @@ export class StoredAuditLog implements AuditLogStore {
   async setAside(): Promise<void> {
     const { files, parts } = this.#options
     const aside = `${this.#directory}.damaged`
-    await this.#writer.inTurn(async () => {
+    await this.#writer.enqueue(async () => {
       await this.#pendingFiles.close()
       await parts.close()
       this.#tiles.close()
@@ -225,7 +225,7 @@ export class StoredAuditLog implements AuditLogStore {
 
   async verify(rest: () => Promise<void>): Promise<CountersignError | null> {
     // Take the tree between two writes, because during a write the tiles are ahead of the head.
-    const tree = await this.#writer.inTurn(() =>
+    const tree = await this.#writer.enqueue(() =>
       Promise.resolve({ stored: this.#tiles.stored, root: this.#tiles.head.root }),
     )
     const found = await findDamage(tree.stored, tree.root, rest)
@@ -402,8 +402,8 @@ export class StoredAuditLog implements AuditLogStore {
     }
   }
 
-  readonly #requireSame = (held: Frontier, right: Frontier): void => {
-    if (isSameFrontier(held, right)) return
+  readonly #requireSame = (stored: Frontier, right: Frontier): void => {
+    if (isSameFrontier(stored, right)) return
     const problem = `does not match the tree of ${right.size} leaves in the state`
     throw tilesDamaged(this.#directory, problem)
   }

@@ -49,7 +49,7 @@ import type {
 /**
  * A snapshot is kept for this long after a peer's last read. Peers read every few seconds; a slower one has to restart.
  */
-const heldAfterReadMs = 60_000
+const keptAfterReadMs = 60_000
 
 export async function openSnapshotStore(
   folder: SnapshotFolder,
@@ -141,7 +141,7 @@ export class FileSnapshotStore implements SnapshotStore {
 
   async whole(request: WholeRequest): Promise<SnapshotInfo | null> {
     for (;;) {
-      const isRecent = this.#nowMs() - (this.#lastJoin?.endedMs ?? -Infinity) < heldAfterReadMs
+      const isRecent = this.#nowMs() - (this.#lastJoin?.endedMs ?? -Infinity) < keptAfterReadMs
       const last = isRecent ? this.#lastJoin : null
       // Under load there is a newer snapshot after each join, so asking for the newest would never end.
       const isLastEnough = last?.failure === null && last.index >= (request.minIndex ?? 0)
@@ -334,7 +334,7 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async removeBelow(index: number): Promise<void> {
-    const oldest = this.#nowMs() - heldAfterReadMs
+    const oldest = this.#nowMs() - keptAfterReadMs
     const isNeeded = (file: SnapshotInfo): boolean =>
       file.index >= index ||
       (this.#readAt.get(file.index) ?? -Infinity) >= oldest ||

@@ -1,7 +1,7 @@
 /** The values of a unit at one revision. */
 import { isAtOrBelow, isLayoutPath } from '../../approval/index.js'
 import { prefixesIn, type Range } from '../../base/prefixes.js'
-import { sealedIn } from '../../client/held-sealed.js'
+import { sealedIn } from '../../client/sealed-mark.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 
 export interface VersionedValue {
@@ -41,30 +41,30 @@ export function twinsOf({ within = [] }: Range, path: string): readonly string[]
 export class Values {
   /** The latest delivery that they include. */
   readonly revision: number
-  readonly #held: Map<string, VersionedValue>
+  readonly #stored: Map<string, VersionedValue>
 
-  constructor(revision = 0, held: Iterable<readonly [string, VersionedValue]> = []) {
+  constructor(revision = 0, stored: Iterable<readonly [string, VersionedValue]> = []) {
     this.revision = revision
-    this.#held = new Map(held)
+    this.#stored = new Map(stored)
   }
 
   get(path: string): VersionedValue | undefined {
-    return this.#held.get(path)
+    return this.#stored.get(path)
   }
 
   [Symbol.iterator](): MapIterator<[string, VersionedValue]> {
-    return this.#held.entries()
+    return this.#stored.entries()
   }
 
   plain(): readonly (readonly [path: string, value: Json])[] {
-    return Array.from(this.#held, ([path, { value }]) => [path, value])
+    return Array.from(this.#stored, ([path, { value }]) => [path, value])
   }
 
   with(edits: Edits, revision = this.revision): Values {
-    const edited = new Values(revision, this.#held)
-    for (const [path, held] of edits) {
-      if (held === null) edited.#held.delete(path)
-      else edited.#held.set(path, held)
+    const edited = new Values(revision, this.#stored)
+    for (const [path, stored] of edits) {
+      if (stored === null) edited.#stored.delete(path)
+      else edited.#stored.set(path, stored)
     }
     return edited
   }
@@ -73,7 +73,7 @@ export class Values {
   editsTo(other: Values): Edits {
     const edits = new Map<string, VersionedValue | null>()
     if (other === this) return edits
-    for (const [path, held] of other) if (!isSame(held, this.get(path))) edits.set(path, held)
+    for (const [path, stored] of other) if (!isSame(stored, this.get(path))) edits.set(path, stored)
     for (const [path] of this) if (other.get(path) === undefined) edits.set(path, null)
     return edits
   }

@@ -279,8 +279,8 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
 /** Shows the writes of a rollback in full, because the page behind the dialog shows only the change itself. */
 function Restored({ shown, isEnd }: Pick<ConfirmProps, 'shown'> & { readonly isEnd: boolean }) {
   const { items: all, doubt } = useRollbackWrites(shown)
-  const held = new Set(shown.change.holds)
-  const items = isEnd ? all.filter(({ path }) => held.has(path)) : all
+  const shownHolds = new Set(shown.change.holds)
+  const items = isEnd ? all.filter(({ path }) => shownHolds.has(path)) : all
   const fitsList =
     items.length <= pathsMax &&
     items.every(

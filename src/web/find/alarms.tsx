@@ -24,9 +24,11 @@ export function Alarms({ status }: { readonly status: StatusView }) {
   )
   // An emergency change that can still be ratified in time is listed with the waiting changes instead.
   const overdue = unratified.filter(({ state }) => state === 'overdue')
-  const held = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
+  const stopped = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
   const notes = (verdict.notes ?? []).filter(({ kind }) => !linkedNotes.includes(kind))
-  const isCalm = [alarms, signals, open, ongoing, overdue, held].every(({ length }) => length === 0)
+  const isCalm = [alarms, signals, open, ongoing, overdue, stopped].every(
+    ({ length }) => length === 0,
+  )
   if (isCalm && notes.length === 0) return null
   return (
     <Notice tone={isCalm ? 'warn' : 'bad'}>
@@ -60,7 +62,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
             time. It could not be rolled back.
           </li>
         ))}
-        {held.map(({ changeId, title, state, stage, stages }) => (
+        {stopped.map(({ changeId, title, state, stage, stages }) => (
           <li key={changeId}>
             <TitleLink of={{ changeId, title }} /> is {state === 'held' ? 'on hold' : 'paused'} in
             stage {stage + 1} of {stages}.

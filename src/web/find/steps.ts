@@ -64,10 +64,10 @@ export function useSteps<S extends Step>(
 
   const shown = useRef<readonly S[]>([])
   // After a refresh, keep the old steps until the second new one arrives. Do not mix old and new steps.
-  const held = later?.path === path && first && missingAfter([first]) > 0 ? later : undefined
+  const loaded = later?.path === path && first && missingAfter([first]) > 0 ? later : undefined
   if (answer.kind !== 'waiting' || path === null)
-    shown.current = held?.steps ?? (first ? [first] : [])
-  const failure = answer.kind === 'failed' ? answer.failure : (held?.failure ?? null)
+    shown.current = loaded?.steps ?? (first ? [first] : [])
+  const failure = answer.kind === 'failed' ? answer.failure : (loaded?.failure ?? null)
   const isCurrent = answer.kind !== 'waiting' || path === null
   const isRunning = !isCurrent || (failure === null && missingAfter(shown.current) > 0)
   return { steps: shown.current, isCurrent, isRunning, failure }

@@ -77,7 +77,7 @@ function CheckedChange({
     () => openAnswer(answer, { changeId, clusterId }),
     [answer, changeId, clusterId],
   )
-  if (opened.kind === 'ready') return <HeldRevision latest={opened.value} />
+  if (opened.kind === 'ready') return <PinnedRevision latest={opened.value} />
   return (
     <>
       <h1>This change failed verification</h1>
@@ -91,7 +91,7 @@ function CheckedChange({
 }
 
 /** Keeps showing the revision that is being read until the user asks for the next one. */
-function HeldRevision({ latest: given }: { readonly latest: OpenedChange }) {
+function PinnedRevision({ latest: given }: { readonly latest: OpenedChange }) {
   const [read, setRead] = useState(given)
   const latest = read.change.updatedIndex > given.change.updatedIndex ? read : given
   const moved = contentMove(read, latest, momentText)

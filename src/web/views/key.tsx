@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { useKeyObstacle } from '../keys/can-sign.js'
-import { HeldKey } from '../keys/held-key.js'
+import { BrowserKey } from '../keys/browser-key.js'
 import { returnLink } from '../keys/key-link.js'
 import { MakeKey } from '../keys/make-key.js'
 import { OpenKeyFile } from '../keys/open-key-file.js'
@@ -31,7 +31,7 @@ export function Key({ query }: { readonly query: Query }) {
           such as http://127.0.0.1:7301.
         </Notice>
       )}
-      {signer !== null && <HeldKey signer={signer} />}
+      {signer !== null && <BrowserKey signer={signer} />}
       {isSecureContext && signer === null && clusterId !== undefined && (
         <div class="key-ways">
           <OpenKeyFile clusterId={clusterId} />

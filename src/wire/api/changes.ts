@@ -140,7 +140,7 @@ const preview = message(() => v1.PreviewResponse, {
   diff: list(diff),
 }) satisfies Converts<PreviewView>
 
-/** Encodes a part of a preview's answer. Its values can be megabytes, which is too much for one turn. */
+/** Encodes a part of a preview's answer. Its values can be megabytes, which is too much for one time slice. */
 export const previewDiff = answer(() => v1.PreviewResponse, { diff: list(diff) })
 
 const risk = custom<Json | null, Uint8Array>(

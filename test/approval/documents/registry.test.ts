@@ -1,5 +1,9 @@
 import t from 'tap'
-import { rowOf, type DocumentName, type HeldBy } from '../../../src/approval/documents/registry.js'
+import {
+  rowOf,
+  type DocumentName,
+  type ValueOfKind,
+} from '../../../src/approval/documents/registry.js'
 import {
   decodeBody,
   decodeDocument,
@@ -10,7 +14,7 @@ import {
 import { payloadType, signBody, type Json } from '../../../src/signing/index.js'
 import { clusterId, group, human, keyOf, nodeOf, policy, prod, signerOf } from '../example.js'
 
-type Standing<Kind extends DocumentName> = Exclude<HeldBy<Kind>, 'deleted'>
+type Standing<Kind extends DocumentName> = Exclude<ValueOfKind<Kind>, 'deleted'>
 
 const key = keyOf('bob', ['approve'])
 const { logKey, cosignerKey } = nodeOf('eu-1')

@@ -1,5 +1,5 @@
 /** Builds receipts for a state machine without a node. The tree is cosigned on request, outside the log. */
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { Receipts } from '../../../src/node/certification/receipts.js'
@@ -33,7 +33,7 @@ export async function receiptOnDemand(
   await auditLog.startAt({ size: 0, frontier: [] })
   await auditLog.append(kept)
   return new Receipts({
-    turns,
+    timeSlices,
     auditLog,
     clock: systemClock,
     nodeKey: log,

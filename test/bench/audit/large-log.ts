@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { renderProofFile } from '../../../src/audit/index.js'
 import { LogReplay } from '../../../src/queries/audit/log-replay.js'
 import { Receipts } from '../../../src/node/certification/receipts.js'
@@ -126,7 +126,7 @@ async function receiptFigures(store: AuditLogStore, harness: AuditHarness) {
   if (root === null) throw new Error('the log of the bench has no root')
   const note = new TextDecoder().decode(harness.checkpointCommand({ size, root }).note)
   const receipts = new Receipts({
-    turns,
+    timeSlices,
     checkpoint: () => note,
     cosigned: { covering: () => Promise.resolve(null) },
     auditLog: store,

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- --stalls`: measures the longest event loop turn that each request and job causes in a large
+ * `npm run bench -- --stalls`: measures the longest event loop iteration that each request and job causes in a large
  * cluster, and the time of the page's overview.
  */
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -3,7 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { HeldConfig } from '../../../src/library/config.js'
+import { LiveConfig } from '../../../src/library/config.js'
 import { readSettings } from '../../../src/sync/index.js'
 import { shapeForCluster } from '../../../src/sync/shape-for-cluster.js'
 import { valueOf } from '../../../src/client/index.js'
@@ -66,9 +66,9 @@ async function render(text: string, sealed: Map<string, Json>, key = identity): 
   return parseTemplate(text, 't').render(values, undefined, secrets)
 }
 
-function configOf(values: Map<string, Json>): HeldConfig {
+function configOf(values: Map<string, Json>): LiveConfig {
   const held = new Map(Array.from(values, ([at, value]) => [at, { value, revision: 1 }]))
-  return new HeldConfig(
+  return new LiveConfig(
     '/prod/shop/',
     Object.assign(held, { revision: 1 }),
     new OpenedSecrets(identity),

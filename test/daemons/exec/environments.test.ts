@@ -1,5 +1,5 @@
 import t from 'tap'
-import { holdSealed } from '../../../src/client/held-sealed.js'
+import { markSealed } from '../../../src/client/sealed-mark.js'
 import { generateIdentity, sealJson, sealValue } from '../../../src/client/index.js'
 import { canRunCode } from '../../../src/formats/settings/code-names.js'
 import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
@@ -58,7 +58,7 @@ await t.test('what cannot be an environment is refused', async (t) => {
 await t.test('a secret is opened, or refused', async (t) => {
   const { secret: identity, recipient } = await generateIdentity()
   const sealed = await sealValue('/p/TOKEN', 'quince', [{ name: 'shop', recipient }])
-  const TOKEN = holdSealed({ ciphertext: sealed.ciphertext, keyReference: sealed.keyReference })
+  const TOKEN = markSealed({ ciphertext: sealed.ciphertext, keyReference: sealed.keyReference })
   t.strictSame(await of({ TOKEN }, { identity }), { TOKEN: 'quince' })
   await t.rejects(of({ TOKEN }), { message: /--identity/ })
   await t.rejects(of({ MOVED: TOKEN }, { identity }), { code: 'CANNOT_OPEN' })
@@ -71,7 +71,7 @@ await t.test(
     const services = [{ name: 'shop', recipient }]
     const A = { ...(await sealValue('/p/A', 'quince', services)) }
     t.strictSame(Object.keys(await of({ A }, { identity })), ['A_ciphertext', 'A_keyReference'])
-    const layout = holdSealed(await sealJson('/p/~layout', { float: ['/N'] }, services))
+    const layout = markSealed(await sealJson('/p/~layout', { float: ['/N'] }, services))
     t.strictSame(await of({ N: 1, '~layout': layout }, { identity }), { N: '1' })
   },
 )

@@ -2,7 +2,7 @@
 /** Templates of the file agent: what comes out, and what a mistake is answered with. */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
-import { holdSealed } from '../../../src/client/held-sealed.js'
+import { markSealed } from '../../../src/client/sealed-mark.js'
 import { parse } from 'yaml'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import { quotedFor } from '../../../src/formats/index.js'
@@ -14,7 +14,7 @@ const values = new Map<string, Json>([
   ['/shop/key', 'first\nsecond'],
   ['/shop/debug', false],
   ['/shop/limits', { rate: 5, by: ['ip', 'user'] }],
-  ['/shop/sealed', holdSealed({ ciphertext: 'YQ==', keyReference: 'age:x' })],
+  ['/shop/sealed', markSealed({ ciphertext: 'YQ==', keyReference: 'age:x' })],
   ['/shop/backends/b', { host: 'b.example' }],
   ['/shop/backends/a', { host: 'a.example', port: 8080 }],
 ])

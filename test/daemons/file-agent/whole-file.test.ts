@@ -2,7 +2,7 @@
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { readFile, writeFile } from 'node:fs/promises'
-import { holdSealed, sealedIn } from '../../../src/client/held-sealed.js'
+import { markSealed, sealedIn } from '../../../src/client/sealed-mark.js'
 import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { openValues, renderFiles } from '../../../src/daemons/file-agent/render-files.js'
@@ -17,7 +17,7 @@ const values = new Map<string, Json>([
   ['/twice/~layout/a', 1],
   ['/twice/~7Elayout/b', 1],
   ['/object', { a: 1 }],
-  ['/keys/a', holdSealed({ ciphertext: 'YQ==', keyReference: 'age:x' })],
+  ['/keys/a', markSealed({ ciphertext: 'YQ==', keyReference: 'age:x' })],
 ])
 
 function renderer(t: Test): (entry: string) => Promise<string | undefined> {

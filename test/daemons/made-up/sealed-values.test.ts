@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
-import { holdSealed } from '../../../src/client/held-sealed.js'
+import { markSealed } from '../../../src/client/sealed-mark.js'
 import { generateIdentity, sealJson, sealValue } from '../../../src/client/sealing.js'
 import { hasMadeUpWord, withSecretStandIns } from '../../../src/daemons/made-up/index.js'
 import { deliver } from '../../../src/formats/settings/deliver.js'
@@ -12,7 +12,7 @@ const targets = [{ name: 'shop', recipient: (await generateIdentity()).recipient
 async function sealed(secrets: Record<string, Json>): Promise<Map<string, Json>> {
   const values = new Map<string, Json>()
   for (const [path, value] of Object.entries(secrets))
-    values.set(path, holdSealed(await sealJson(path, value, targets)))
+    values.set(path, markSealed(await sealJson(path, value, targets)))
   return values
 }
 
@@ -38,7 +38,7 @@ await t.test('a stand-in has the form of its secret', async (t) => {
 await t.test('parts of a list and binary files can be delivered', async (t) => {
   const stored = await sealed({ '/s/users/~sealed/ann/password': 'hunter2hunter2' })
   stored.set('/s/users', [{ name: 'ann', password: { '~sealed': 'ann/password' } }])
-  stored.set('/b/key', holdSealed(await sealValue('/b/key', new Uint8Array(48), targets)))
+  stored.set('/b/key', markSealed(await sealValue('/b/key', new Uint8Array(48), targets)))
   const { values, secrets, count, opaque } = withSecretStandIns(stored)
   t.ok(hasMadeUpWord(String(deliver({ from: '/s/', as: 'yaml' }, values, secrets))))
   t.equal(deliver({ from: '/b/key', as: 'text' }, values, secrets).length, 48)

@@ -1,6 +1,6 @@
 /** What a trial concludes from its runs. A table stands in for the program: the value of MODE picks what it does. */
 import t from 'tap'
-import { holdSealed } from '../../../src/client/held-sealed.js'
+import { markSealed } from '../../../src/client/sealed-mark.js'
 import type { OpenedRevision } from '../../../src/client/index.js'
 import { writeFinding } from '../../../src/review/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
@@ -171,7 +171,7 @@ await t.test(
   async (t) => {
     const having = (ciphertext: string, MODE = 'well'): Settings => ({
       MODE,
-      PASSWORD: holdSealed({ ciphertext, keyReference: 'kms/shop' }),
+      PASSWORD: markSealed({ ciphertext, keyReference: 'kms/shop' }),
     })
     t.match(await tried(having('AAAA'), having('BBBB')), { outcome: 'inconclusive', runs: 0 })
     t.match(await tried(having('AAAA'), having('BBBB'), true), {

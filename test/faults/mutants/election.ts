@@ -168,8 +168,8 @@ export const electionMutants: readonly Mutant[] = [
     source: 'fast failover',
     file: 'src/raft/follower.ts',
     find: `  core.role = { kind: 'follower', leader: null }
-  campaignInTurn(core, peer)`,
-    replace: '  campaignInTurn(core, peer)',
+  staggerCampaign(core, peer)`,
+    replace: '  staggerCampaign(core, peer)',
   },
   {
     name: 'flapping link not limited',

@@ -15,13 +15,13 @@ export const logMutants: readonly Mutant[] = [
     breaks: 'an entry on one disk of three counts as committed, and is lost with that disk',
     source: 'O#1802: an order that is mended with each answer, instead of made anew, is lost',
     file: 'src/raft/commit.ts',
-    find: '  const index = logIndex(held)\n',
+    find: '  const index = logIndex(replicated)\n',
     replace: `  const { voters } = core.configurations.inForce.configuration
   const row = voters.map((voter) => voter === core.id ? core.log.durableIndex : (peers.get(voter)?.matchIndex ?? 0))
   for (let at = 1; at < row.length; at += 1) {
     if (row[at] > row[at - 1]) [row[at - 1], row[at]] = [row[at], row[at - 1]]
   }
-  const index = logIndex(row[Math.floor(row.length / 2)] ?? held)
+  const index = logIndex(row[Math.floor(row.length / 2)] ?? replicated)
 `,
   },
   {

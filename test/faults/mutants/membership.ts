@@ -62,11 +62,11 @@ export const membershipMutants: readonly Mutant[] = [
     breaks: 'the configuration without it is committed on too few of its voters',
     source: 'E v1_remove_leader',
     file: 'src/raft/commit.ts',
-    find: '  const index = logIndex(held)\n',
+    find: '  const index = logIndex(replicated)\n',
     replace: `  const { voters, outgoing } = core.configurations.inForce.configuration
   const held2 = [...voters.map((voter) => voter === core.id ? 0 : (peers.get(voter)?.matchIndex ?? 0)), core.log.durableIndex]
   const mine = held2.sort((a, b) => b - a)[Math.floor(voters.length / 2)] ?? 0
-  const index = logIndex(outgoing.length === 0 && !voters.includes(core.id) ? mine : held)
+  const index = logIndex(outgoing.length === 0 && !voters.includes(core.id) ? mine : replicated)
 `,
   },
   {

@@ -12,7 +12,7 @@ const startTiming: RaftTiming = {
   electionTicksMin,
   electionTicksMax,
   refusalTicksMax,
-  turnTicks: 2,
+  staggerTicks: 2,
   restTicks: 0,
   doubtTicks: 0,
   yields: false,
@@ -186,12 +186,12 @@ export class Faults {
   private anyTiming(): RaftTiming {
     const { random } = this
     const electionTicksMin = random.int(30, 2 * startTiming.electionTicksMin)
-    const turnTicks = random.int(2, 30)
+    const staggerTicks = random.int(2, 30)
     return {
       electionTicksMin,
       electionTicksMax: 2 * electionTicksMin,
-      turnTicks,
-      refusalTicksMax: 2 * turnTicks,
+      staggerTicks,
+      refusalTicksMax: 2 * staggerTicks,
       restTicks: random.pick([0, 20, 100]),
       doubtTicks: random.pick([0, 5, 30]),
       yields: random.chance(0.5),

@@ -2,7 +2,7 @@
 import { OpenFeature, ProviderEvents, type EvaluationContext } from '@openfeature/server-sdk'
 import t from 'tap'
 import { Values } from '../../../src/unit/index.js'
-import { HeldConfig } from '../../../src/library/config.js'
+import { LiveConfig } from '../../../src/library/config.js'
 import { CountersignProvider } from '../../../src/library/openfeature/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -34,7 +34,7 @@ const values = new Values(
   1,
   Object.entries(flags).map(([key, value]) => entry(key, value, 1)),
 )
-const config = new HeldConfig('/prod/', values)
+const config = new LiveConfig('/prod/', values)
 const provider = new CountersignProvider(config)
 const client = OpenFeature.getClient()
 const told: unknown[] = []

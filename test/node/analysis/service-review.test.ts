@@ -10,7 +10,7 @@ import {
   type Rule,
 } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { noPauses } from '../../../src/base/turns.js'
+import { noPauses } from '../../../src/base/time-slices.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import { analysesWith } from '../../../src/node/analysis/analyses.js'
@@ -91,7 +91,7 @@ function cluster(mode?: ReadMode, prod: Partial<Rule> = {}, level = 15) {
   const review = new ServiceReview({
     machine: harness.machine,
     clock,
-    turns: noPauses,
+    timeSlices: noPauses,
     log: { warn: (fields: unknown) => void t.fail('the review failed', { fields }) },
     watchModes: () => watching,
     performDryRun: (dryRun) => {

@@ -8,7 +8,7 @@ import {
   type UnitReport,
 } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { noPauses } from '../../../src/base/turns.js'
+import { noPauses } from '../../../src/base/time-slices.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { analysesWith } from '../../../src/node/analysis/analyses.js'
 import { ServiceReview } from '../../../src/node/analysis/services/service-review.js'
@@ -88,7 +88,7 @@ function cluster(prefixes: readonly string[], mode?: ReadMode) {
   const review = new ServiceReview({
     machine: harness.machine,
     clock,
-    turns: noPauses,
+    timeSlices: noPauses,
     log: { warn: (fields: unknown) => void t.fail('the review failed', { fields }) },
     watchModes: () => [],
   })

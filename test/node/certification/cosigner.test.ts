@@ -51,7 +51,7 @@ class Fixture {
   }
 }
 
-/** The disk is in memory, so all its work is done within one turn of the event loop. */
+/** The disk is in memory, so all its work is done within one iteration of the event loop. */
 const settled = () => new Promise(setImmediate)
 
 await t.test('it signs the root that it has made, as soon as it has made it', async (t) => {

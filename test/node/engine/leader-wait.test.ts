@@ -6,13 +6,13 @@ const leaderless: Leadership = { role: 'follower', term: term(3), leader: null }
 const led: Leadership = { role: 'follower', term: term(4), leader: 'node-2' }
 
 /** A record, who waits on it, and a clock that stands until the test lets the time be up. */
-function standing(now: Leadership, heldMax = 10) {
+function standing(now: Leadership, parkedMax = 10) {
   const leadership = new LeadershipTracker(now)
   const timers = new Set<() => void>()
   const asked = { count: 0 }
   const wait = new LeaderWait({
     leadership,
-    heldMax,
+    parkedMax,
     isStopping: () => false,
     wanted: () => (asked.count += 1),
     clock: {

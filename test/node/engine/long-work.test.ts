@@ -1,7 +1,7 @@
 /** Applying a backlog and installing a snapshot give up their turn. Time is made up, and work is counted. */
 import t from 'tap'
 import { attemptBytesMax, spend } from '../../../src/base/pacing.js'
-import { Turns } from '../../../src/base/turns.js'
+import { TimeSlices } from '../../../src/base/time-slices.js'
 import { ApplyLoop } from '../../../src/node/engine/apply-loop.js'
 import { replaceStore } from '../../../src/node/recovery/fill-store.js'
 import { initialSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
@@ -47,7 +47,7 @@ async function batchesOf(
       restoring: nothing,
       restored: nothing,
       defer: setImmediate,
-      turns: new Turns(setImmediate, () => nowMs),
+      timeSlices: new TimeSlices(setImmediate, () => nowMs),
       clock: { monotonicMs: () => nowMs, after: () => () => undefined },
       snapshots: { snapshotEntries: Infinity, snapshotBytes: Infinity },
       configuration: { configuration: initialSnapshot(['a']).configuration, index: logIndex(0) },
@@ -124,8 +124,8 @@ await t.test('a large state is installed in many turns and small writes', async 
       inTurn = 0
       callback()
     })
-  const turns = new Turns(defer, () => (steps += 1) / 50)
-  await replaceStore(store, portions, { index: 0, term: 0, digest: digest.hex() }, turns)
+  const timeSlices = new TimeSlices(defer, () => (steps += 1) / 50)
+  await replaceStore(store, portions, { index: 0, term: 0, digest: digest.hex() }, timeSlices)
   t.ok(await store.isWhole())
   t.ok(most.inWrite <= 1024, `${most.inWrite} in one write`)
   t.ok(most.inTurn <= 2500, `${most.inTurn} in one turn`)

@@ -39,7 +39,7 @@ class Trio {
 
   async tick(): Promise<void> {
     for (const node of this.nodes.values()) node.drive.push({ kind: 'tick', ticks: 1 })
-    await turns()
+    await timeSlices()
   }
 
   async until(t: Test, what: string, holds: () => boolean): Promise<void> {
@@ -129,7 +129,7 @@ class TrioNode {
   }
 }
 
-async function turns(count = 6): Promise<void> {
+async function timeSlices(count = 6): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await new Promise((next) => setImmediate(next))
 }
 
@@ -199,12 +199,12 @@ class HeldStore implements Pick<LogStore, 'write'> {
 
   async finish(): Promise<void> {
     this.#held.shift()?.resolve()
-    await turns()
+    await timeSlices()
   }
 
   async fail(): Promise<void> {
     this.#held.shift()?.reject(new Error('EIO'))
-    await turns()
+    await timeSlices()
   }
 
   close(): Promise<void> {
@@ -244,7 +244,7 @@ function scripted(): {
   const feed = async (output: Partial<Output>): Promise<void> => {
     core.script.push(output)
     drive.push({ kind: 'tick', ticks: 1 })
-    await turns()
+    await timeSlices()
   }
   return { core, store, sent, failures, drive, feed }
 }
@@ -381,7 +381,7 @@ await t.test('a broken invariant in a step ends the loop before anything is sent
   }
   core.script.push({ send: [{ kind: 'timeoutNow', from: 'a', to: 'b', term: term(1) }] })
   drive.push({ kind: 'tick', ticks: 1 })
-  await turns()
+  await timeSlices()
   t.equal(failures.length, 1)
   t.same(sent, [])
 })

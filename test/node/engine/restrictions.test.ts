@@ -1,6 +1,6 @@
 /** Checking a restriction reads the whole tree, so the leader does it before the log, for one of a key's proposals at a time. */
 import t from 'tap'
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { Submissions } from '../../../src/node/engine/submissions.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { Command } from '../../../src/state-machine/index.js'
@@ -17,7 +17,7 @@ await t.test('one key cannot queue many restrictions in the log at once', async 
   const parts = {
     options: {
       machine,
-      turns,
+      timeSlices,
       verify: verifyStrict,
       admitForged: true,
       limits: { keyBytesPerDay: 1 },

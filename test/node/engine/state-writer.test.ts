@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
-import { Turns } from '../../../src/base/turns.js'
+import { TimeSlices } from '../../../src/base/time-slices.js'
 import { gatherMs, StateWriter, type StoredBatch } from '../../../src/node/engine/state-writer.js'
 import { initialSnapshot, logIndex } from '../../../src/raft/index.js'
 import { ManualClock } from '../../support/manual-clock.js'
@@ -17,7 +17,7 @@ function setup(snapshotEntries = 1000) {
   const writer = new StateWriter({
     machine: { unsaved: () => ({ writes: [], saved: () => undefined }) },
     clock,
-    turns: new Turns(setImmediate, () => 0),
+    timeSlices: new TimeSlices(setImmediate, () => 0),
     snapshots: { snapshotEntries, snapshotBytes: 1_000_000 },
     stateStore: {
       write(writes, { index }) {

@@ -1,7 +1,7 @@
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import type { Reader, Stage } from '../../../src/approval/index.js'
-import { Turns } from '../../../src/base/turns.js'
+import { TimeSlices } from '../../../src/base/time-slices.js'
 import { isFor, type WrittenBatch } from '../../../src/queries/values/watch.js'
 import { WatchHub } from '../../../src/node/engine/watch-hub.js'
 
@@ -52,7 +52,7 @@ function fixture(
       }
     },
     appliedIndex: () => applied.at(-1)?.revision ?? 0,
-    turns: new Turns(
+    timeSlices: new TimeSlices(
       (callback) => deferred.push(callback),
       () => (++steps * 5) / stepsInTurn,
     ),
@@ -63,7 +63,7 @@ function fixture(
     deferred = []
     for (const callback of now) {
       callback()
-      await nextTurn()
+      await nextIteration()
     }
   }
   return {

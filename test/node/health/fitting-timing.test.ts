@@ -30,7 +30,7 @@ const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming
     { pausedMs: 80 },
     { ...timing(50, 30), restTicks: 0 },
   ],
-  ['a slow disk', { diskMs: 100 }, { ...timing(50, 0), turnTicks: 11, refusalTicksMax: 22 }],
+  ['a slow disk', { diskMs: 100 }, { ...timing(50, 0), staggerTicks: 11, refusalTicksMax: 22 }],
   [
     'a leader that was gone for long does not make the next one be missed later',
     { gapMs: 9_000 },
@@ -42,7 +42,7 @@ const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming
     {
       electionTicksMin: 170,
       electionTicksMax: 340,
-      turnTicks: 61,
+      staggerTicks: 61,
       refusalTicksMax: 122,
       restTicks: 100,
       doubtTicks: 0,
@@ -55,7 +55,7 @@ function timing(electionTicksMin: number, doubtTicks: number): ReturnType<typeof
     electionTicksMin,
     electionTicksMax: 2 * electionTicksMin,
     doubtTicks,
-    turnTicks: 2,
+    staggerTicks: 2,
     refusalTicksMax: 4,
     restTicks: 100,
   }

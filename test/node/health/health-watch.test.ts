@@ -10,7 +10,7 @@ const voters = ['a', 'b', 'c']
 const timing = {
   electionTicksMin: 100,
   electionTicksMax: 200,
-  turnTicks: 2,
+  staggerTicks: 2,
   refusalTicksMax: 4,
   restTicks: 50,
   doubtTicks: 0,

@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { Turns } from '../../../src/base/turns.js'
+import { TimeSlices } from '../../../src/base/time-slices.js'
 import { pino } from 'pino'
 import { unitReportsTrigger } from '../../../src/approval/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
@@ -93,14 +93,14 @@ class Told {
         return sent
       },
     }
-    const turns = new Turns(setImmediate, () => 0)
-    turns.run = (steps) => {
+    const timeSlices = new TimeSlices(setImmediate, () => 0)
+    timeSlices.run = (steps) => {
       const notices = atOnce(steps)
       if (Array.isArray(notices)) this.made.push(notices.length)
       return Promise.resolve(notices)
     }
     this.notifier = new Notifier({
-      turns,
+      timeSlices,
       incidents,
       isBeingTried: () => true,
       adoption: () =>

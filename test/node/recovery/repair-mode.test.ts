@@ -19,7 +19,7 @@ await t.test('a peer port that cannot be opened leaves nothing behind', async (t
     peers,
     clock: new ManualClock(),
     report: { damages: [] },
-    storage: { heldLog: () => null },
+    storage: { storedLog: () => null },
   } as unknown as RepairModeOptions)
   await t.rejects(mode.run(), { code: 'CONFIG_INVALID' })
   t.same(calls, ['start', 'stop'])

@@ -1,7 +1,7 @@
 /** What peers say to a repair: who has to say `never`, and what of their answers is not believed. */
 import { pino } from 'pino'
 import t from 'tap'
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { systemClock } from '../../../src/node/clock.js'
@@ -27,7 +27,7 @@ function sourcesOf(answers: Answering, configuration: Partial<Configuration>): R
     machine: new StateMachineHarness().machine,
     peers,
     clock: systemClock,
-    turns,
+    timeSlices,
     log,
     relied: () => Promise.resolve(),
   })

@@ -1,7 +1,7 @@
 // @slow
 /** Which snapshots stay when a newer one is saved, and what an interruption leaves. */
 import t from 'tap'
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import {
   SnapshotMaker,
@@ -39,7 +39,7 @@ async function setup(ports: Partial<SnapshotMakerPorts>): Promise<{
     logStore,
     auditLog,
     snapshotStore,
-    turns,
+    timeSlices,
     featureLevel: () => 14,
     repeatStored: () => undefined,
     saved: () => undefined,

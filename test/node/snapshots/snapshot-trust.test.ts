@@ -2,7 +2,7 @@
 /** A snapshot is taken when the cluster has certified it, or when everybody else knows it too. */
 import { pino } from 'pino'
 import t from 'tap'
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { checkTree, type TreeEvidence } from '../../../src/audit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Machine } from '../../../src/queries/machine.js'
@@ -66,7 +66,7 @@ async function verdictFor({ records, shown, machine }: Offered): Promise<string>
     machine,
     peers,
     clock: hurried,
-    turns,
+    timeSlices,
     log,
     relied: ({ on }) => {
       word = `taken on the word of ${on}`

@@ -41,7 +41,7 @@ function cluster(
             pass: (statement) =>
               results.push(harness.apply({ kind: 'submit', ...statement }).result?.kind),
           },
-          turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+          timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
           log: { info: () => undefined, warn: () => undefined },
         }),
     )

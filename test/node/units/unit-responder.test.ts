@@ -59,7 +59,7 @@ class Node extends StateMachineHarness {
         },
         pass: (statement) => this.#sent.push(statement),
       },
-      turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+      timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
       log: { info: () => undefined, warn: () => undefined },
     }).start()
   }

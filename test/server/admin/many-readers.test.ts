@@ -2,10 +2,10 @@
 /** However many read over HTTP, the event loop keeps turning, so that a leader sends its heartbeats. */
 import { once } from 'node:events'
 import net from 'node:net'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import type { FastifyInstance } from 'fastify'
 import t, { type Test } from 'tap'
-import { afterEachTurn, arrivals, turns } from '../../../src/base/turns.js'
+import { afterEachIteration, arrivals, timeSlices } from '../../../src/base/time-slices.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
@@ -20,7 +20,7 @@ function serve(t: Test, node = new FakeNode()): FastifyInstance {
 await t.test('costly reads take a turn each, and probes and messages overtake them', async (t) => {
   const server = serve(t)
   let turn = 0
-  t.teardown(afterEachTurn(() => (turn += 1)))
+  t.teardown(afterEachIteration(() => (turn += 1)))
   server.route({
     method: ['GET', 'POST'],
     url: '/costly',
@@ -45,8 +45,8 @@ await t.test('the status does not wait behind long work', async (t) => {
   await server.ready()
   let stepsDone = 0
   const steps = Array.from({ length: 100 }, async () => {
-    await turns.next()
-    turns.isSpent(Infinity)
+    await timeSlices.next()
+    timeSlices.isSpent(Infinity)
     stepsDone += 1
   })
   await steps[0]
@@ -76,7 +76,7 @@ await t.test('bundles are read one at a time, also after one has failed', async 
   let reading = 0
   t.capture(node.audit, 'resource', async (path: string) => {
     atOnce.push((reading += 1))
-    await nextTurn()
+    await nextIteration()
     reading -= 1
     if (path.endsWith('001')) throw new Error('unreadable')
     return new Uint8Array(2)

@@ -5,7 +5,7 @@ import net from 'node:net'
 import { ServerCredentials, type Server } from '@grpc/grpc-js'
 import { pino } from 'pino'
 import t, { type Test } from 'tap'
-import { afterEachTurn, arrivals } from '../../../src/base/turns.js'
+import { afterEachIteration, arrivals } from '../../../src/base/time-slices.js'
 import { listen, splitAddress } from '../../../src/server/grpc/connections.js'
 
 /** A client port on which each handshake uses up its turn. */
@@ -13,7 +13,7 @@ async function port(t: Test) {
   const events = new EventEmitter()
   const handshakes: { readonly turn: number; readonly bytes: number }[] = []
   let turn = 0
-  t.teardown(afterEachTurn(() => (turn += 1)))
+  t.teardown(afterEachIteration(() => (turn += 1)))
   const injector = {
     injectConnection: (socket: net.Socket): void => {
       arrivals.handshakes.isSpent(Infinity)

@@ -7,7 +7,7 @@ import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
 import { limits } from '../../../src/approval/limits.js'
 import { startApi } from '../../../src/server/grpc/index.js'
-import { largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
+import { largeAnswersMax } from '../../../src/server/reading/read-in-slices.js'
 import {
   detachedPartsMax,
   listLimitMax,

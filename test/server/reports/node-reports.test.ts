@@ -1,5 +1,5 @@
 /** Reports from a client to two nodes, through the real ports and on a clock that the test moves. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { limits, reasonOf, type ReportBody, type UnitReport } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
@@ -66,7 +66,7 @@ function twoNodes() {
     nowMs += 250
     for (const one of [a, b]) await one.tick()
     for (const callback of timers.splice(0)) callback()
-    await nextTurn()
+    await nextIteration()
   }
   async function until(holds: () => boolean): Promise<void> {
     while (!holds()) await tick()

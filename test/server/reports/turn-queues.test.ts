@@ -70,7 +70,7 @@ function ask(
     },
     present: { get: () => undefined, revision: () => 100 },
     clock: { wallMs: () => 0 },
-    turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+    timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
   })
   const usual = {
     person: 'shop',
@@ -95,10 +95,10 @@ async function answers(
   const words = fleet.split(' ')
   const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
   const asking = units.filter((_unit, at) => words[at] === 'waits')
-  const turns = await Promise.all(
+  const timeSlices = await Promise.all(
     asking.map((one) => ask(changes, units, { unit: one.unit, ...question })),
   )
-  return turns.map(({ state }) => state).join(' ')
+  return timeSlices.map(({ state }) => state).join(' ')
 }
 
 const hour = 3_600_000
@@ -192,25 +192,28 @@ await t.test(
   },
 )
 
-await t.test('an end is not on trial as a rollback is, but harm stops it', async (t) => {
-  const ended = changeAt(10, { rollback: { index: 20, at: 0, paths: ['/prod/a'], isEnd: true } })
-  const after = async (one: DeliveredChange, first: string): Promise<string> => {
-    const units = ['waits', first].map((word, at) => unit(`shop-${at}`, kinds(10, 20)[word]))
-    return (await ask([one], units, {})).state
-  }
-  t.same(
-    [await after(undone, 'fresh'), await after(ended, 'fresh'), await after(ended, 'harmed')],
-    ['wait', 'go', 'stopped'],
-  )
-})
+await t.test(
+  'an end is not tried on one unit first as a rollback is, but harm stops it',
+  async (t) => {
+    const ended = changeAt(10, { rollback: { index: 20, at: 0, paths: ['/prod/a'], isEnd: true } })
+    const after = async (one: DeliveredChange, first: string): Promise<string> => {
+      const units = ['waits', first].map((word, at) => unit(`shop-${at}`, kinds(10, 20)[word]))
+      return (await ask([one], units, {})).state
+    }
+    t.same(
+      [await after(undone, 'fresh'), await after(ended, 'fresh'), await after(ended, 'harmed')],
+      ['wait', 'go', 'stopped'],
+    )
+  },
+)
 
 await t.test('units that were deployed after a failure take a rollback in turns', async (t) => {
   const units = [0, 1, 2].map((at) =>
     unit(`shop-${at}`, { ...kinds(10, 20)['waits'], isSettling: true }),
   )
-  const turns = await Promise.all(units.map((one) => ask([undone], units, { unit: one.unit })))
+  const timeSlices = await Promise.all(units.map((one) => ask([undone], units, { unit: one.unit })))
   t.same(
-    turns.map(({ state }) => state),
+    timeSlices.map(({ state }) => state),
     ['go', 'wait', 'wait'],
   )
 })
@@ -233,9 +236,9 @@ await t.test('a unit that has given one change up takes turns with the next', as
     unit('shop-2', { revision: 5 }),
   ]
   const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
-  const turns = await Promise.all(units.map((one) => ask(changes, units, { unit: one.unit })))
+  const timeSlices = await Promise.all(units.map((one) => ask(changes, units, { unit: one.unit })))
   t.same(
-    turns.map(({ state }) => state),
+    timeSlices.map(({ state }) => state),
     ['go', 'wait', 'stopped'],
   )
 })
@@ -266,11 +269,11 @@ await t.test('a delivery that units offer to take alone has turns of its own', a
     const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
     const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
     const asking = units.filter((_unit, at) => words[at] === 'offers')
-    const turns = await Promise.all(
+    const timeSlices = await Promise.all(
       asking.map((one) => ask(changes, units, { unit: one.unit, waitedMs: hour })),
     )
     t.same(
-      turns.map(({ passes }) => passes),
+      timeSlices.map(({ passes }) => passes),
       expected,
       what,
     )
@@ -283,10 +286,10 @@ await t.test('an end that wrote nothing passes a stop on one unit at a time', as
     const fields = [{ labels }, { labels }, trouble('failing', 10, 0), other]
     const units = fields.map((one, at) => unit(`shop-${at}`, one))
     const names = ['shop-0', 'shop-1']
-    const turns = await Promise.all(
+    const timeSlices = await Promise.all(
       names.map((name) => ask([change], units, { unit: name, waitedMs })),
     )
-    return names.filter((_name, at) => turns[at]?.passes === unwrittenEnd)
+    return names.filter((_name, at) => timeSlices[at]?.passes === unwrittenEnd)
   }
   t.same(await passing({}), ['shop-0'])
   t.same(await passing({}, 0), [], 'not before the others have had time to speak')

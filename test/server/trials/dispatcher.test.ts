@@ -1,5 +1,5 @@
 // @integration
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import { epochPath, limits } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
@@ -10,7 +10,7 @@ import {
   duePerAuthorMax,
   gatherProgramsMs,
   hangUpMs,
-  heldMs,
+  longPollMs,
   leaseMs,
   retellMs,
 } from '../../../src/server/trials/limits.js'
@@ -45,7 +45,7 @@ function startNode(scene = newScene(), leads?: () => boolean) {
     async waiting(unit: string): Promise<{ answer: Promise<LeaseAnswer>; hangUp: () => void }> {
       const answer = ask(unit, { known: (await ask(unit)).version })
       const count = hangUps.length
-      while (hangUps.length === count) await nextTurn()
+      while (hangUps.length === count) await nextIteration()
       return { answer, hangUp: () => hangUps[count]?.() }
     },
   }
@@ -75,7 +75,7 @@ await t.test(
     const idle = await node.waiting('a')
     const { reads } = scene.harness.machine
     const calls = t.capture(reads, 'trialSubject', reads.trialSubject.bind(reads))
-    clock.pass(heldMs)
+    clock.pass(longPollMs)
     t.same((await idle.answer).due, [])
     const { answer } = await node.waiting('a')
     const changeId = scene.open({ 'shop/a': 1 })
@@ -302,7 +302,7 @@ await t.test('10,000 units of 500 services ask fewer than 300 times a second', a
   for (; nowMs < 660_000; nowMs += 1000) {
     for (const unit of units.filter(({ nextMs }) => nextMs <= nowMs)) {
       const { askAgainMs } = leases.ask(`s${unit.at % 500}`, `u${unit.at}`, web)
-      unit.nextMs = nowMs + (askAgainMs || heldMs)
+      unit.nextMs = nowMs + (askAgainMs || longPollMs)
       if (nowMs >= 60_000) asked += 1
     }
   }

@@ -1,5 +1,5 @@
 /** Writing or reading a snapshot keeps a digest for each part. That must not keep the buffers around it in memory. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import t from 'tap'
@@ -23,7 +23,7 @@ async function countRetainedPools(): Promise<number> {
   // The buffers of one collection are freed in the background, at the latest by the next.
   for (let n = 0; n < 3; n += 1) {
     collect()
-    await nextTurn()
+    await nextIteration()
   }
   return Math.round(process.memoryUsage().arrayBuffers / poolBytes)
 }

@@ -1,5 +1,5 @@
 /** A harness that stores its audit log, so that it can issue receipts without a cluster. */
-import { turns } from '../../../src/base/turns.js'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import { restoreName, stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
 import { cosign, type Cosigner } from '../../../src/audit/index.js'
 import { renderSignatureLine, type Signer } from '../../../src/signing/index.js'
@@ -78,7 +78,7 @@ export class ReceiptHarness extends AuditHarness {
       return new PreviousValues(await this.#auditLog()).compose(found.evidence)
     }
     const receipts = new Receipts({
-      turns,
+      timeSlices,
       checkpoint: (asked) => this.#noteOf(asked),
       cosigned: { covering: () => Promise.resolve(null) },
       auditLog: await this.#auditLog(),

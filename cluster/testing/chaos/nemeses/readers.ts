@@ -17,7 +17,7 @@ const readers = 16
 const turnMsMax = 300
 const deadlineMs = 120_000
 
-/** The file in which the running nodes record their event loop turns. */
+/** The file in which the running nodes record their event loop iterations. */
 let turns: TurnFile | undefined
 
 export const heavyReaders: Nemesis = {

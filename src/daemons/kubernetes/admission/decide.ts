@@ -120,12 +120,13 @@ export function decide(review: Review, current: AdmissionState): Decision {
   const isNew = before === null || (kind !== 'Pod' && editsTemplate(review, fields))
   const kept = new Set(isNew ? [] : before.map(keyOf))
   const added = uses.filter((use) => use.image === null || !kept.has(keyOf(use)))
-  const held = holdToRelease(review, isNew || added.length > 0, current)
-  if (!held.allowed) return { ...deny(held.reason, ''), message: escapeLine(held.why) }
-  const fresh = held.isRevived === true ? uses : added
+  const ofRelease = holdToRelease(review, isNew || added.length > 0, current)
+  if (!ofRelease.allowed)
+    return { ...deny(ofRelease.reason, ''), message: escapeLine(ofRelease.why) }
+  const fresh = ofRelease.isRevived === true ? uses : added
   if (uses.length === 0) {
     if (fields.optional === true || before?.length === 0)
-      return withRelease(allow('no-images'), held)
+      return withRelease(allow('no-images'), ofRelease)
     const where = [...fields.podSpecs, ...fields.images].join(', ')
     const next = `Correct the object, or its entry of \`kinds\` in ${policyPath}.`
     return deny('invalid-object', `This ${kind} has no image at ${where}. ${next}`)
@@ -143,8 +144,8 @@ export function decide(review: Review, current: AdmissionState): Decision {
     return { ...use, verdict: { allowed: true, reason: 'replacement', why } }
   }
   if (fresh.length > 0) {
-    const checked = fresh.map((use) => check(use, held.isReplacement))
-    return withRelease(conclude(checked, current), held)
+    const checked = fresh.map((use) => check(use, ofRelease.isReplacement))
+    return withRelease(conclude(checked, current), ofRelease)
   }
 
   // Warn now: this object's pods are checked later, and their denial would show only in its events.

@@ -28,7 +28,7 @@ import { editsData, scalingOf, wholeObject } from './review-parts.js'
 import { tooManyValues, type Review } from './review.js'
 import { policyIfStale, type AdmissionState } from './state.js'
 
-export type Held = Passed | Denied
+export type ReleaseVerdict = Passed | Denied
 
 export interface Passed {
   readonly allowed: true
@@ -69,7 +69,11 @@ const ownControllers: ReadonlySet<string> = new Set([
 const madeByControllers: ReadonlySet<string> = new Set(['Pod', 'ReplicaSet.apps', 'Job.batch'])
 
 /** `isEdited`: the request creates the object, edits its pod template, or gives a pod a new image. */
-export function holdToRelease(review: Review, isEdited: boolean, current: AdmissionState): Held {
+export function holdToRelease(
+  review: Review,
+  isEdited: boolean,
+  current: AdmissionState,
+): ReleaseVerdict {
   if (current.state.kind !== 'active') return passed
   const { policy } = current.state
   const { releases: rules } = policy
@@ -78,16 +82,16 @@ export function holdToRelease(review: Review, isEdited: boolean, current: Admiss
   if (target === null) return passed
   const releases = current.releasesOf(target)
   const known = releases === 'restricted' ? unreadable : releases
-  const held = decideCase({ ...known, review, target, policy, rules }, isEdited)
-  if (held.allowed || held.reason !== 'not-released') return held
+  const verdict = decideCase({ ...known, review, target, policy, rules }, isEdited)
+  if (verdict.allowed || verdict.reason !== 'not-released') return verdict
   if (releases === 'restricted') {
     const why = `The webhook may not read ${releasePath(target)}. ${nameReader}`
     return { allowed: false, reason: 'restricted', why }
   }
   const stale = policyIfStale(current)
-  if (stale === null) return held
+  if (stale === null) return verdict
   if (stale.fail !== 'open' || !current.isCutOff) {
-    return { ...held, why: `${copyAge(current)}. A newer release is not known. ${held.why}` }
+    return { ...verdict, why: `${copyAge(current)}. A newer release is not known. ${verdict.why}` }
   }
   const why = `Admitted although it differs from the release. ${copyAge(current)}, and the policy fails open.`
   return { allowed: true, despite: { reason: 'fail-open', why }, isRevived: true }
@@ -95,7 +99,7 @@ export function holdToRelease(review: Review, isEdited: boolean, current: Admiss
 
 const unreadable: Releases = { current: { objects: {}, changeId: '', fault: '' }, earlier: [] }
 
-function decideCase(at: Case, isEdited: boolean): Held {
+function decideCase(at: Case, isEdited: boolean): ReleaseVerdict {
   const { kind, operation, user } = at.review
   if (kind === 'ConfigMap') return configMap(at)
   const isOwn = ownControllers.has(user) && madeByControllers.has(kind)
@@ -104,22 +108,22 @@ function decideCase(at: Case, isEdited: boolean): Held {
   if (podSpecsOf(kind, at).length === 0) return passed
   if (isEdited) {
     if (!isController || (isOwn && operation !== 'CREATE')) return sent(at)
-    const held = made(at, [at.current, ...at.earlier])
-    if (!held.allowed || operation !== 'CREATE' || !madeByControllers.has(kind)) return held
+    const verdict = made(at, [at.current, ...at.earlier])
+    if (!verdict.allowed || operation !== 'CREATE' || !madeByControllers.has(kind)) return verdict
     // Another controller may take its images from an object that nobody checked.
-    const isReleased = held.changeId !== undefined || held.despite !== undefined
-    return { ...held, isReplacement: isOwn || isReleased }
+    const isReleased = verdict.changeId !== undefined || verdict.despite !== undefined
+    return { ...verdict, isReplacement: isOwn || isReleased }
   }
   if (kind !== 'ReplicaSet.apps') return passed
   // A Deployment keeps its old ReplicaSets, and each of them could bring an old release back.
   const { from, to } = scalingOf(at.review)
   if (to <= from || (isController && from > 0)) return passed
-  const held = isController ? made(at, [at.current]) : sent(at)
-  return held.allowed ? { ...held, isRevived: true } : held
+  const verdict = isController ? made(at, [at.current]) : sent(at)
+  return verdict.allowed ? { ...verdict, isRevived: true } : verdict
 }
 
 /** What a person or a pipeline sends must be in the current release, under its name. */
-function sent(at: Case): Held {
+function sent(at: Case): ReleaseVerdict {
   const { current, review } = at
   if (current === null) return passed
   const given = givenIn(at)
@@ -133,7 +137,7 @@ function sent(at: Case): Held {
 }
 
 /** What a controller makes must match its workload in one of the `allowed` releases. */
-function made(at: Case, allowed: readonly (Pick<Release, 'objects'> | null)[]): Held {
+function made(at: Case, allowed: readonly (Pick<Release, 'objects'> | null)[]): ReleaseVerdict {
   const { current, earlier, review, rules, target } = at
   if (current === null) return passed
   const given = givenIn(at)
@@ -177,7 +181,7 @@ function isOwnController({ user }: Review): boolean {
 }
 
 /** A Scale has no template. So it may enlarge only a ReplicaSet that the release itself has. */
-function scale(at: Case): Held {
+function scale(at: Case): ReleaseVerdict {
   const { resource, from, to } = scalingOf(at.review)
   if (resource !== 'replicasets' || to <= from) return passed
   if (at.current !== null && find(at.current, 'ReplicaSet.apps', at.review.name, at)) return passed
@@ -186,7 +190,7 @@ function scale(at: Case): Held {
 }
 
 /** A ConfigMap that only the previous release has is held too, since its pods may still run, or run again. */
-function configMap(at: Case): Held {
+function configMap(at: Case): ReleaseVerdict {
   const { current, earlier, review } = at
   if (current === null || (review.operation === 'UPDATE' && !editsData(review))) return passed
   if (current.fault !== undefined) return absent(at)

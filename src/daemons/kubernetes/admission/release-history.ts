@@ -19,7 +19,7 @@ export class ReleaseHistory {
   readonly #byTarget = new Map<string, Releases>()
   readonly #byContent = new WeakMap<Content, Read>()
 
-  /** Call this in the same event-loop turn in which the view changes. */
+  /** Call this in the same event-loop iteration in which the view changes. */
   changed(): void {
     this.#byTarget.clear()
   }

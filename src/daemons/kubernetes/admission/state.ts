@@ -61,7 +61,7 @@ export class CopyReader {
     this.#sources = sources
   }
 
-  /** Call this in the same event-loop turn in which the view changes. */
+  /** Call this in the same event-loop iteration in which the view changes. */
   changed(): void {
     this.#isOpen = null
     this.#releases.changed()

@@ -27,14 +27,14 @@ export interface ApplyOptions {
   /** Aborting ends the work at once, and `applyRelease` rejects. */
   readonly signal: AbortSignal
   /** Called with each obstacle that has lasted too long, and with null for one that has not. It may throw to give up. */
-  readonly held: (obstacle: Obstacle | null) => void
+  readonly blocked: (obstacle: Obstacle | null) => void
   /** Called when the release has rolled out, and again when it has recovered. */
   readonly done: () => void
   readonly deleted: (key: string) => void
   readonly warn: (text: string) => void
 }
 
-const pauseMs = { first: 250, most: 2_000, mostWhenHeld: 15_000 }
+const pauseMs = { first: 250, most: 2_000, mostWhenBlocked: 15_000 }
 
 /** Resolves when the release has rolled out or can never be applied. What an engine applies is watched until the abort. */
 export async function applyRelease(
@@ -42,7 +42,7 @@ export async function applyRelease(
   given: ApplyOptions,
 ): Promise<void> {
   const options = { ...given, warn: onceEach(given.warn) }
-  const { plan, memory, held, done } = options
+  const { plan, memory, blocked, done } = options
   const kubectl = new Kubectl({ ...options, command: plan.kubectl })
   const value = configuration.values.get(releasePath(plan.target))
   const { revision } = configuration
@@ -63,7 +63,7 @@ export async function applyRelease(
   }
   const read = objectsIn(value, plan.target)
   if (typeof read === 'string') {
-    held({ kind: 'refused', why: read })
+    blocked({ kind: 'refused', why: read })
     return
   }
   const digest = digestOf(value)
@@ -128,14 +128,18 @@ async function beginAttempt(
 
 /** An engine goes on applying whatever its source holds, and others may write there. */
 async function watch(
-  { plan, signal, held, done, warn }: ApplyOptions,
+  { plan, signal, blocked, done, warn }: ApplyOptions,
   rollout: Rollout,
 ): Promise<never> {
   let hasDrifted = false
   for (;;) {
-    await delay(Math.min(Math.max(plan.waitMs, pauseMs.first), pauseMs.mostWhenHeld), undefined, {
-      signal,
-    })
+    await delay(
+      Math.min(Math.max(plan.waitMs, pauseMs.first), pauseMs.mostWhenBlocked),
+      undefined,
+      {
+        signal,
+      },
+    )
     await rollout.repeatDelivery()
     const found: Obstacle | string | null = await (hasDrifted
       ? rollout.advance()
@@ -144,7 +148,7 @@ async function watch(
       warn(`The release cannot be read back: ${found}`)
       continue
     }
-    if (found !== null) held(found)
+    if (found !== null) blocked(found)
     else if (hasDrifted) done()
     hasDrifted = found !== null
   }
@@ -169,18 +173,18 @@ function stillOffered({ plan: { engine }, memory }: ApplyOptions): Obstacle | nu
 
 /** Goes on after an obstacle is reported, because a slow rollout may still finish. */
 async function persist(
-  { plan, signal, held }: ApplyOptions,
+  { plan, signal, blocked }: ApplyOptions,
   advance: () => Promise<Obstacle | null>,
 ): Promise<void> {
   const began = performance.now()
   const patienceMs = { refused: Math.min(refusalPatienceMs, plan.waitMs), failing: plan.waitMs }
   let pause = pauseMs.first
   for (let obstacle = await advance(); obstacle !== null; obstacle = await advance()) {
-    const isHeld =
+    const isBlocked =
       obstacle.isCertain === true || performance.now() - began >= patienceMs[obstacle.kind]
-    held(isHeld ? obstacle : null)
+    blocked(isBlocked ? obstacle : null)
     await delay(pause, undefined, { signal })
-    pause = Math.min(pause * 1.5, isHeld ? pauseMs.mostWhenHeld : pauseMs.most)
+    pause = Math.min(pause * 1.5, isBlocked ? pauseMs.mostWhenBlocked : pauseMs.most)
   }
 }
 

@@ -114,7 +114,7 @@ export class ReleaseInstaller implements Installer {
       isOnce,
       wallMs,
       warn,
-      held: (obstacle) => {
+      blocked: (obstacle) => {
         signal.throwIfAborted()
         this.#hold(obstacle, revision)
       },

@@ -34,7 +34,7 @@ export function takeOver(wanted: LiveObject, live: LiveObject): readonly LiveObj
         isDropped(wanted, field) &&
         (at(owned, field) !== undefined ||
           (role === 'installer' && !sharedKinds.test(kindOf(wanted))) ||
-          (role === 'person' && isHeldToRelease(wanted, field)))
+          (role === 'person' && isBoundToRelease(wanted, field)))
       pushAll(taken, fieldsIn(fields).filter(mustGo))
       return { ...entry, fieldsV1: setOf(fieldsIn(fields).filter((field) => !mustGo(field))) }
     })
@@ -90,7 +90,7 @@ function isDropped(wanted: LiveObject, field: Field): boolean {
 }
 
 /** Admission would have denied a manual edit here. */
-function isHeldToRelease(wanted: LiveObject, field: Field): boolean {
+function isBoundToRelease(wanted: LiveObject, field: Field): boolean {
   const parts = kindOf(wanted) === 'ConfigMap' ? ['data', 'binaryData'] : podSpecsOf(wanted)
   return parts.some((part) => fieldAt(part).every((key, n) => field[n] === key))
 }

@@ -15,7 +15,7 @@ import {
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
-import type { Turns } from '../../../base/turns.js'
+import type { TimeSlices } from '../../../base/time-slices.js'
 import { firstFew } from '../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter, Writes } from '../../../queries/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
@@ -34,7 +34,7 @@ export interface CheckOptions {
   readonly readers: readonly KnownReader[]
   /** False for readers that anybody could have made up. No restricted value is looked at for them. */
   readonly isTrusted: boolean
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   /** Runs a large dry run off the event loop. Without it, such a dry run has only the new values. */
   readonly runAside: ((dryRun: DryRun) => Promise<readonly Cause[]>) | undefined
 }
@@ -99,8 +99,8 @@ export class InputCheck {
   }
 
   async run(reader: KnownReader, input: FileInput, round: Round): Promise<readonly Fault[]> {
-    const { scene, turns } = this.#options
-    const view = await turns.run(this.#viewOf(reader, placesOf(input), round))
+    const { scene, timeSlices } = this.#options
+    const view = await timeSlices.run(this.#viewOf(reader, placesOf(input), round))
     if (view === undefined) return []
     const who = whoIs(reader, scene)
     if (input.shared !== undefined && view.mayHideClash) this.#uncompared.add(who)
@@ -108,8 +108,8 @@ export class InputCheck {
     const causes = await this.#deliver(input, reader.mode?.allowed ?? [], view)
     const faults: readonly Fault[] = [
       ...this.#findLosses(reader, input, view),
-      ...(await turns.run(this.#findMoves(reader, input, view, round))),
-      ...(await turns.run(this.#findSecretFaults(reader, input, view))),
+      ...(await timeSlices.run(this.#findMoves(reader, input, view, round))),
+      ...(await timeSlices.run(this.#findSecretFaults(reader, input, view))),
       ...causes.map((cause): Fault => ({ who, certainty, ...cause })),
     ]
     return faults.map((fault) => ({ ...fault, isInPlan: round.isInPlan, when: round.later?.when }))
@@ -297,11 +297,11 @@ export class InputCheck {
 
   /** Runs the first of the dry runs that the limits allow. */
   async #try(prepare: Steps<readonly DryRun[]>): Promise<readonly Cause[]> {
-    const { turns, runAside } = this.#options
+    const { timeSlices, runAside } = this.#options
     if (!this.#spend(0)) return []
-    for (const dryRun of await turns.run(prepare)) {
+    for (const dryRun of await timeSlices.run(prepare)) {
       this.#weightLeft -= Math.min(dryRun.weight, weightMax.thread)
-      if (dryRun.weight <= weightMax.inline) return turns.run(performDryRun(dryRun))
+      if (dryRun.weight <= weightMax.inline) return timeSlices.run(performDryRun(dryRun))
       if (dryRun.weight <= weightMax.thread && runAside !== undefined) return runAside(dryRun)
       this.isPartial = true
     }

@@ -33,14 +33,15 @@ export interface Checked {
 }
 
 export async function checkServices(options: CheckOptions): Promise<Checked> {
-  const { scene, turns, readers, isTrusted } = options
+  const { scene, timeSlices, readers, isTrusted } = options
   const isOfDocuments = scene.after !== scene.before
   const faults: Fault[] = []
-  if (isTrusted && scene.hasRestrictions) pushAll(faults, await turns.run(findUnverifiable(scene)))
-  if (isTrusted) pushAll(faults, await turns.run(checkParts(scene)))
+  if (isTrusted && scene.hasRestrictions)
+    pushAll(faults, await timeSlices.run(findUnverifiable(scene)))
+  if (isTrusted) pushAll(faults, await timeSlices.run(checkParts(scene)))
   const lists = new Set<string | undefined>()
   const folders = new Set<string>()
-  await turns.run(
+  await timeSlices.run(
     eachInSteps(scene.writes, ([path, content]) => {
       if (isSystemPath(path)) return
       lists.add(listOfPart(path))
@@ -64,7 +65,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
     )
   const reached: (readonly [KnownReader, readonly FileInput[]])[] = []
   const reads = new Set<string>()
-  await turns.run(
+  await timeSlices.run(
     eachInSteps(readers, (reader) => {
       if (isRetired(reader, scene)) return
       const all = inputsOf(reader, scene)
@@ -74,12 +75,13 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
       if (isOfDocuments || inputs.length > 0) reached.push([reader, inputs])
     }),
   )
-  const ends = await turns.run(findLaterValues(scene, [...reads]))
+  const ends = await timeSlices.run(findLaterValues(scene, [...reads]))
   const warnings = ends.map(({ warning }) => warning)
-  if (isTrusted && isOfDocuments) pushAll(warnings, await turns.run(warnOfLaxerPrefixes(scene)))
+  if (isTrusted && isOfDocuments)
+    pushAll(warnings, await timeSlices.run(warnOfLaxerPrefixes(scene)))
   if (reached.length === 0 && !isOfDocuments) return { faults, warnings, isPartial: false }
 
-  const filters = await turns.run(paced(() => scene.filters()))
+  const filters = await timeSlices.run(paced(() => scene.filters()))
   const stored = new StoredValues(scene, isTrusted ? 1 : untrustedShare)
   const check = new InputCheck(options, filters, stored)
   if (scene.choices !== undefined) {
@@ -88,7 +90,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
       const round: Round = { writes, isInPlan: false, views: new Map() }
       const choice = choiceName(ops)
       for (const [reader, inputs] of reached) {
-        if (turns.isSpent()) await turns.next()
+        if (timeSlices.isSpent()) await timeSlices.next()
         for (const input of inputs) {
           const isRead = placesOf(input).some((place) =>
             ops.some(({ path }) => isAtOrBelow(path, place)),
@@ -114,9 +116,9 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   for (const later of ends)
     rounds.push({ writes: scene.writes, isInPlan: false, later, views: new Map() })
   if (isOfDocuments && isTrusted)
-    pushAll(faults, await turns.run(findStrandedSecrets(scene, stored, filters.shown)))
+    pushAll(faults, await timeSlices.run(findStrandedSecrets(scene, stored, filters.shown)))
   for (const [reader, inputs] of reached) {
-    if (turns.isSpent()) await turns.next()
+    if (timeSlices.isSpent()) await timeSlices.next()
     const lockOut = isOfDocuments ? findLockOut(reader, scene, filters.shown) : undefined
     if (lockOut !== undefined) faults.push(lockOut)
     for (const input of lockOut === undefined ? inputs : []) {

@@ -6,7 +6,7 @@ import type { Logger } from 'pino'
 import { isWithin, parseReadMode, type Hex16, type ReportBody } from '../../../approval/index.js'
 import { paced } from '../../../base/pacing.js'
 import { prefixesIn } from '../../../base/prefixes.js'
-import type { Turns } from '../../../base/turns.js'
+import type { TimeSlices } from '../../../base/time-slices.js'
 import type { ChangeScene, Machine } from '../../../queries/index.js'
 import { startWarningOf, type Finding } from '../../../risk/index.js'
 import { sha256Hex } from '../../../signing/index.js'
@@ -22,7 +22,7 @@ import { checkChoiceFiles } from './check-choice-files.js'
 interface ServiceReviewOptions {
   readonly machine: Pick<Machine, 'reads'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
-  readonly turns: Turns
+  readonly timeSlices: TimeSlices
   readonly log: Pick<Logger, 'warn'>
   readonly watchModes: () => readonly WatchMode[]
   readonly performDryRun?: CheckOptions['runAside']
@@ -92,8 +92,8 @@ export class ServiceReview implements ServiceReviewPort {
 
   /** Returns undefined also if there is no reader to care for. */
   async #sceneOf(of: Hex16 | Command): Promise<ChangeScene | undefined> {
-    const { machine, turns, watchModes } = this.#options
-    const scene = await turns.run(paced(() => machine.reads.scene(of)))
+    const { machine, timeSlices, watchModes } = this.#options
+    const scene = await timeSlices.run(paced(() => machine.reads.scene(of)))
     if (
       scene === undefined ||
       scene.hasRestrictions ||
@@ -110,7 +110,7 @@ export class ServiceReview implements ServiceReviewPort {
     whose: 'trusted' | 'others',
     { isNeeded = false } = {},
   ): Promise<Review> {
-    const { clock, turns, log, watchModes, performDryRun } = this.#options
+    const { clock, timeSlices, log, watchModes, performDryRun } = this.#options
     const isTrusted = whose === 'trusted'
     const heard = this.#readers
       .list(clock.monotonicMs())
@@ -129,12 +129,12 @@ export class ServiceReview implements ServiceReviewPort {
       : [...heard, ...watching.map(readerOf)]
     const runAside = isTrusted && !scene.isUrgent ? performDryRun : undefined
     this.#running[whose] += 1
-    const review = checkServices({ scene, readers, isTrusted, turns, runAside })
+    const review = checkServices({ scene, readers, isTrusted, timeSlices, runAside })
       .then(async ({ faults, warnings, isPartial }): Promise<Review> => ({
         warnings,
         findings: [
           ...findingsOf(faults),
-          ...(isTrusted && scene.choices ? await turns.run(checkChoiceFiles(scene)) : []),
+          ...(isTrusted && scene.choices ? await timeSlices.run(checkChoiceFiles(scene)) : []),
         ],
         ...(isPartial && { gap: partial }),
       }))

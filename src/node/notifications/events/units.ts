@@ -31,7 +31,7 @@ function recoveryDueAt({ state, recoveredAt, endedAt = Infinity }: IncidentSumma
   return state === 'rolled-back' && recoveredAt === undefined ? endedAt + patienceMs : Infinity
 }
 
-/** Returns the changes whose units must be looked at before a scan, since that takes several turns. */
+/** Returns the changes whose units must be looked at before a scan, since that takes several time slices. */
 export function overdueChanges(reads: ConfigReads, nowMs: number): readonly string[] {
   return [
     ...reads.status().rollouts.filter((one) => isDue(reportsDueAt(one), nowMs)),

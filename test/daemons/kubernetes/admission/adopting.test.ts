@@ -6,7 +6,7 @@ import { decideOrWarn, imageFieldsOf } from '../../../../src/daemons/kubernetes/
 import { readReview } from '../../../../src/daemons/kubernetes/admission/review.js'
 import type { AdmissionState } from '../../../../src/daemons/kubernetes/admission/state.js'
 import { hour } from '../../../support/state-machine/harness.js'
-import { copyWith, type Held } from './given-copy.js'
+import { copyWith, type ReleaseVerdict } from './given-copy.js'
 import { digestOf, imageOf, pod, reviewBody } from './objects.js'
 
 function ask(current: AdmissionState, object: object, request: object = {}) {
@@ -48,7 +48,12 @@ await t.test(
   'an approval for a shared target counts unless something speaks against it',
   async (t) => {
     const sharedTargets = ['mesh', 'logs']
-    const cases: readonly (readonly [own: Held, mesh: Held, logs: Held, reason: string])[] = [
+    const cases: readonly (readonly [
+      own: ReleaseVerdict,
+      mesh: ReleaseVerdict,
+      logs: ReleaseVerdict,
+      reason: string,
+    ])[] = [
       ['absent', 'absent', 'approved', 'approved'],
       ['absent', 'absent', 'absent', 'not-approved'],
       ['absent', 'malformed', 'absent', 'not-approved'],

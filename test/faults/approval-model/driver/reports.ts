@@ -85,7 +85,7 @@ function respond({ machine }: Cluster, units: readonly KnownUnit[]): readonly St
       onApplied: () => ({ close: () => undefined }),
       pass: (statement) => sent.push(statement),
     },
-    turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+    timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
     log: { info: () => undefined, warn: () => undefined },
   })
   responder.start()

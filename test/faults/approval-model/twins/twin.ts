@@ -2,7 +2,7 @@
 import type { Genesis } from '../../../../src/approval/index.js'
 import { cosign, recordHashHex, renderCheckpoint } from '../../../../src/audit/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import { turns } from '../../../../src/base/turns.js'
+import { timeSlices } from '../../../../src/base/time-slices.js'
 import { serveReceipts } from '../../../../src/node/certification/receipts.js'
 import { refusalOfSecrets } from '../../../../src/node/engine/plain-secrets.js'
 import type { NodePort } from '../../../../src/node/ports/index.js'
@@ -148,7 +148,7 @@ export class Twin {
     return serveReceipts({
       machine,
       read: (_, query) => Promise.resolve({ value: query(machine.reads), revision: index }),
-      turns,
+      timeSlices,
       checkpoint: () => factsOf(machine).certified?.note ?? null,
       cosigned: { covering: (size) => this.#certify(size) },
       auditLog: this.#auditLog,

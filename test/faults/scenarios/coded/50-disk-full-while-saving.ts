@@ -1,6 +1,6 @@
 /** Runs the snapshot maker on a full disk. No snapshot may be reported to the core. */
 import assert from 'node:assert/strict'
-import { turns } from '../../../../src/base/turns.js'
+import { timeSlices } from '../../../../src/base/time-slices.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { MultisetDigest, recordHash } from '../../../../src/state-machine/index.js'
 import { SnapshotMaker } from '../../../../src/node/snapshots/snapshot-maker.js'
@@ -52,7 +52,7 @@ async function save(full: boolean): Promise<SaveResults> {
     logStore,
     auditLog,
     snapshotStore: full ? withSave(snapshots, noRoom) : snapshots,
-    turns,
+    timeSlices,
     saved: (snapshot) => results.saved.push(snapshot),
     olderRemoved: () => Promise.resolve(),
     fed: () => [],

@@ -6,7 +6,7 @@ import type { Clock } from '../../../../src/node/ports/index.js'
 import type { Schedule } from '../schedule.js'
 import type { MachineClock } from './machine-clock.js'
 
-/** The duration of one turn of the event loop. */
+/** The duration of one iteration of the event loop. */
 const turnMs = 0.02
 
 export class SimProcess implements Clock {

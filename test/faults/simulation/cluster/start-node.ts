@@ -1,11 +1,11 @@
 /** Starts a simulated node: opens the stores, repairs them if needed, recovers, and runs a real ClusterNode. */
-import { Turns } from '../../../../src/base/turns.js'
+import { TimeSlices } from '../../../../src/base/time-slices.js'
 import { JumpGuardedClock, sampleEveryMs } from '../../../../src/node/engine/jump-guarded-clock.js'
 import { analysesWith } from '../../../../src/node/analysis/analyses.js'
 import { assess } from '../../../../src/risk/index.js'
 import { createMachine, type Machine } from '../../../../src/queries/machine.js'
 import { ClusterNode } from '../../../../src/node/cluster-node.js'
-import { heldEntries } from '../../../../src/node/recovery/peer-answers.js'
+import { storedEntries } from '../../../../src/node/recovery/peer-answers.js'
 import type { Clock, PeerHello, PeerMember, Peers } from '../../../../src/node/ports/index.js'
 import { genesisSnapshotOf, recoverNode } from '../../../../src/node/recovery/recover-node.js'
 import { RepairMode } from '../../../../src/node/recovery/repair-mode.js'
@@ -123,7 +123,7 @@ export async function startNode(parts: NodeParts): Promise<Running> {
       if (chance('loop: a turn takes long')) process.later(random.between(1, 60), callback)
       else process.defer(callback)
     },
-    turns: new Turns(process.defer, () => process.monotonicMs()),
+    timeSlices: new TimeSlices(process.defer, () => process.monotonicMs()),
     log: context.log,
     nodeKey: realSigner(`${hello.nodeId} node`),
     auditKeys: {
@@ -166,9 +166,9 @@ async function repair(parts: NodeParts): Promise<void> {
     report,
     storage: {
       repair: (found, sources) => damage.repair(found, sources),
-      heldLog: (found) => ({
+      storedLog: (found) => ({
         entries: (first, bytesMax) =>
-          Promise.resolve(heldEntries((index) => soundEntry(found, index), first, bytesMax)),
+          Promise.resolve(storedEntries((index) => soundEntry(found, index), first, bytesMax)),
         holding: (index, term) => holdingWithDamage(found, index, term),
       }),
     },

@@ -6,7 +6,7 @@
 import type { Schedule } from '../schedule.js'
 
 /** After this many events the real event loop gets a turn, to handle signals and worker messages. */
-const eventsPerTurn = 20_000
+const eventsPerSlice = 20_000
 
 /**
  * Runs events until `endMs` or until `isOver` returns true, and resolves to their number. Rejects if an event throws.
@@ -23,9 +23,9 @@ export function runTurns(
         if (isOver()) resolve(count)
         else if (schedule.runNext(endMs)) {
           count += 1
-          if (count % eventsPerTurn === 0) setImmediate(turn)
+          if (count % eventsPerSlice === 0) setImmediate(turn)
           // Requests the next tick from a microtask. Requested directly, it would run before this event's promises.
-          else queueMicrotask(nextTurn)
+          else queueMicrotask(nextIteration)
         } else {
           schedule.nowMs = endMs
           resolve(count)
@@ -34,10 +34,10 @@ export function runTurns(
         reject(thrown instanceof Error ? thrown : new Error(String(thrown)))
       }
     }
-    const nextTurn = (): void => {
+    const nextIteration = (): void => {
       process.nextTick(turn)
     }
     // The caller may itself be in a tick or callback, where a new tick would run before its pending promises.
-    queueMicrotask(nextTurn)
+    queueMicrotask(nextIteration)
   })
 }

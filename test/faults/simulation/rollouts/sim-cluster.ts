@@ -236,13 +236,13 @@ export class SimCluster {
       listensSince: () => registry.startedAt,
       isComplete: () => registry.isComplete(clock.wallMs()),
     }
-    const turns = { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) }
+    const timeSlices = { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) }
     const { reads } = harness.machine
     const queues = new TurnQueues({
       fleet: { ...units, deliveries: () => reads.deliveries() },
       present: { get: (path, viewer) => reads.get(path, viewer), revision: () => harness.index },
       clock,
-      turns,
+      timeSlices,
     })
     const responder = new UnitResponder({
       nodeId,
@@ -262,7 +262,7 @@ export class SimCluster {
         },
         pass: (statement) => this.#statements.push(statement),
       },
-      turns,
+      timeSlices,
       log: { info: () => undefined, warn: () => undefined },
     })
     responder.start()

@@ -37,7 +37,7 @@ export class SimNode implements Past {
     },
     present: { get: () => undefined, revision: () => this.log.index },
     clock: this.time,
-    turns: { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) },
+    timeSlices: { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) },
   })
 
   note(text: string): void {

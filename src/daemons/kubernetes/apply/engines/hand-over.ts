@@ -32,7 +32,7 @@ export interface HandOverOptions extends HelmOptions, OfferOptions {
   readonly earlier: readonly JsonObject[]
   readonly secrets: readonly JsonObject[]
   readonly signal: AbortSignal
-  readonly held: (obstacle: Obstacle) => void
+  readonly blocked: (obstacle: Obstacle) => void
 }
 
 /** Each attempt of Helm adds to its history, so attempts become rare. */
@@ -128,7 +128,7 @@ export class HandOver {
   }
 
   async #reload(): Promise<string | null> {
-    const { plan, kubectl, variables, signal, held } = this.#options
+    const { plan, kubectl, variables, signal, blocked } = this.#options
     const { reload } = this.#plan
     if (reload === undefined) return null
     const how: EngineRun = {
@@ -137,7 +137,7 @@ export class HandOver {
       runningHook: () => this.#findRunningHook(kubectl.withoutAbort()),
       overdue: (hook, runningMs) => {
         if (runningMs >= plan.waitMs)
-          held({ kind: 'failing', why: `${keyOf(hook)} has not completed` })
+          blocked({ kind: 'failing', why: `${keyOf(hook)} has not completed` })
       },
     }
     if (this.#helm !== undefined) return this.#helm.run(how)

@@ -1,28 +1,28 @@
 // @integration
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { afterEachTurn } from '../../../src/base/turns.js'
-import { LongestTurn } from '../../../src/server/admin/longest-turn.js'
+import { afterEachIteration } from '../../../src/base/time-slices.js'
+import { LongestIteration } from '../../../src/server/admin/longest-iteration.js'
 
 await t.test('a turn is reported with all the work that was done in it', async (t) => {
-  const turns: number[] = []
-  const cancel = afterEachTurn((ms) => turns.push(ms))
+  const timeSlices: number[] = []
+  const cancel = afterEachIteration((ms) => timeSlices.push(ms))
   await delay(1)
   const until = performance.now() + 30
   while (performance.now() < until) continue
-  const seen = turns.length
-  while (turns.length === seen) await delay(1)
+  const seen = timeSlices.length
+  while (timeSlices.length === seen) await delay(1)
   cancel()
   // A slow machine only makes it longer.
-  t.ok((turns[seen] ?? 0) >= 29)
-  const all = turns.length
+  t.ok((timeSlices[seen] ?? 0) >= 29)
+  const all = timeSlices.length
   await delay(1)
   await delay(1)
-  t.equal(turns.length, all, 'none after the cancel')
+  t.equal(timeSlices.length, all, 'none after the cancel')
 })
 
 await t.test('the longest turn stays for at least a minute, and at most two', async (t) => {
-  const longest = new LongestTurn()
+  const longest = new LongestIteration()
   longest.add(400, 59_000)
   longest.add(3, 59_500)
   longest.add(7, 61_000)

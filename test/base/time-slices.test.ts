@@ -1,13 +1,13 @@
 import { setImmediate as settled } from 'node:timers/promises'
 import t from 'tap'
 import { atOnce, type Steps } from '../../src/base/steps.js'
-import { Turns } from '../../src/base/turns.js'
+import { TimeSlices } from '../../src/base/time-slices.js'
 
 /** An event loop that is turned by hand, with a clock that only work moves. */
 function loop() {
   const deferred: (() => void)[] = []
   const state = { nowMs: 0, turn: 0 }
-  const turns = new Turns(
+  const timeSlices = new TimeSlices(
     (callback) => deferred.push(callback),
     () => state.nowMs,
   )
@@ -34,7 +34,7 @@ function loop() {
     for (const { turn } of done) counts.set(turn, (counts.get(turn) ?? 0) + 1)
     return Math.max(...counts.values())
   }
-  return { turns, work, drain, done, mostInOneTurn }
+  return { timeSlices, work, drain, done, mostInOneTurn }
 }
 
 for (const [bound, count, cost, most] of [
@@ -43,8 +43,8 @@ for (const [bound, count, cost, most] of [
   ['the number of steps, where no time passes', 10_000, {}, 4095],
 ] as const) {
   await t.test(`a turn is bounded by ${bound}`, async (t) => {
-    const { turns, work, drain, done, mostInOneTurn } = loop()
-    const result = turns.run(work('one', count, cost))
+    const { timeSlices, work, drain, done, mostInOneTurn } = loop()
+    const result = timeSlices.run(work('one', count, cost))
     await drain()
     t.equal(await result, 'one')
     t.equal(done.length, count)
@@ -53,9 +53,9 @@ for (const [bound, count, cost, most] of [
 }
 
 await t.test('many long jobs together make no longer turn than one, and take turns', async (t) => {
-  const { turns, work, drain, done, mostInOneTurn } = loop()
+  const { timeSlices, work, drain, done, mostInOneTurn } = loop()
   const names = Array.from({ length: 20 }, (_, at) => `job ${at}`)
-  const results = Promise.all(names.map((name) => turns.run(work(name, 10, { ms: 1 }))))
+  const results = Promise.all(names.map((name) => timeSlices.run(work(name, 10, { ms: 1 }))))
   await drain()
   t.same(await results, names)
   t.equal(mostInOneTurn(), 5)
@@ -64,9 +64,9 @@ await t.test('many long jobs together make no longer turn than one, and take tur
 })
 
 await t.test('short jobs that waited share one turn', async (t) => {
-  const { turns, work, drain, done } = loop()
-  turns.isSpent(Infinity)
-  const results = Promise.all(['a', 'b', 'c'].map((name) => turns.run(work(name, 1, {}))))
+  const { timeSlices, work, drain, done } = loop()
+  timeSlices.isSpent(Infinity)
+  const results = Promise.all(['a', 'b', 'c'].map((name) => timeSlices.run(work(name, 1, {}))))
   t.same(done, [])
   await drain()
   await results
@@ -77,14 +77,14 @@ await t.test('short jobs that waited share one turn', async (t) => {
 })
 
 await t.test('short work does not wait, and the same steps can be taken at once', async (t) => {
-  const { turns, work } = loop()
-  t.equal(await turns.run(work('short', 3, { ms: 1 })), 'short')
+  const { timeSlices, work } = loop()
+  t.equal(await timeSlices.run(work('short', 3, { ms: 1 })), 'short')
   t.equal(atOnce(work('long', 100, { ms: 1 })), 'long')
 })
 
 await t.test('work that spends every turn before the waiters does not starve them', async (t) => {
   const deferred: (() => void)[] = []
-  const shared = new Turns(
+  const shared = new TimeSlices(
     (callback) => deferred.push(callback),
     () => 0,
   )

@@ -1,11 +1,11 @@
 import { EventEmitter } from 'node:events'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import type { Steps } from '../../../src/base/steps.js'
-import { afterEachTurn, arrivals } from '../../../src/base/turns.js'
+import { afterEachIteration, arrivals } from '../../../src/base/time-slices.js'
 import { LargeAnswers } from '../../../src/server/reading/large-answers.js'
-import { heavyReadsMax, largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
-import { readFewAtOnce, readInTurns, type Caller } from '../../../src/server/reading/index.js'
+import { heavyReadsMax, largeAnswersMax } from '../../../src/server/reading/read-in-slices.js'
+import { readFewAtOnce, readInSlices, type Caller } from '../../../src/server/reading/index.js'
 
 const mebibyte = 1024 * 1024
 
@@ -33,7 +33,7 @@ function source() {
 await t.test('each mebibyte has a turn of its own, and the leader is asked once', async (t) => {
   const node = source()
   const caller = new TestCaller()
-  const done = await readInTurns(node, { consistency: 'linearizable', caller }, function* () {
+  const done = await readInSlices(node, { consistency: 'linearizable', caller }, function* () {
     yield mebibyte
     yield mebibyte
     return 'all'
@@ -46,7 +46,7 @@ await t.test('each mebibyte has a turn of its own, and the leader is asked once'
 await t.test('nothing more is read for a caller that has gone', async (t) => {
   const caller = new TestCaller()
   let steps = 0
-  const reading = readInTurns(source(), { consistency: 'local', caller }, function* () {
+  const reading = readInSlices(source(), { consistency: 'local', caller }, function* () {
     while (steps < 100) {
       if (++steps === 3) caller.disconnect()
       yield mebibyte
@@ -76,7 +76,7 @@ await t.test('only a few heavy reads run at a time, and one that fails makes roo
 
 await t.test('large answers wait until others are taken; small ones do not', async (t) => {
   const read = (caller: Caller, bytes: number) =>
-    readInTurns(source(), { consistency: 'local', caller }, function* (): Steps<void> {
+    readInSlices(source(), { consistency: 'local', caller }, function* (): Steps<void> {
       yield bytes
     })
   const slow = Array.from({ length: largeAnswersMax }, () => new TestCaller())
@@ -85,7 +85,7 @@ await t.test('large answers wait until others are taken; small ones do not', asy
   let isAnswered = false
   const waiting = read(late, mebibyte).then(() => (isAnswered = true))
   await read(new TestCaller(), 1000)
-  for (let turn = 0; turn < 10; turn++) await nextTurn()
+  for (let turn = 0; turn < 10; turn++) await nextIteration()
   t.notOk(isAnswered)
   slow[0]?.disconnect()
   t.ok(await waiting)
@@ -98,7 +98,7 @@ await t.test('a caller that does not take its answer makes room for one that wai
   t.ok(answers.take(stalled.peer))
   answers.leaveWhenSent(stalled)
   const waiting = answers.wait('other:1')
-  while (!stalled.isOver()) await nextTurn()
+  while (!stalled.isOver()) await nextIteration()
   await waiting
   t.notOk(answers.take('third:1'), 'its place was given once')
 })
@@ -130,10 +130,10 @@ await t.test(
 
 await t.test('reads that arrive together do not all begin in one turn', async (t) => {
   let turn = 0
-  t.teardown(afterEachTurn(() => (turn += 1)))
+  t.teardown(afterEachIteration(() => (turn += 1)))
   const reads = Array.from({ length: 20 }, async () => {
     const how = { consistency: 'local', caller: new TestCaller() } as const
-    const { value } = await readInTurns(source(), how, function* () {
+    const { value } = await readInSlices(source(), how, function* () {
       const began = turn
       arrivals.reads.isSpent(mebibyte)
       yield 0

@@ -1,9 +1,9 @@
-/** Tracks the longest turn of the event loop. During a turn, the node reads no messages and sends no heartbeats. */
+/** Tracks the longest iteration of the event loop. During an iteration, the node reads no messages and sends no heartbeats. */
 
 const minuteMs = 60_000
 
 /** Reports the maximum over this minute and the previous one, so that every scraper sees it and no scrape resets it. */
-export class LongestTurn {
+export class LongestIteration {
   #minute = 0
   #inThisMs = 0
   #inLastMs = 0

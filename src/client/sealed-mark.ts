@@ -16,7 +16,7 @@ type Signed = 'sealed' | 'plain' | 'assumed'
 
 const signedAs = new WeakMap<object, Signed>()
 
-export function holdSealed({ ciphertext, keyReference }: Sealed): Json {
+export function markSealed({ ciphertext, keyReference }: Sealed): Json {
   const value = { ciphertext, keyReference }
   signedAs.set(value, 'sealed')
   return value

@@ -1,8 +1,8 @@
-/** Runs the steps of a read within the time budget that all work on the event loop shares (base/turns.ts). */
+/** Runs the steps of a read within the time budget that all work on the event loop shares (base/time-slices.ts). */
 import { CountersignError } from '../../base/errors.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { arrivals, turns, type Turns } from '../../base/turns.js'
+import { arrivals, timeSlices, type TimeSlices } from '../../base/time-slices.js'
 import type { Consistency } from '../../node/ports/index.js'
 import { LargeAnswers, type Caller } from './large-answers.js'
 
@@ -47,12 +47,12 @@ export interface LongRead<T> extends Read<T> {
   readonly discard: () => void
 }
 
-/** Runs a single-step read. If this turn's budget is spent, it runs in a later turn, on a state at least as new. */
+/** Runs a single-step read. If this time slice's budget is spent, it runs in a later time slice, on a state at least as new. */
 export async function readWhenDue<Reads, T>(
   source: Source<Reads>,
   consistency: Consistency,
   query: (reads: Reads) => T,
-  budget: Turns = turns,
+  budget: TimeSlices = timeSlices,
 ): Promise<Read<T>> {
   const { value, revision } = await source.read(consistency, (reads) =>
     budget.isSpent() ? null : { found: query(reads) },
@@ -64,7 +64,7 @@ export async function readWhenDue<Reads, T>(
 
 /**
  * Runs a read that must see a single state and may need many rows, such as the view of a change. It is restarted in
- * later turns until all rows are loaded (base/pacing.ts), so `query` must have no side effects.
+ * later time slices until all rows are loaded (base/pacing.ts), so `query` must have no side effects.
  */
 export async function readPaced<Reads, T>(
   source: Source<Reads>,
@@ -80,7 +80,7 @@ export async function readPaced<Reads, T>(
       return attempts.next()
     })
     if (attempt.done === true) return { value: attempt.value, revision }
-    await turns.next()
+    await timeSlices.next()
   }
 }
 
@@ -101,12 +101,12 @@ const largeAnswers = new LargeAnswers({
   perConnection: largeAnswersPerConnectionMax,
   stallMs: largeAnswerStallMs,
 })
-/** Reads that need more turns than this queue up, so that together they delay a short read no more than one would. */
-const shortTurnsMax = 2
+/** Reads that need more time slices than this queue up, so that together they delay a short read no more than one would. */
+const shortSlicesMax = 2
 let line: Promise<void> = Promise.resolve()
 
 /** Throws CANCELLED if the caller has disconnected, and passes on errors from the steps. */
-export async function readInTurns<Reads, T>(
+export async function readInSlices<Reads, T>(
   source: Source<Reads>,
   { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
   reading: Reading<Reads, T>,
@@ -117,8 +117,8 @@ export async function readInTurns<Reads, T>(
     return work.advance(reads, caller.peer)
   }
   try {
-    for (let turn = 1; ; turn++) {
-      const { value: step, revision } = await (turn === 1
+    for (let slice = 1; ; slice++) {
+      const { value: step, revision } = await (slice === 1
         ? readWhenDue(source, consistency, advance, arrivals.reads)
         : source.read('local', advance))
       const firstRevision = (work.firstRevision ??= revision)
@@ -131,7 +131,9 @@ export async function readInTurns<Reads, T>(
         work = new Work(reading, true)
         await largeAnswers.wait(caller.peer)
       }
-      await (turn <= shortTurnsMax ? turns.next() : (line = line.then(() => turns.next())))
+      await (slice <= shortSlicesMax
+        ? timeSlices.next()
+        : (line = line.then(() => timeSlices.next())))
     }
   } catch (thrown) {
     if (work.hasSlot) largeAnswers.leave(caller.peer)
@@ -156,7 +158,7 @@ export async function readFewAtOnce<Reads, T>(
   await source.read(consistency, () => null)
   await heavyReads.wait(caller.peer)
   try {
-    return await readInTurns(source, { consistency: 'local', caller }, reading)
+    return await readInSlices(source, { consistency: 'local', caller }, reading)
   } finally {
     heavyReads.leave(caller.peer)
   }
@@ -175,7 +177,7 @@ class Work<Reads, T> {
     this.hasSlot = hasSlot
   }
 
-  /** Runs steps, at least one, until the read is done, the turn's budget is spent, or a slot is needed. */
+  /** Runs steps, at least one, until the read is done, the time slice's budget is spent, or a slot is needed. */
   advance(reads: Reads, peer: string): { readonly value: T } | 'spent' | 'no slot' {
     this.#reads = reads
     this.#steps ??= this.#reading(() => this.#reads as Reads)
@@ -187,7 +189,7 @@ class Work<Reads, T> {
         this.hasSlot ||= largeAnswers.take(peer)
         if (!this.hasSlot) return 'no slot'
       }
-      if (turns.isSpent(step.value)) return 'spent'
+      if (timeSlices.isSpent(step.value)) return 'spent'
     }
   }
 }

@@ -19,7 +19,7 @@ import { useKeyStatus } from './key-status.js'
 import { unlockReading } from './read-token.js'
 import { forgetSigner, keepSigner, takeSigner, type Signer } from './signer.js'
 
-export function HeldKey({ signer }: { readonly signer: Signer }) {
+export function BrowserKey({ signer }: { readonly signer: Signer }) {
   const status = useKeyStatus()
   const obstacle = useKeyObstacle()
   const known = status.kind === 'registered' ? status : undefined
