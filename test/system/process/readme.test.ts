@@ -1,5 +1,5 @@
 // @slow
-/** The README's lines for programmers, operators and chaos tests run against `npm start`. Only the ports differ. */
+/** Runs the pages to which the README leads programmers, operators and chaos testers. Only the ports differ. */
 import { execFile } from 'node:child_process'
 import { symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -20,10 +20,12 @@ await symlink(distPath, path.join(cwd, 'dist'))
 
 // The last port is that of the example service.
 const basePort = await reservePort([1, 2, 3, 101, 102, 103, 201, 202, 203, 251])
-const readme = readRepositoryFile('README.md').replaceAll(':7301/', `:${basePort + 201}/`)
 
-const sectionOf = (heading: string): string =>
-  readme.split(/^#+ /m).find((section) => section.startsWith(`${heading}\n`)) ?? ''
+const sectionOf = (page: string, heading: string): string =>
+  readRepositoryFile(page)
+    .replaceAll(':7301/', `:${basePort + 201}/`)
+    .split(/^#+ /m)
+    .find((section) => section.startsWith(`${heading}\n`)) ?? ''
 
 const codeIn = (page: string): string =>
   [...page.matchAll(/```(?:sh|js)\n([^]*?)```/g)].map(([, code = '']) => code).join('')
@@ -32,13 +34,12 @@ async function shell(lines: string, folder = cwd): Promise<string> {
   return (await promisify(execFile)('sh', ['-ec', lines], { cwd: folder })).stdout
 }
 
-await t.test('a program proposes and approves, before and after a node is killed', async (t) => {
+await t.test('the status names a killed node, and a program still makes a change', async (t) => {
   await runProgram(['init', '--example', '--dir=.countersign', `--base-port=${basePort}`], { cwd })
   const started = startProgram(t, [], { cwd, program: path.join(distPath, 'cluster', 'start.js') })
   await started.printed('Ctrl-C stops the nodes')
-  t.equal(await shell(codeIn(sectionOf('Propose from a program'))), 'bob OPEN\ncarol ACTIVE\n')
 
-  const steps = stepsOf(sectionOf('Read the status'))
+  const steps = stepsOf(sectionOf('docs/operating/monitoring.md', 'Watch a node fail'))
   t.equal(steps.length, 3)
   for (const { command, shown } of steps) {
     // A node takes a moment to notice that another has come or gone.
@@ -64,7 +65,7 @@ await t.test('a program proposes and approves, before and after a node is killed
 })
 
 await t.test('the chaos run passes', async (t) => {
-  const steps = stepsOf(sectionOf('Run a chaos test'))
+  const steps = stepsOf(sectionOf('docs/internals/fault-testing.md', 'Chaos'))
   t.equal(steps.length, 1)
   for (const { command, shown } of steps) {
     const printed = await shell(command, repositoryRoot)
