@@ -1,5 +1,5 @@
 // @integration
-/** What docs/reference/audit-reference.md shows of mirrors, run against the log of that page. */
+/** What docs/reference/receipts.md shows of mirrors, run against the log of that page. */
 import t from 'tap'
 import { readRepositoryFile } from '../../support/repository.js'
 import { readFile } from 'node:fs/promises'
@@ -8,9 +8,7 @@ import { utf8 } from '../../support/example-log.js'
 import { StaticLog } from '../static-log.js'
 import { run } from '../terminal.js'
 
-const page = ['docs/reference/audit-reference.md', 'docs/reference/receipts.md']
-  .map(readRepositoryFile)
-  .join('')
+const page = readRepositoryFile('docs/reference/receipts.md')
 const block = (start: string): string =>
   page.slice(page.indexOf(`\n${start}`) + 1).split('```', 1)[0] ?? ''
 

@@ -106,25 +106,18 @@ await t.test('people read what is missing, machines get every finding', async (t
   t.match(bad.stderr, /bad-policy: line 7: three is not defined above/)
 })
 
-await t.test(
-  'the example of docs/reference/audit-reference.md gives what stands there',
-  async (t) => {
-    const page = ['docs/reference/audit-reference.md', 'docs/reference/receipts.md']
-      .map(readRepositoryFile)
-      .join('')
-    const block = (start: string): string =>
-      page.slice(page.indexOf(`\n${start}`) + 1).split('```', 1)[0] ?? ''
-    const folder = t.testdir({
-      policy: block('log example.com'),
-      'entry-2.tlog-proof': block('c2sp.org/tlog-proof@v1'),
-      leaf: 'entry 2',
-    })
-    const [command = '', ...said] = block('$ countersign audit verify entry-2')
-      .trimEnd()
-      .split('\n')
-    const argv = command.split(' ').slice(2)
-    const ran = await run(argv, { workingDirectory: folder })
-    t.equal(ran.exit, 0, ran.stderr)
-    t.same(ran.stdout.trimEnd().split('\n'), said)
-  },
-)
+await t.test('the example of docs/reference/receipts.md gives what stands there', async (t) => {
+  const page = readRepositoryFile('docs/reference/receipts.md')
+  const block = (start: string): string =>
+    page.slice(page.indexOf(`\n${start}`) + 1).split('```', 1)[0] ?? ''
+  const folder = t.testdir({
+    policy: block('log example.com'),
+    'entry-2.tlog-proof': block('c2sp.org/tlog-proof@v1'),
+    leaf: 'entry 2',
+  })
+  const [command = '', ...said] = block('$ countersign audit verify entry-2').trimEnd().split('\n')
+  const argv = command.split(' ').slice(2)
+  const ran = await run(argv, { workingDirectory: folder })
+  t.equal(ran.exit, 0, ran.stderr)
+  t.same(ran.stdout.trimEnd().split('\n'), said)
+})
