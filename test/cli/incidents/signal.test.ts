@@ -151,16 +151,16 @@ await t.test('post: one message for every node', async (t) => {
 })
 
 await t.test(
-  'the documents of docs/guides/rollback.md and docs/guides/signals.md are good',
+  'the documents of docs/guides/rollback.md and docs/reference/detectors.md are good',
   (t) => {
-    const page = ['docs/guides/rollback.md', 'docs/guides/signals.md']
+    const page = ['docs/guides/rollback.md', 'docs/reference/detectors.md']
       .map(readRepositoryFile)
       .join('')
     const documents = [...page.matchAll(/```yaml\n(.*?)```/gs)].map(([, text = '']) => {
       const parsed = parseYaml(text)
       return parsed.kind === 'ok' ? parsed.value : null
     })
-    const [signal, policy, autopilot, sources, units, ...more] = documents
+    const [signal, policy, sources, units, autopilot, ...more] = documents
     const put = (at: string, value: Json = null) =>
       decodeDocument({ action: 'put', path: at, value }).kind
     t.equal(put('/sys/signals/error-rate', signal), 'ok')

@@ -36,7 +36,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   while (!(await holds())) await delay(100)
 }
 
-const manual = ['kubernetes-services', 'trials-in-pods']
+const manual = ['kubernetes-services', 'trials']
   .map((page) => readRepositoryFile(`docs/guides/${page}.md`).replaceAll('\\\n', ''))
   .join('')
 
