@@ -16,9 +16,7 @@ const wordsOf = (markdown: string): string =>
 
 await t.test('the manual grants each exception that the model accepts', async (t) => {
   const today = wordsOf(read('docs/reference/security.md'))
-  const older = wordsOf(
-    read('docs/reference/approval-features.md').split('\n## Feature levels\n')[1] ?? '',
-  )
+  const older = wordsOf(read('docs/operating/upgrading.md'))
   for (const [name, { levels, sentence }] of Object.entries(exceptions)) {
     const page = levels[1] >= featureLevelMax ? today : older
     t.ok(sentence !== '' && page.includes(sentence), `${name}: "${sentence}"`)

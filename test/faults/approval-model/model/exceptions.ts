@@ -14,7 +14,7 @@ const since = (level: number, sentence: string): Exception => ({
   sentence,
 })
 const always = (sentence: string): Exception => since(1, sentence)
-/** These are granted under "Feature levels" in docs/reference/approval-features.md. */
+/** These are granted in docs/operating/upgrading.md. */
 const below = (level: number, sentence: string): Exception => ({ levels: [1, level - 1], sentence })
 
 const noFreezeStops =
