@@ -25,7 +25,7 @@ function containerOf(file: string, kind: string, ...above: readonly string[]): C
   )[0] as Container
 }
 
-const manual = ['kubernetes-nodes', 'scheduled-backups']
+const manual = ['kubernetes-nodes', 'backup']
   .map((page) => readRepositoryFile(`docs/operating/${page}.md`))
   .join('')
   .replaceAll('\\\n', '')
