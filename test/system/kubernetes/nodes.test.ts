@@ -30,7 +30,7 @@ const run = (line: string) => promisify(execFile)('/bin/sh', ['-c', line], { cwd
 const get = async (what: string): Promise<string> =>
   (await run(`kubectl get -n countersign ${what}`)).stdout.trim()
 
-const manual = ['kubernetes-nodes', 'scheduled-backups']
+const manual = ['kubernetes-nodes', 'backup', 'upgrading']
   .map((page) => readRepositoryFile(`docs/operating/${page}.md`))
   .join('')
   .replaceAll('\\\n', '')
