@@ -1,4 +1,4 @@
-# A verified backup every hour. How to make its key, and how to restore: docs/operating/scheduled-backups.md#kubernetes.
+# A verified backup every hour. How to make its key, and how to restore: docs/operating/backup.md#kubernetes.
 #
 #   kubectl apply -n countersign -f cluster/kubernetes/backup.yaml
 apiVersion: v1

@@ -1,5 +1,5 @@
 # A pod that tries the proposed changes of the service "shop", whose own pods may not run bubblewrap.
-# Replace "shop" and the command with yours. How to install it: docs/guides/trials-in-pods.md.
+# Replace "shop" and the command with yours. How to install it: docs/guides/trials.md#run-trials-in-kubernetes.
 apiVersion: v1
 kind: Namespace
 metadata:

@@ -1,5 +1,5 @@
 # A deployment that waits for its approvals. Copy it into .gitlab-ci.yml (docs/guides/deployments.md).
-# To go through staging first, add a gate with --for staging/payments --then prod/payments (docs/guides/daily-deployments.md).
+# To go through staging first, add a gate with --for staging/payments --then prod/payments (docs/guides/deployments.md#from-staging-to-production).
 #
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster
@@ -8,7 +8,7 @@
 #   a runner that reaches the client ports of the nodes
 #
 # The variables of a manual run override all others, so the program, the cluster and the target are written out below.
-# Such a run can still set PATH or BASH_ENV, and so run its own code: docs/guides/deployments.md#what-a-manual-run-can-change
+# Such a run can still set PATH or BASH_ENV, and so run its own code: docs/reference/deployments.md#what-a-manual-run-can-change
 stages: [approval, deploy]
 
 variables:

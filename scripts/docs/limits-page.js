@@ -16,34 +16,35 @@ const sections = {
     'For `countersign audit` and for requests to a witness. The formats are in [Audit formats](docs/reference/audit-formats.md).',
   'Client port': 'See [gRPC](docs/reference/protocol.md#grpc).',
   'Peer port': 'These apply between the nodes.',
-  Signals: 'See [Signals](docs/guides/signals.md).',
+  Signals: 'See [Signals](docs/reference/detectors.md#signals).',
   Trials: 'See [Trials](docs/guides/trials.md).',
   Webhooks: 'See [notices.md](docs/operating/notices.md).',
   'Status port':
     'A node serves its status, its metrics and the web page on this port, over plain HTTP.',
   'Configuration over HTTP':
-    'On the status port of a node and on the port of an edge. See [HTTP](docs/guides/reading-configuration.md#http).',
+    'On the status port of a node and on the port of an edge. See [HTTP](docs/guides/reading-configuration.md#read-settings-over-http).',
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
   'Reports of units': 'On all ports of a node or an edge together.',
   'Known units': 'A unit counts once more for each 512 bytes of its name, labels and paths.',
-  'Review of services': 'See [Will the service start?](docs/guides/services-review.md).',
+  'Review of services': 'See [Trials](docs/reference/trials.md#the-review-of-services).',
   'Edge replicas': 'The other limits of its gRPC port are those of a node.',
   'Kubernetes admission':
     'The webhook keeps a copy of the approvals, which has the limits of an edge. See [Kubernetes admission](docs/operating/kubernetes-admission.md).',
-  Library: 'For `openConfig` of the [library](docs/guides/reading-configuration.md#library).',
-  Exec: 'For [`countersign exec`](docs/guides/exec.md).',
+  Library:
+    'For `openConfig` of the [library](docs/guides/reading-configuration.md#read-settings-in-nodejs).',
+  Exec: 'For [`countersign exec`](docs/guides/reading-configuration.md).',
   'Reporting units':
     'For the library and the file agent, when they [report](docs/guides/reading-configuration.md#refuse-and-report) or return to earlier values.',
   'Applying releases': 'See [releases.md](docs/guides/releases.md#apply-it).',
   Deployments:
-    'A value above these limits [approves nothing](docs/guides/deployments.md#how-an-approval-is-stored).',
+    'A value above these limits [approves nothing](docs/reference/deployments.md#stored-values).',
   'Reviewing a change':
     'They limit [what approvers see](docs/guides/releases.md#what-approvers-see) at first.',
   'Printing a file': 'For [`get --format`](docs/guides/files.md#print-a-prefix-as-a-file).',
   'Pull requests': 'These apply to the calls to GitHub, GitLab and Gitea.',
   Invitations:
     'Each node keeps [requests to join](docs/guides/people.md#invite-a-person) in memory.',
-  'Witness port': 'Plain HTTP. See [Witnesses](docs/operating/witnesses.md).',
+  'Witness port': 'Plain HTTP. See [Witnesses](docs/operating/audit.md#add-a-witness).',
   'Creating a cluster by invitation':
     'For `countersign init --invite`, and for `countersign join` with its invitation.',
   Evidence: 'For `countersign audit export --evidence`. A period may have any number of changes.',

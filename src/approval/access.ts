@@ -1,5 +1,5 @@
 /**
- * Who can read and open what, before and after some documents are written (docs/reference/effects.md#access). The rules that bind
+ * Who can read and open what, before and after some documents are written (docs/reference/approval-model.md#access). The rules that bind
  * a change, the delay of a weakening, the review and rollbacks all take their answer from {@link findWidenings}.
  */
 import { compareCodeUnits } from '../signing/json.js'

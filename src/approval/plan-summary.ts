@@ -1,4 +1,4 @@
-/** What approvers see of an OpenTofu or Terraform plan (docs/guides/deployments.md#infrastructure-plans). */
+/** What approvers see of an OpenTofu or Terraform plan (docs/guides/deployments.md#approve-an-infrastructure-plan). */
 import { isObject } from '../base/unknown-json.js'
 
 /** `other` is an action of a later version. `provision` lists the resources that may run commands. */

@@ -1,5 +1,5 @@
 /**
- * How a unit reads its values, as words for its reports or its watch (docs/guides/services-review.md). For example:
+ * How a unit reads its values, as words for its reports or its watch (docs/reference/trials.md#the-review-of-services). For example:
  * `environment identity allow=PATH`, or `files service=shop in=/prod/shop/ yaml=app/ line?=banner`.
  */
 import { commonFolderOf } from '../base/prefixes.js'

@@ -1,4 +1,4 @@
-/** A service with a scope reads the folders in it, reports on them and tries their changes. Its keys can do nothing else (docs/guides/exec.md). */
+/** A service with a scope reads the folders in it, reports on them and tries their changes. Its keys can do nothing else (docs/guides/reading-configuration.md). */
 import type { Person, PersonKey } from './documents/types.js'
 import { isPath, isSystemPath } from './forms/path.js'
 import type { Glob } from './types.js'

@@ -1,5 +1,5 @@
 /**
- * The one list of the names that secrets go by (docs/guides/secrets.md#names-of-secrets). Its users differ only in what a
+ * The one list of the names that secrets go by (docs/reference/sealed-values.md#names-of-secrets). Its users differ only in what a
  * false alarm costs them, so the questions go from the narrowest to the widest. The state machine never asks.
  */
 

@@ -64,14 +64,14 @@ export async function composeChange(
     throw failure(
       'FEATURE_LEVEL',
       `Tickets need feature level ${features.tickets}.`,
-      'Put the link into the reason, or raise the level: docs/operating/install.md#upgrade.',
+      'Put the link into the reason, or raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
     )
   }
   if (request.lasts !== undefined && !hasFeature(await readLevel(client), 'temporaryChanges')) {
     throw failure(
       'FEATURE_LEVEL',
       `Temporary changes need feature level ${features.temporaryChanges}.`,
-      'Raise the level: docs/operating/install.md#upgrade.',
+      'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
     )
   }
   const dependsOn = await findChangeIds(client, request.dependsOn)

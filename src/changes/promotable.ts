@@ -1,4 +1,4 @@
-/** Finds what there is to promote from a change, a prefix or a path (docs/guides/promotion.md). */
+/** Finds what there is to promote from a change, a prefix or a path (docs/guides/rollouts.md#promote-a-change). */
 import { promotionsFrom, type Path, type Promotion } from '../approval/index.js'
 import { badInput } from '../base/failures.js'
 import { shortId } from '../base/short-id.js'

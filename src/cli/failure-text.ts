@@ -173,7 +173,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
       }
     case 'KEY_NOT_DEVICE_BOUND':
       return {
-        next: 'Approve with your security key (add --key ssh:), or with a device-bound passkey on the web page. To register one, see docs/guides/keys.md#passkeys-and-security-keys.',
+        next: 'Approve with your security key (add --key ssh:), or with a device-bound passkey on the web page. To register one, see docs/guides/people.md#use-a-passkey-or-a-security-key.',
       }
     case 'KEY_TOO_NEW': {
       const { countsFrom } = details

@@ -129,7 +129,7 @@ export interface ProposeInput extends Signatory {
   readonly ticket?: string
   /** The name of the standing approval that covers the change (docs/guides/standing-approvals.md). Needs feature level 16. */
   readonly standing?: Id
-  /** The earlier values return this long after it takes effect (docs/guides/temporary-changes.md). Needs feature level 16. */
+  /** The earlier values return this long after it takes effect (docs/guides/standing-approvals.md#make-a-temporary-change). Needs feature level 16. */
   readonly lasts?: Duration
   /** Proof that another cluster approved the change (docs/operating/federation.md). Needs feature level 8. */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }

@@ -32,7 +32,7 @@ export const isSkippable = ({ path }: Pick<SkippedWrite, 'path'>): boolean =>
   isPath(path) && !path.startsWith('/sys/')
 
 const skipAdvice =
-  'Write these paths again with `countersign propose --rewrite PREFIX`, or have this reader named under /sys/readers/ (docs/reference/following.md#skipped-changes).'
+  'Write these paths again with `countersign propose --rewrite PREFIX`, or have this reader named under /sys/readers/ (docs/reference/delivery.md#skipped-changes).'
 
 interface SkipsOptions {
   /** The pause between two questions whether a skipped change has a receipt by now. */

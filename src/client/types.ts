@@ -78,7 +78,7 @@ export interface ConnectOptions {
   /**
    * Verifies configuration: `get`, `list` and `watch` return only what the receipt of its activation proves, whichever
    * node answers. If a node's answer does not verify, another node is tried. If none verifies, the call fails with
-   * UNPROVEN (docs/reference/receipts.md#receipts).
+   * UNPROVEN (docs/reference/receipts.md).
    */
   readonly trust?: TrustOptions
   /**
@@ -224,7 +224,7 @@ export interface WatchOptions {
   readonly afterRevision?: Revision
   /** The name of the reading service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
   readonly consumer?: string
-  /** How a reader that sends no reports takes its values, such as `environment` (docs/guides/services-review.md). */
+  /** How a reader that sends no reports takes its values, such as `environment` (docs/reference/trials.md#the-review-of-services). */
   readonly readMode?: string
   /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
@@ -422,7 +422,7 @@ export interface CountersignClient {
     options?: CallOptions,
   ): Promise<void>
   /**
-   * Returns the signals that one node has collected (docs/guides/signals.md); each node has its own view. With `name`,
+   * Returns the signals that one node has collected (docs/reference/detectors.md#signals); each node has its own view. With `name`,
    * returns only that signal, with the latest `samples` samples of each source.
    */
   signals(

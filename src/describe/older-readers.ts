@@ -1,4 +1,4 @@
-/** Says what older readers cannot verify (docs/guides/large-changes.md#older-readers). */
+/** Says what older readers cannot verify (docs/operating/upgrading.md#older-readers). */
 import { featureLevelPath, features } from '../approval/bodies/features.js'
 import type { EffectiveRule } from '../approval/documents/types.js'
 import { limits } from '../approval/limits.js'
@@ -11,7 +11,7 @@ import { asDocument, isStandingPath, isSystemPath, serviceScopeOf } from '../app
 export const olderReadersLevel = features.largeChanges - 1
 
 export const olderReadersText = (nodes: readonly string[]): string =>
-  `Verifying readers of version 0.2 or older have recently used ${nodes.join(', ')}. Upgrade them first (docs/guides/large-changes.md#older-readers).`
+  `Verifying readers of version 0.2 or older have recently used ${nodes.join(', ')}. Upgrade them first (docs/operating/upgrading.md#older-readers).`
 
 /** Returns a sentence that follows {@link olderReadersText}, or null if the change does them no harm. */
 export function whyOlderReadersStop(
@@ -39,7 +39,7 @@ export function whyOlderReadersStop(
 export function warnOfRoutineChange(body: ProposeBody, reader: string): string | undefined {
   const where = whereTheyStop(body)
   if (where === undefined) return undefined
-  return `${reader} runs version 0.3 or older. ${where}. Upgrade them first (docs/guides/large-changes.md#older-readers).`
+  return `${reader} runs version 0.3 or older. ${where}. Upgrade them first (docs/operating/upgrading.md#older-readers).`
 }
 
 function whereTheyStop({ ops, standing, lasts }: ProposeBody): string | undefined {

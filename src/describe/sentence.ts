@@ -3,7 +3,7 @@ import type { Json } from '../signing/index.js'
 import type { Genesis, Line } from '../approval/documents/types.js'
 import type { Id, Ms } from '../approval/types.js'
 
-/** What a change loosens. The risk report has one rule for each (docs/reference/findings-rules.md#changes-of-the-rules). */
+/** What a change loosens. The risk report has one rule for each (docs/reference/findings.md#changes-of-the-rules). */
 export type Weakening =
   | 'approvals'
   | 'veto'

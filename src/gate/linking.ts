@@ -10,7 +10,7 @@ export async function requireLinks(client: CountersignClient): Promise<void> {
   throw failure(
     'FEATURE_LEVEL',
     `--then needs feature level ${features.promotedDeployments}.`,
-    'Propose for each environment by itself, or raise the level: docs/operating/install.md#upgrade.',
+    'Propose for each environment by itself, or raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
   )
 }
 

@@ -1,4 +1,4 @@
-/** The emergency rules of a new cluster (docs/guides/policies.md#break-glass). */
+/** The emergency rules of a new cluster (docs/guides/policies.md#break-glass-in-an-emergency). */
 import { deploymentsPrefix, type Line, type PolicyDocument, type Rule } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import { secretsFields } from './default-rollouts.js'

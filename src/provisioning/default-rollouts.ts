@@ -1,4 +1,4 @@
-/** What the rules of a new cluster say about bake time, rollback and stages (docs/guides/rollouts.md#set-it-up). */
+/** What the rules of a new cluster say about bake time, rollback and stages (docs/guides/rollouts.md#set-up-stages). */
 import { hasFeature, reportersGroup, type PersonKey, type Rule } from '../approval/index.js'
 import { detectorsGroup, withPeople, type GenesisPlan } from './genesis.js'
 

@@ -496,7 +496,7 @@ export interface SourceView {
   readonly record?: Omit<UnitRecord, 'revision'> & { readonly counts: UnitCounts; readonly at: Ms }
 }
 
-/** When a change can become active and when it expires, in sentences (docs/guides/timing.md). */
+/** When a change can become active and when it expires, in sentences (docs/guides/changes.md#choose-when-it-takes-effect). */
 export interface TimingView {
   readonly notes: readonly string[]
   /** Signed times that will not hold, and ways to expire. They are also among the `warnings` of the change. */

@@ -1,4 +1,4 @@
-/** The part of the cluster's verdict that is about incidents (docs/guides/rollback.md#while-it-lasts). */
+/** The part of the cluster's verdict that is about incidents (docs/reference/detectors.md#while-it-lasts). */
 import { shortId } from '../base/short-id.js'
 import { timeText } from '../base/time-text.js'
 import { ongoingText } from '../describe/index.js'

@@ -102,10 +102,10 @@ function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
 }
 
 const restrictedCure =
-  'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/reference/following.md#skipped-changes).'
+  'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/reference/delivery.md#skipped-changes).'
 
 const olderCure =
-  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/guides/large-changes.md#if-an-older-reader-has-stopped).'
+  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/operating/upgrading.md#if-an-older-reader-has-stopped).'
 
 function explain(
   { kind, revision = 0, level, disk }: ReaderFinding,
@@ -176,7 +176,7 @@ function explain(
           ]
         : [
             `cannot follow beyond index ${revision}`,
-            'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/following.md#when-a-reader-is-stale',
+            'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/delivery.md#when-a-reader-is-stale',
           ]
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Log time (docs/reference/log-time.md) advances only with a Tick: an entry with stamps (signed clock readings) of
+ * Log time (docs/reference/approval-model.md#log-time) advances only with a Tick: an entry with stamps (signed clock readings) of
  * exactly a majority of the voters. The smallest wins, so f dishonest nodes of 2f+1 cannot push time past an honest
  * clock. A stamp names the log index at which it was made, so it cannot be saved for later.
  */

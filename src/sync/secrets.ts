@@ -181,8 +181,8 @@ export function secretLines(secrets: ReadonlySet<string>, isRefused = false): re
     ...(isRefused
       ? []
       : [
-          'Once a secret is proposed, sealing is not enough. Rotate it: docs/guides/secrets.md#a-secret-that-is-stored-in-plain-text',
-          'A rule can refuse those that it recognises for certain: docs/guides/policies.md#secrets',
+          'Once a secret is proposed, sealing is not enough. Rotate it: docs/guides/secrets.md#fix-a-secret-that-is-stored-in-plain-text',
+          'A rule can refuse those that it recognises for certain: docs/guides/policies.md#refuse-secrets-in-plain-text',
         ]),
   ]
 }

@@ -126,7 +126,7 @@ export function splitSecrets(
   if (!isAsked && (hasMore || !hadParts)) return [setting]
   throw badInput(
     `The secrets in ${list} cannot be sealed one by one.`,
-    `Seal all of it with --secret ${list}, or see docs/guides/secrets.md#secrets-in-lists.`,
+    `Seal all of it with --secret ${list}, or see docs/reference/sealed-values.md#secrets-in-lists.`,
   )
 }
 

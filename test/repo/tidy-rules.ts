@@ -355,7 +355,7 @@ const plainNames: TidyRule = (tree) =>
       }),
     )
 
-/** Released builds print the paths of pages, so a page that moves leaves a forwarding line behind. */
+/** Every page and heading that a message, an alert or a comment names must exist. */
 const printedPages: TidyRule = (tree) =>
   linesMatching(
     tree,

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// isPrivate reports whether a key file is private enough (docs/guides/keys.md#key-files-of-services).
+// isPrivate reports whether a key file is private enough (docs/reference/keys.md#key-files-of-services).
 func isPrivate(file string, info os.FileInfo) bool {
 	mode := info.Mode()
 	if runtime.GOOS == "windows" || mode&0o077 == 0 {

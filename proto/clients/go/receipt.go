@@ -86,7 +86,7 @@ type Rollback struct {
 	IsEnd bool
 }
 
-// VerifyReceipt verifies a receipt offline, by the steps of docs/reference/receipts.md#receipts. It fails with
+// VerifyReceipt verifies a receipt offline, by the steps of docs/reference/receipts.md. It fails with
 // PROOF_MALFORMED, PROOF_INVALID or PROOF_UNDECIDED at the first step that does not hold.
 //
 // All trust comes from clusterID. Compute it with ClusterIDOf from a genesis.json that you trust.

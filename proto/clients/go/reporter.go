@@ -24,7 +24,7 @@ type ReportConfig struct {
 	OnRefused func(error)
 }
 
-// Reporter tells the cluster what this unit has applied (docs/guides/rollouts.md#reports-of-units): at once after
+// Reporter tells the cluster what this unit has applied (docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails): at once after
 // each call, and as a heartbeat. Only Close waits for a node. Other people read why, so keep secrets out of it.
 type Reporter struct {
 	client *Client

@@ -1,4 +1,4 @@
-/** How large a proposal may be (docs/guides/large-changes.md). */
+/** How large a proposal may be (docs/reference/imports.md#large-changes). */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isSystemPath } from '../forms/path.js'
 import { invalid } from '../forms/shape.js'

@@ -1,5 +1,5 @@
 /**
- * How a name in a file becomes segments of a path, and a segment a name again (docs/guides/files.md#names). A name that is
+ * How a name in a file becomes segments of a path, and a segment a name again (docs/reference/file-formats.md#names). A name that is
  * valid in a path stays as it is. Any other name becomes one segment, with `~XX` for each byte that a path cannot have.
  */
 import { sha256OfText } from '../../signing/hash.js'

@@ -1,4 +1,4 @@
-/** The checks that a change must pass: results that services sign for one revision (docs/guides/policies.md#checks). */
+/** The checks that a change must pass: results that services sign for one revision (docs/guides/trials.md). */
 import type { Refusal } from '../../base/errors.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { isDeploymentPath } from '../deployment-path.js'

@@ -1,6 +1,6 @@
 /**
  * The effect of a change: every setting whose value, type, name or position may differ for readers afterwards
- * (docs/reference/effects.md). It errs towards too much, and never lists the values under a prefix.
+ * (docs/reference/approval-model.md#the-effect-of-a-change). It errs towards too much, and never lists the values under a prefix.
  *
  * A demand, such as a rule or a freeze, applies if the effect *reaches* one of its globs. A permission, such as a scope
  * or a grant, must *cover* the effect. Below feature level 15, the effect is the paths and nothing else.

@@ -1,4 +1,4 @@
-/** Finds where the values of a change must have stood first (docs/guides/promotion.md). */
+/** Finds where the values of a change must have stood first (docs/guides/rollouts.md#promote-a-change). */
 import { maxOf } from '../../base/lists.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { EffectiveRule, RulePromotion, RuleReports } from '../documents/types.js'

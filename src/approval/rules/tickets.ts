@@ -1,4 +1,4 @@
-/** What the rule field `ticket` asks of a change (docs/guides/policies.md#tickets). */
+/** What the rule field `ticket` asks of a change (docs/guides/policies.md#require-a-ticket). */
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { EffectiveRule, Rule } from '../documents/types.js'
 import { isTicketUnder } from '../forms/ticket.js'

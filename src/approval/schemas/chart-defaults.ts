@@ -1,4 +1,4 @@
-/** Helm checks a values file after merging it with the defaults of its chart (docs/guides/schemas.md#helm-charts). */
+/** Helm checks a values file after merging it with the defaults of its chart (docs/guides/schemas.md#check-the-values-of-a-helm-chart). */
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/json.js'
 import type { ValueSchema } from '../documents/types.js'

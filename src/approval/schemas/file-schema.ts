@@ -1,4 +1,4 @@
-/** Decides which folders a schema checks as whole files (docs/guides/schemas.md#imported-files). */
+/** Decides which folders a schema checks as whole files (docs/guides/schemas.md#check-an-imported-file). */
 import { caches } from '../../base/caches.js'
 import type { SchemaDocument, ValueSchema } from '../documents/types.js'
 import { globMatches, parsedGlobs } from '../forms/path.js'

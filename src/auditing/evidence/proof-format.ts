@@ -1,5 +1,5 @@
 /**
- * The lines of `proof.jsonl` (docs/guides/evidence.md#format): the head, the consecutive leaves up to the checkpoint, a receipt
+ * The lines of `proof.jsonl` (docs/reference/audit-formats.md#the-proof-of-the-evidence): the head, the consecutive leaves up to the checkpoint, a receipt
  * that leads to the current nodes, and one receipt for each row. A receipt that could not be had is `null`.
  */
 import { makeFrontier, type Frontier } from '../../audit/index.js'

@@ -67,6 +67,7 @@ export async function splitFor(
 /** The nodes name the signed field, which the author knows as `--for`. */
 export function withLastsAdvice(error: CountersignError): CountersignError {
   if (error.code !== 'BODY_INVALID' || !error.message.startsWith('lasts ')) return error
-  const next = 'For a change without an end, leave it out. See docs/guides/temporary-changes.md.'
+  const next =
+    'For a change without an end, leave it out. See docs/guides/standing-approvals.md#make-a-temporary-change.'
   return withAdvice(error, next, error.message.replace('lasts', '--for'))
 }

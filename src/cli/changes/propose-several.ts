@@ -114,7 +114,7 @@ async function composeRewrite(
   if (result.refusal.code !== 'NOT_PROMOTED' || hasExemption) return usual
   throw withAdvice(
     CountersignError.fromRefusal(result.refusal),
-    `From feature level ${features.sameReaders}, a rewrite needs no promotion. Raise the level (docs/operating/install.md#upgrade), and run this again.`,
+    `From feature level ${features.sameReaders}, a rewrite needs no promotion. Raise the level (docs/operating/upgrading.md#upgrade-a-cluster), and run this again.`,
   )
 }
 

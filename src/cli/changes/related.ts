@@ -99,6 +99,6 @@ export function unprovenLines(
   if (unproven.length === 0) return []
   const ids = unproven.map(({ change }) => shortId(change.changeId))
   return [
-    `Not covered: ${ids.join(', ')}. The author has linked ${ids.length === 1 ? 'it' : 'them'}, but only the same edits in two known environments, or the exact parts of a retirement or rename, are signed without being named (docs/guides/daily-deployments.md#what-one-decision-covers). To review the rest: countersign ${word} ${ids.join(' ')}${dirOption}`,
+    `Not covered: ${ids.join(', ')}. The author has linked ${ids.length === 1 ? 'it' : 'them'}, but only the same edits in two known environments, or the exact parts of a retirement or rename, are signed without being named (docs/reference/deployments.md#what-one-decision-covers). To review the rest: countersign ${word} ${ids.join(' ')}${dirOption}`,
   ]
 }

@@ -128,4 +128,4 @@ function oneOfEachRestricted(paths: readonly string[], readership: Readership): 
 const remarks = `
 It does not ask: --code names what is signed. Take the code from the \`show --json\`
 whose values were tried. A later result of the same service replaces this one.
-See docs/guides/checks.md#from-a-pipeline.`
+See docs/guides/trials.md#require-a-test-in-your-pipeline.`

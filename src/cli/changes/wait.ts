@@ -245,7 +245,7 @@ class Wait {
     const steps = nextStepTexts(adoption)
     if (steps.length > 0) return steps.map((step) => step.replace(/\.$/, '')).join('. ')
     return adoption?.units === 0
-      ? 'Have the units that read its paths report: see docs/guides/rollouts.md#reports-of-units.'
+      ? 'Have the units that read its paths report: see docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails.'
       : `Wait longer: countersign ${isRollback ? 'incident ' : ''}show ${this.#id} --wait 10m`
   }
 

@@ -59,7 +59,7 @@ export function levelGainLines(
     '',
     `Raising the feature level to ${to} adds:`,
     ...gains.map(({ level, text }) => `  ${String(level).padStart(2)}  ${text}`),
-    `It cannot be undone. First upgrade all nodes${others} (docs/operating/install.md#upgrade), then:`,
+    `It cannot be undone. First upgrade all nodes${others} (docs/operating/upgrading.md#upgrade-a-cluster), then:`,
     `  ${command}`,
     ...(older.length === 0 ? [] : [escapeLine(olderReadersText(older))]),
   ]

@@ -31,7 +31,7 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
   if (check === undefined) {
     throw badInput(
       'The plan has no check.',
-      'Add check: {name: nginx, run: [nginx, -t, -p, ., -c, nginx.conf]}. See docs/guides/checks.md.',
+      'Add check: {name: nginx, run: [nginx, -t, -p, ., -c, nginx.conf]}. See docs/reference/trials.md#checks.',
     )
   }
   const { signer } = await session.signer()
@@ -82,7 +82,7 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
 }
 
 const trialAdvice =
-  'A trial is isolated: add `trial: true` to the plan of an invited service. See docs/guides/checks.md#move-to-a-trial'
+  'A trial is isolated: add `trial: true` to the plan of an invited service. See docs/reference/trials.md#replace-a-check-with-a-trial'
 
 const confinedWarning = `This check is only partly isolated. Its command runs on unapproved content, and can use the network and read this machine's files, except the runner's keys. ${trialAdvice}`
 

@@ -163,7 +163,7 @@ See docs/guides/releases.md#apply-it
 A plan with trial also tries proposed changes, isolated. See docs/guides/trials.md
 
 With --check it signs pass or fail for each open change whose rule requires the
-check; result.event is checked, unchecked, idle or resuming. See docs/guides/checks.md`
+check; result.event is checked, unchecked, idle or resuming. See docs/reference/trials.md#checks`
 
 function printEvent(output: Output, plan: Plan, event: AgentEvent): void {
   if (!('error' in event)) {

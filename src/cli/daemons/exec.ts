@@ -219,7 +219,7 @@ The program gets only verified values: db/host becomes db_host. Signals and the
 exit status are passed on. A change that cannot become an environment is refused,
 and the program keeps running. After \`invite NAME --reads PREFIX\` and \`join\`, it
 needs no options to open secrets and to report what it has applied or refused.
-See docs/guides/exec.md and docs/guides/trials.md`
+See docs/guides/reading-configuration.md and docs/guides/trials.md`
 
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
 function throwWithNextStep(thrown: unknown): never {

@@ -323,7 +323,7 @@ async function planInit(
   if (stages && genesisFile !== undefined) {
     throw usage(
       '--stages does not apply to a genesis file.',
-      'Add `stages` and `bake.reports` to its rules: docs/guides/rollouts.md#set-it-up.',
+      'Add `stages` and `bake.reports` to its rules: docs/guides/rollouts.md#set-up-stages.',
     )
   }
   if (

@@ -1,4 +1,4 @@
-/** The key with which a service signs the results of its trials (docs/guides/keys.md#the-keys-of-a-service). */
+/** The key with which a service signs the results of its trials (docs/reference/keys.md#the-keys-of-a-service). */
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { documentIn, documentsIn, hasFeature, type PersonKey } from '../../approval/index.js'

@@ -61,7 +61,9 @@ export async function findLeaverSecrets(session: Session, leaver: Leaver): Promi
   }))
   const heading =
     secrets.length > 0
-      ? [`Secrets to rotate once ${name} is removed (docs/guides/people.md#who-has-seen-a-secret):`]
+      ? [
+          `Secrets to rotate once ${name} is removed (docs/reference/sealed-values.md#who-has-seen-a-secret):`,
+        ]
       : gaps.length > 0
         ? []
         : [`The history shows no current secret that ${name} has seen.`]

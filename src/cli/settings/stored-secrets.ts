@@ -19,6 +19,6 @@ export async function warnOfStoredSecrets(
   session.output.note(
     '  Rotate each: put a new secret into the file and import it, which seals it for the service of the prefix.',
     `  If there is none, invite it first: countersign invite SERVICE --reads ${shellWord(copy.below)}`,
-    '  For the steps, or a false alarm, see docs/guides/secrets.md#a-secret-that-is-stored-in-plain-text',
+    '  For the steps, or a false alarm, see docs/guides/secrets.md#fix-a-secret-that-is-stored-in-plain-text',
   )
 }

@@ -125,7 +125,7 @@ async function proposeTerms(
     throw failure(
       'FEATURE_LEVEL',
       `Standing approvals need feature level ${features.standingApprovals}.`,
-      'Raise the level: docs/operating/install.md#upgrade.',
+      'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
     )
   }
   const document = await readTerms(session, options, earlier)

@@ -1,4 +1,4 @@
-/** Finds what a promotion leaves out, by reading the changes that it promotes (docs/guides/promotion.md). */
+/** Finds what a promotion leaves out, by reading the changes that it promotes (docs/guides/rollouts.md#promote-a-change). */
 import {
   deploymentsPrefix,
   isOpen,

@@ -267,7 +267,7 @@ const settings = {
     maxItems: 16,
     typeText: 'list of witnesses',
     description:
-      'External [witnesses](docs/operating/witnesses.md) of the audit log: a list of `{key, url}`, the same on every node. `key` is the verifier key that `countersign witness init` prints. `url` is the address without `/add-checkpoint`.',
+      'External [witnesses](docs/operating/audit.md#add-a-witness) of the audit log: a list of `{key, url}`, the same on every node. `key` is the verifier key that `countersign witness init` prints. `url` is the address without `/add-checkpoint`.',
   },
   signals: {
     type: 'array',
@@ -275,7 +275,7 @@ const settings = {
     maxItems: 256,
     typeText: 'list of sources',
     description:
-      'Sources of [signals](docs/guides/signals.md): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
+      'Sources of [signals](docs/reference/detectors.md#signals): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
   },
   webhooks: {
     type: 'array',
@@ -297,7 +297,7 @@ const settings = {
     enum: configCallers,
     default: 'loopback',
     description:
-      'Who can read the configuration [over HTTP](docs/guides/reading-configuration.md#http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
+      'Who can read the configuration [over HTTP](docs/guides/reading-configuration.md#read-settings-over-http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
   },
   'http.messages': {
     type: 'string',

@@ -143,7 +143,7 @@ export interface NodePort {
   leaderSilent(clientAddress: string): Promise<void>
 }
 
-/** The review of what services will get (docs/guides/services-review.md). */
+/** The review of what services will get (docs/reference/trials.md#the-review-of-services). */
 export interface ServiceReviewPort {
   /** Learns from a verified report how its units read. */
   hear(report: ReportBody): void

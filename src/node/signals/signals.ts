@@ -1,6 +1,6 @@
 /**
  * Collects samples of every signal that the cluster's configuration defines. Each node collects on its own: agreement
- * between nodes is evidence only if none copies from another (docs/guides/signals.md).
+ * between nodes is evidence only if none copies from another (docs/reference/detectors.md#signals).
  */
 import type { Logger } from 'pino'
 import {

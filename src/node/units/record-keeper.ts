@@ -1,4 +1,4 @@
-/** Watches the units of the changes that may be promoted, and signs this node's records of them (docs/guides/promotion.md). */
+/** Watches the units of the changes that may be promoted, and signs this node's records of them (docs/guides/rollouts.md#promote-a-change). */
 import {
   features,
   limits,

@@ -1,4 +1,4 @@
-/** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/guides/promotion.md). */
+/** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/guides/rollouts.md#promote-a-change). */
 import type { Ms, UnitCounts, UnitRecord } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'

@@ -328,7 +328,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
 /** Only emergency rules apply to an emergency change, so an ordinary rule may still cover the path. */
 function withoutEmergencyRule(refusal: Refusal): Refusal {
   const next =
-    'Propose it without --emergency, or get an emergency rule approved first: see docs/guides/policies.md#break-glass. `countersign policy show` lists the rules.'
+    'Propose it without --emergency, or get an emergency rule approved first: see docs/guides/policies.md#break-glass-in-an-emergency. `countersign policy show` lists the rules.'
   return {
     ...refusal,
     message: `No emergency rule covers ${String(refusal.details?.['path'])}.`,

@@ -1,8 +1,8 @@
-/** The view of services (docs/guides/services.md). A node makes it, and the terminal and the page render it. */
+/** The view of services (docs/guides/on-call.md#see-all-services). A node makes it, and the terminal and the page render it. */
 import type { Hex16, Id, Ms, Path, UnitProblemKind } from '../../approval/index.js'
 import type { EndView, RolloutSummary, StandingView } from '../views.js'
 
-/** docs/guides/services.md#health explains each state. */
+/** docs/reference/services.md#health explains each state. */
 export type ServiceHealth =
   | 'failing'
   | 'degraded'

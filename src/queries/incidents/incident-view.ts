@@ -49,7 +49,7 @@ export interface IncidentSummary {
   /** Its units still fail, or it is rolled back and the reports that its rules ask for show no recovery yet. */
   readonly awaitsRecovery?: boolean
   /**
-   * `rollback`, `change`, `emergency`, `other-rollback`, `units` or `loss` (docs/guides/rollback.md#what-ended-it). Absent if no
+   * `rollback`, `change`, `emergency`, `other-rollback`, `units` or `loss` (docs/reference/detectors.md#what-ended-it). Absent if no
    * unit failed, or the nodes cannot tell. Later versions may add words.
    */
   readonly endedBy?: string

@@ -1,5 +1,5 @@
 /**
- * Finds what the rule field `secrets: sealed` refuses (docs/guides/policies.md#secrets). Clients and the leader run this before
+ * Finds what the rule field `secrets: sealed` refuses (docs/guides/policies.md#refuse-secrets-in-plain-text). Clients and the leader run this before
  * a proposal reaches the log. The state machine never does, so it may change between builds. It loads no parser, and
  * takes linear time, because it runs in the page and on the leader's main thread.
  */

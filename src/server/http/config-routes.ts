@@ -1,6 +1,6 @@
 /**
  * Serves the configuration over HTTP, for services without a client library: a value, a list, a long poll and a stream
- * of changes (docs/guides/reading-configuration.md#http). Nodes and edge caches use the same routes.
+ * of changes (docs/guides/reading-configuration.md#read-settings-over-http). Nodes and edge caches use the same routes.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { configFor, everybody, type Callers } from '../access/index.js'

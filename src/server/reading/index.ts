@@ -1,4 +1,4 @@
-/** Reads that are too much work for one iteration of the event loop (docs/guides/reading-configuration.md#large-configurations). */
+/** Reads that are too much work for one iteration of the event loop (docs/reference/readers.md#large-configurations). */
 export { differenceOf } from './differences.js'
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
 export { Prepared } from './prepared.js'

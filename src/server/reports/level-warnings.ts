@@ -33,7 +33,7 @@ const consequences: readonly Consequence[] = [
         promote?.to.startsWith(deploymentsPrefix),
       ),
     text: (names) =>
-      `The promotion rules in ${names} begin to hold for digests and for the images of releases. First add exceptions for plans, and for targets without staging (docs/guides/promotion.md#deployments).`,
+      `The promotion rules in ${names} begin to hold for digests and for the images of releases. First add exceptions for plans, and for targets without staging (docs/reference/rollout-rules.md#promotion-of-deployments).`,
   },
   {
     feature: 'fileSchemas',
@@ -43,7 +43,7 @@ const consequences: readonly Consequence[] = [
         (glob) => !isPath(glob) || reads.list(`${glob}/`, { limit: 1 }).length > 0,
       ),
     text: (names) =>
-      `A schema whose path matches a folder begins to check that folder as one file. Run \`countersign schema check\` on ${names} after the raise (docs/guides/schemas.md#imported-files).`,
+      `A schema whose path matches a folder begins to check that folder as one file. Run \`countersign schema check\` on ${names} after the raise (docs/guides/schemas.md#check-an-imported-file).`,
   },
   {
     feature: 'sameReaders',

@@ -1,5 +1,5 @@
 /**
- * Refuses to propose or approve what a running reader is too old to verify (docs/guides/large-changes.md#older-readers).
+ * Refuses to propose or approve what a running reader is too old to verify (docs/operating/upgrading.md#older-readers).
  * Such a change would stop the reader, and keep its replicas from starting.
  */
 import {
@@ -89,7 +89,7 @@ export class OlderReadersCheck implements SubmitCheck {
       `That version stops at ${feature.name}, and then cannot start again.`,
     ]
     return refusal('LEVEL_UNSUPPORTED', sentences.join(' '), {
-      next: `Upgrade or stop each of them, and try again a minute later. ${feature.alternative} See docs/guides/large-changes.md#older-readers.`,
+      next: `Upgrade or stop each of them, and try again a minute later. ${feature.alternative} See docs/operating/upgrading.md#older-readers.`,
     })
   }
 

@@ -1,5 +1,5 @@
 /**
- * Check 14 for files (docs/guides/schemas.md#imported-files): a change brings no new error into a folder that has a schema, and
+ * Check 14 for files (docs/guides/schemas.md#check-an-imported-file): a change brings no new error into a folder that has a schema, and
  * a new schema fits the folders that exist. Rollbacks and lapses never ask here.
  */
 import { hasFeature } from '../../approval/bodies/features.js'

@@ -1,4 +1,4 @@
-/** Says whose reports count while the second of two linked changes waits for the first (docs/guides/promotion.md). */
+/** Says whose reports count while the second of two linked changes waits for the first (docs/guides/rollouts.md#promote-a-change). */
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { limits } from '../../approval/limits.js'
 import { linkMark, markIn } from '../../approval/linked-change.js'

@@ -1,4 +1,4 @@
-/** Keeps a path in `promote.except`, or one of an emergency, from changing another setting under another spelling (docs/reference/effects.md). */
+/** Keeps a path in `promote.except`, or one of an emergency, from changing another setting under another spelling (docs/reference/approval-model.md#the-effect-of-a-change). */
 import { hasFeature } from '../../approval/bodies/features.js'
 import type { RulePromotion } from '../../approval/documents/types.js'
 import { splitWords } from '../../approval/forms/flat-name.js'

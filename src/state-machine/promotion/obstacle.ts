@@ -1,4 +1,4 @@
-/** Holds a change until its values have stood elsewhere (docs/guides/promotion.md). */
+/** Holds a change until its values have stood elsewhere (docs/guides/rollouts.md#promote-a-change). */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { isOpen } from '../../approval/change-state.js'
 import { deploymentsPrefix, isDeploymentPath } from '../../approval/deployment-path.js'

@@ -1,4 +1,4 @@
-/** Decides whether a write has stood: all readers have had it for a time, and its units were healthy (docs/guides/promotion.md). */
+/** Decides whether a write has stood: all readers have had it for a time, and its units were healthy (docs/guides/rollouts.md#promote-a-change). */
 import { clockPath, hasFeature } from '../../approval/bodies/features.js'
 import type { UnitRecord } from '../../approval/unit-record.js'
 import { later } from '../../approval/forms/duration.js'

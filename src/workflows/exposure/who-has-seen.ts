@@ -1,5 +1,5 @@
 /**
- * Tells from the history who has seen a secret (docs/guides/people.md#who-has-seen-a-secret). A new ciphertext may hold the old
+ * Tells from the history who has seen a secret (docs/reference/sealed-values.md#who-has-seen-a-secret). A new ciphertext may hold the old
  * secret, and only its length can show that it does not. So nobody drops out of the answer: they only become less certain.
  */
 import {

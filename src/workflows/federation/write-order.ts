@@ -1,6 +1,6 @@
 /**
  * Orders a write here and one in the followed cluster. Their log times alone cannot: each lags behind the clocks by its
- * own amount (docs/reference/log-time.md). Within that lag, the times at which people signed decide.
+ * own amount (docs/reference/approval-model.md#log-time). Within that lag, the times at which people signed decide.
  */
 import { decodeBody, type Ms } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'

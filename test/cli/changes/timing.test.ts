@@ -1,5 +1,5 @@
 // @integration
-/** The commands show the times that will hold, and refuse a change that would only expire (docs/guides/timing.md). */
+/** The commands show the times that will hold, and refuse a change that would only expire (docs/guides/changes.md#choose-when-it-takes-effect). */
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { loneMachine, tick } from '../lone-machine.js'

@@ -1,5 +1,5 @@
 /**
- * Debian's programs, each set up as docs/guides/exec.md or docs/guides/file-agent.md says. Each shows the setting `LABEL` in its
+ * Debian's programs, each set up as docs/guides/reading-configuration.md or docs/guides/file-agent.md says. Each shows the setting `LABEL` in its
  * answers, so that a customer can see which values a unit runs.
  */
 import { spawnSync } from 'node:child_process'

@@ -1853,7 +1853,7 @@ func (x *ChangeSummary) GetTrials() []*Trial {
 	return nil
 }
 
-// A check that the rules require (docs/guides/policies.md#checks). A name appears twice if two rules accept different
+// A check that the rules require (docs/guides/trials.md). A name appears twice if two rules accept different
 // services for it.
 type Check struct {
 	state         protoimpl.MessageState
@@ -3242,7 +3242,7 @@ func (x *Change) GetArrival() []string {
 	return nil
 }
 
-// When a change can become active and when it expires, by the answering node's clock (docs/guides/timing.md).
+// When a change can become active and when it expires, by the answering node's clock (docs/guides/changes.md#choose-when-it-takes-effect).
 type Timing struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -3308,7 +3308,7 @@ func (x *Timing) GetRefusal() *Refusal {
 	return nil
 }
 
-// A change whose values are promoted, and how they have stood (docs/guides/promotion.md).
+// A change whose values are promoted, and how they have stood (docs/guides/rollouts.md#promote-a-change).
 type PromotionSource struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache

@@ -992,7 +992,7 @@ type WatchRequest struct {
 	// stage or selection of units, whomever that reaches. `reader` is ignored. The receipt says who is reached.
 	EveryStage bool `protobuf:"varint,7,opt,name=every_stage,json=everyStage,proto3" json:"every_stage,omitempty"`
 	// How a reader that sends no reports takes its values, such as "environment". The review of a change then warns of
-	// values that it could not take (docs/guides/services-review.md). May be empty.
+	// values that it could not take (docs/reference/trials.md#the-review-of-services). May be empty.
 	ReadMode string `protobuf:"bytes,8,opt,name=read_mode,json=readMode,proto3" json:"read_mode,omitempty"`
 	// With `receipts`: a change whose receipt this reader may not see comes as a batch with `restricted`, and the watch
 	// goes on. Otherwise, and for a change under /sys/, the watch ends there with UNPROVEN.
@@ -2662,7 +2662,7 @@ type Straggler struct {
 	Unit string `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
 	// Who reports for it.
 	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
-	// refused, failing, reverted, silent, died, pending, unknown or unreporting (docs/guides/rollouts.md#reports-of-units).
+	// refused, failing, reverted, silent, died, pending, unknown or unreporting (docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails).
 	State    string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	// On the node's clock, in ms since the Unix epoch.

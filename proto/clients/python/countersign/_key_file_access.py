@@ -1,4 +1,4 @@
-"""Whether a key file is private enough (docs/guides/keys.md#key-files-of-services)."""
+"""Whether a key file is private enough (docs/reference/keys.md#key-files-of-services)."""
 import os
 from pathlib import Path
 

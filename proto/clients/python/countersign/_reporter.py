@@ -1,4 +1,4 @@
-"""Tells the cluster what this unit has applied (docs/guides/rollouts.md#reports-of-units)."""
+"""Tells the cluster what this unit has applied (docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails)."""
 import logging
 import os
 import threading

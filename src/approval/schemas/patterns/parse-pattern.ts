@@ -1,5 +1,5 @@
 /**
- * Parses the regular expression of a schema (docs/guides/schemas.md#patterns): I-Regexp (RFC 9485), and those parts of
+ * Parses the regular expression of a schema (docs/reference/schema-rules.md#patterns): I-Regexp (RFC 9485), and those parts of
  * ECMA-262 that an automaton can match in linear time. What other engines read in different ways is refused.
  */
 import { limits } from '../../limits.js'

@@ -52,7 +52,11 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
   const client = await session.client()
   if (!hasFeature(await readLevel(client), 'serviceMoves')) {
     const message = `Retiring and renaming a service need feature level ${features.serviceMoves}.`
-    throw failure('FEATURE_LEVEL', message, 'Raise the level: docs/operating/install.md#upgrade.')
+    throw failure(
+      'FEATURE_LEVEL',
+      message,
+      'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
+    )
   }
   const system = await readSystem(session)
   const { all } = system

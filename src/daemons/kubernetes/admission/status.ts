@@ -63,7 +63,7 @@ export function createStatusServer(
   return server
 }
 
-/** Listed in docs/operating/admission-operations.md#monitoring. */
+/** Listed in docs/operating/kubernetes-admission.md#monitoring. */
 const gauges: readonly GaugeRow<AdmissionStatus>[] = [
   [
     'countersign_admission_view_age_seconds',

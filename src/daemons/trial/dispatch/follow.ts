@@ -178,6 +178,6 @@ class Follower {
 function explained(thrown: unknown): CountersignError {
   const error = CountersignError.from(thrown)
   if (error.code !== 'MALFORMED_REQUEST' && error.code !== 'FEATURE_LEVEL') return error
-  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating/install.md#upgrade).`
+  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating/upgrading.md#upgrade-a-cluster).`
   return new CountersignError('FEATURE_LEVEL', message, { cause: error })
 }

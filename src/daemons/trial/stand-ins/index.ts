@@ -1,4 +1,4 @@
-/** Stands in for what an isolated program cannot have: secrets, hosts, certificates and folders (docs/guides/trial-stand-ins.md). */
+/** Stands in for what an isolated program cannot have: secrets, hosts, certificates and folders (docs/reference/trials.md#stand-ins). */
 export { withSecretStandIns, type SecretStandIns } from '../../made-up/index.js'
 export { findStandIns, type StandIns, type StandInsRequest } from './find-stand-ins.js'
 export { inheritedStandIns } from './inherited.js'

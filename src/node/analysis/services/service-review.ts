@@ -1,5 +1,5 @@
 /**
- * Says before anybody signs which services could not start with a change (docs/guides/services-review.md). The result goes into
+ * Says before anybody signs which services could not start with a change (docs/reference/trials.md#the-review-of-services). The result goes into
  * the risk report, and into the warnings of every view: a report may be late or missing, and knows only its own moment.
  */
 import type { Logger } from 'pino'
