@@ -1,5 +1,5 @@
 /** A unit that holds a change back refuses that one change, and is an ordinary unit for all others (docs/reference/delivery.md). */
-import { gapsIn, type Revision, type UnitReport } from '../../approval/index.js'
+import { gapsIn, turnOf, type Revision, type UnitReport } from '../../approval/index.js'
 import type { KnownUnit, Problem } from './types.js'
 
 /** Reports whether the problem is only that a change is held back. */
@@ -47,11 +47,17 @@ function asHolding(at: Revision | undefined, unit: KnownUnit): KnownUnit {
   if (heldBack === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
     return unit
   const { problem, trouble: _trouble, ...healthy } = unit
-  if (at === undefined || !heldBack.includes(at)) return isHeldBack(unit, problem) ? healthy : unit
+  if (at === undefined || !heldBack.includes(at) || takesAlone(unit, at))
+    return isHeldBack(unit, problem) ? healthy : unit
   const isOwn = problem.kind === 'refused' && problem.revision === at
   return {
     ...healthy,
     revision: Math.min(unit.revision, at - 1),
     problem: isOwn ? problem : { kind: 'refused', revision: at, since: problem.since },
   }
+}
+
+/** An emergency may clash only with a change that waits behind a stop. The unit can then take it without that one. */
+function takesAlone(unit: KnownUnit, at: Revision): boolean {
+  return [turnOf(unit)?.alone, gapsIn(unit, 'ahead')].some((list) => list?.includes(at) === true)
 }
