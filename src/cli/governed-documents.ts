@@ -76,6 +76,29 @@ export function putDocument(path: string, document: object): ProposedOp {
   return { action: 'put', path, value: document as Json }
 }
 
+export function putPerson(person: Person): ProposedOp {
+  return putDocument(`/sys/people/${person.id}`, person)
+}
+
+export function putKey(key: PersonKey): ProposedOp {
+  return putDocument(`/sys/keys/${key.keyId}`, key)
+}
+
+export function revokeKey(key: PersonKey): ProposedOp {
+  return putKey({ ...key, status: 'revoked' })
+}
+
+type Kind = GovernedDocument['kind']
+
+type Held<Of extends Kind> = Exclude<Extract<GovernedDocument, { kind: Of }>['value'], 'deleted'>
+
+export function valuesOf<Of extends Kind>(
+  documents: readonly GovernedDocument[],
+  kind: Of,
+): readonly Held<Of>[] {
+  return documents.filter((one) => one.kind === kind).map(({ value }) => value as Held<Of>)
+}
+
 export const nodePath = (id: string): string => `/sys/nodes/${id}`
 
 /** Returns the approved nodes, sorted by id. */

@@ -27,9 +27,9 @@ export interface Output {
   result(value: object, lines: () => Lines): void
   /** Prints a note on stderr, such as what will be signed or what to run next. Omitted with `--json`. */
   note(...lines: readonly Lines[]): void
-  warn(line: string): void
+  readonly warn: (line: string) => void
   /** Shows a transient status line, only at a terminal. The next output erases it. */
-  progress(line: string): void
+  readonly progress: (line: string) => void
   failure(error: CountersignError): void
 }
 

@@ -51,6 +51,7 @@ import {
   type Author,
   type OpenChange,
 } from '../../changes/index.js'
+import { accessOf } from '../access.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { createLog } from '../output.js'
@@ -244,7 +245,7 @@ async function checkParts(
   if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
   // Imported lazily, because few decisions are about a retirement or a rename.
   const { refuseOutdatedParts } = await import('../services/lifecycle/outdated-parts.js')
-  await refuseOutdatedParts(session, word, changes)
+  await refuseOutdatedParts(accessOf(session), word, changes)
 }
 
 /** An active emergency is not skipped, because it may still need this person's ratification. */

@@ -30,7 +30,7 @@ import {
   type Reviewed,
   adoptionIfKnown,
 } from '../../changes/index.js'
-import type { Output } from '../output.js'
+import { createLog, type Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
 import { namesOf } from '../present/diff.js'
 import {
@@ -52,7 +52,7 @@ import { emptyMappingLines } from './empty-mapping-hint.js'
 import { withLastsAdvice } from './lasts-option.js'
 import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-hint.js'
-import { warnOfOtherName } from '../services/lifecycle/other-name.js'
+import { otherNameWarnings } from '../services/lifecycle/other-name.js'
 import { switchBackLine } from './switch-back.js'
 import type { Awaited } from './wait.js'
 import { adoptionLine } from '../present/adoption.js'
@@ -82,7 +82,10 @@ export async function proposeChange(
     switchBack: () => switchBackLine(session, agreed),
   })
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
-  if (agreed.use) await warnOfOtherName(session, message.body, agreed.use.document)
+  if (agreed.use) {
+    for (const text of await otherNameWarnings(session, message.body, agreed.use.document))
+      createLog(session.environment).warn(escapeLine(text))
+  }
   if (isChoice(agreed.use)) await reportProgress(session, client, message.body.changeId)
   return [{ changeId: message.body.changeId, of: 'change' }]
 }

@@ -17,6 +17,7 @@ import {
   previewMessage,
   readPolicies,
   readReadership,
+  onBaseOf,
   type ChangeRequest,
   type ComposedChange,
 } from '../../changes/index.js'
@@ -24,7 +25,6 @@ import { lostLines, planRewrite, splitLayout } from '../../sync/index.js'
 import { readLevel, titleOf, type CountersignClient, type ProposedOp } from '../../client/index.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
-import { onBaseOf } from '../settings/prepare-changes.js'
 import { escapeLine } from '../terminal-text.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
 import { askToLeaveOut } from './leave-out.js'

@@ -1,32 +1,13 @@
-import type { ProposeBody } from '../../approval/index.js'
-import { previewMessage, tierIn, type Author } from '../../changes/index.js'
-import type { Composed, Preview } from '../../client/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { previewingAuthor, type Author } from '../../changes/index.js'
+import { accessOf } from '../access.js'
 import type { Session } from '../session.js'
 
-/** Returns an author who asks the nodes for a preview of a proposal, if its stages or its standing approval depend on the answer. */
-export async function ratingAuthor(session: Session): Promise<Author> {
-  const { signer } = await session.signer()
-  // A change is composed again after the prompt, and a hardware key should not need another touch for that.
-  const previews = new Map<string, Preview | undefined>()
-  async function ask(
-    message: Composed<ProposeBody>,
-    purpose: string,
-  ): Promise<Preview | undefined> {
-    const { base, standing = '', stages = [] } = message.body
-    const key = canonicalText([purpose, base, standing, stages] as unknown as Json)
-    if (previews.has(key)) return previews.get(key)
-    if (signer.description !== undefined) {
-      session.output.note(`Touch your key to ${purpose}. Nothing is proposed yet.`)
-    }
-    previews.set(key, await previewMessage(await session.client(), message, signer))
-    return previews.get(key)
-  }
-  return {
-    ...(await session.author()),
-    rate: async (draft) => tierIn((await ask(draft, 'have the risk rated'))?.risk ?? null),
-    previewUse: (draft) => ask(draft, 'ask whether you may make this change'),
-    isAccepted: async (draft) =>
-      (await ask(draft, 'ask whether it needs stages'))?.result.kind === 'accepted',
+export function ratingAuthor(session: Session): Promise<Author> {
+  return previewingAuthor(accessOf(session), touchNotice(session))
+}
+
+export function touchNotice({ output }: Session): (purpose: string) => void {
+  return (purpose) => {
+    output.note(`Touch your key to ${purpose}. Nothing is proposed yet.`)
   }
 }

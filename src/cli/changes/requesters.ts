@@ -3,12 +3,11 @@
  * pipeline only claims these accounts: they are not verified.
  */
 import { features, hasFeature, isAccount, limits, findAccountOwners } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import type { Requesters } from '../../changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
-import { plainWords } from '../../review/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { readGovernance } from '../governed-documents.js'
-import { usage, withAdvice } from '../../base/failures.js'
+import { usage } from '../../base/failures.js'
 import { readAccounts, spellAccount } from '../../provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
@@ -28,15 +27,6 @@ export function requestersOf({ environment }: Session, given?: readonly string[]
     `A change names at most ${limits.requestersMax} accounts that asked for it: ${accounts.join(', ')}.`,
     'Give --requested-by less often.',
   )
-}
-
-export interface Requesters {
-  /** The accounts to put into the proposal. Empty if the cluster's feature level is too low for this field. */
-  readonly requestedBy: readonly string[]
-  /** The owners of these accounts. */
-  readonly people: readonly string[]
-  /** Warnings to add to the reason. Approvers must know if nothing prevents the requester from approving. */
-  readonly caveats: readonly string[]
 }
 
 /** `isJob` says that a pipeline proposes. By default, that is so in a CI system that is recognised. */
@@ -62,14 +52,4 @@ export async function lookUpRequesters(
     .filter((account) => findAccountOwners(governed, [account]).length === 0)
     .map((account) => `No person has the account ${account}, so its owner can approve this change.`)
   return { requestedBy: accounts, people: findAccountOwners(governed, accounts), caveats }
-}
-
-/** Adds to POLICY_UNSATISFIABLE that the requesters cannot approve, which the nodes' refusal does not say. */
-export function explainUnsatisfiable(thrown: unknown, { people }: Requesters): CountersignError {
-  const error = CountersignError.from(thrown)
-  if (error.code !== 'POLICY_UNSATISFIABLE' || people.length === 0) return error
-  const message = `${people.join(', ')} asked for this change, and so cannot approve it. Nor can its author and sponsor. ${plainWords(error.message)}`
-  const next =
-    'Have the sponsor, or somebody who is no approver, start the job. Or add an approver: `countersign invite`.'
-  return withAdvice(error, next, message)
 }

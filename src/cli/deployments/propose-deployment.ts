@@ -8,6 +8,7 @@ import {
   previewMessage,
   refuseUntimely,
   verifiedSheet,
+  explainUnsatisfiable,
 } from '../../changes/index.js'
 import { composeDeployment, sendDeployment, type Proposal } from '../../gate/index.js'
 import {
@@ -22,7 +23,7 @@ import { plainWords } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { falseAlarmsIn, findApplyFaults, isSuspect } from '../../risk/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
-import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
+import { lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
 import { codeLines, proposalQuestion, reviewLines } from '../present/review.js'
 import { nodeWarningLines } from '../present/rollout.js'

@@ -12,13 +12,13 @@ import { shortId } from '../../base/short-id.js'
 import { openRevision, type ProposedOp } from '../../client/index.js'
 import { servicePath, withDefaultPrefixes } from '../../client/invitations/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import { putDocument } from '../governed-documents.js'
+import { putDocument, putPerson } from '../governed-documents.js'
 import { readService } from '../sealing/read-service.js'
 import { mayAsk, type Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { idTaken } from './invitation-subject.js'
 import { checkInvitedPrefixes } from './invited-prefixes.js'
-import { proposeIdentity, putPerson } from './propose-identity.js'
+import { proposeIdentity } from './propose-identity.js'
 
 interface Plan {
   readonly record: ServiceRecord

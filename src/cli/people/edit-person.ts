@@ -2,13 +2,13 @@
 import type { Command } from 'commander'
 import type { Person } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
-import type { Governance } from '../governed-documents.js'
+import { putPerson, type Governance } from '../governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { accountOption } from './key-request-file.js'
 import { readAccounts, withAccounts } from '../../provisioning/index.js'
 import { findPerson, findSponsor, nameOf } from './find-person.js'
-import { proposeIdentity, putPerson, type IdentityPlan } from './propose-identity.js'
+import { proposeIdentity, type IdentityPlan } from './propose-identity.js'
 
 interface PersonEdit {
   /** The command's arguments: the person, then an optional value. */

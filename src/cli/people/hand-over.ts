@@ -5,11 +5,11 @@
 import { isMember, type Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type { Governance } from '../governed-documents.js'
+import { putPerson, type Governance } from '../governed-documents.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { proposeIdentity, putPerson, type FollowUp, type IdentityPlan } from './propose-identity.js'
+import { proposeIdentity, type FollowUp, type IdentityPlan } from './propose-identity.js'
 
 interface Handover {
   readonly from: string

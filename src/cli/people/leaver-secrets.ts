@@ -9,12 +9,13 @@ import {
   type ServiceRecord,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { AuthorAccess } from '../../changes/index.js'
 import { whoHasSeen, type Exposure } from '../../workflows/exposure/index.js'
 import type { SealedContent } from '../../client/index.js'
-import { documentsIn, governedAfter } from '../governed-documents.js'
-import { valuesOf } from '../services/lifecycle/documents.js'
-import type { Session } from '../session.js'
+import { documentsIn, governedAfter, valuesOf } from '../governed-documents.js'
 import { shellWord } from '../terminal-text.js'
+
+type LeaverAccess = Pick<AuthorAccess, 'client' | 'cluster' | 'author'>
 
 export interface Leaver {
   readonly name: string
@@ -51,9 +52,12 @@ export interface LeaverSecrets {
 const searchMs = 5_000
 
 /** Never fails, because a removal must not depend on it. */
-export async function findLeaverSecrets(session: Session, leaver: Leaver): Promise<LeaverSecrets> {
+export async function findLeaverSecrets(
+  access: LeaverAccess,
+  leaver: Leaver,
+): Promise<LeaverSecrets> {
   const { name } = leaver
-  const { secrets, gaps } = await search(session, leaver).catch((thrown: unknown) => ({
+  const { secrets, gaps } = await search(access, leaver).catch((thrown: unknown) => ({
     secrets: [],
     gaps: [
       `The secrets that ${name} has seen could not be looked up (${CountersignError.from(thrown).code}). Run \`countersign sealed list\`.`,
@@ -83,11 +87,11 @@ export async function findLeaverSecrets(session: Session, leaver: Leaver): Promi
 }
 
 async function search(
-  session: Session,
+  access: LeaverAccess,
   leaver: Leaver,
 ): Promise<{ readonly secrets: readonly SeenSecret[]; readonly gaps: readonly string[] }> {
   const signal = AbortSignal.timeout(searchMs)
-  const [client, { clusterId, genesis }] = [await session.client(), await session.cluster()]
+  const [client, { clusterId, genesis }] = [await access.client(), await access.cluster()]
   const { value: entries } = await client.list('/', { reader: 'tree', signal })
   const documents = documentsIn(
     entries.filter(({ path }) => /^\/sys\/(people|groups|services|readers)\//.test(path)),
@@ -116,7 +120,7 @@ async function search(
   })
   const hidden = restrictionsAgainst(
     { ...governed, readers: valuesOf(documents, 'readers') },
-    (await session.author()).person,
+    (await access.author()).person,
   ).flatMap(({ paths }) => paths)
   const gaps = [
     hidden.length > 0 &&

@@ -4,7 +4,7 @@ import { exists } from '../../base/durable-files.js'
 import { newKeyTitle, trialKeyOps } from '../../client/invitations/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { readPublicKeyLine } from '../../signing/ssh/index.js'
-import type { Governance } from '../governed-documents.js'
+import { putKey, putPerson, revokeKey, type Governance } from '../governed-documents.js'
 import { readDocument, readTextFile } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readSigner } from '../local-files.js'
@@ -20,7 +20,7 @@ import {
 import type { TextOptions } from '../shared-options.js'
 import { findPerson, keysByPurpose, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'
-import { proposeIdentity, putKey, putPerson, revokeKey } from './propose-identity.js'
+import { proposeIdentity } from './propose-identity.js'
 
 export interface KeySource extends RequestChoice {
   readonly keyFile?: string

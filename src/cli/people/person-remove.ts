@@ -2,13 +2,11 @@ import type { Command } from 'commander'
 import type { Genesis, Person } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
-import type { Governance } from '../governed-documents.js'
+import { putPerson, revokeKey, type Governance } from '../governed-documents.js'
 import {
   delayOf,
   documentsOf,
   proposeIdentity,
-  putPerson,
-  revokeKey,
   withoutMember,
   type IdentityPlan,
 } from './propose-identity.js'

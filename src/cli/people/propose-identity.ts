@@ -22,8 +22,6 @@ import {
   type Genesis,
   type GovernedDocument,
   type Group,
-  type Person,
-  type PersonKey,
 } from '../../approval/index.js'
 import { failure, unlessRefused } from '../../base/failures.js'
 import { readLevel, type ProposedOp } from '../../client/index.js'
@@ -32,7 +30,7 @@ import { findApprovalGaps } from '../../describe/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { putDocument, readGovernance, type Governance } from '../governed-documents.js'
+import { readGovernance, type Governance } from '../governed-documents.js'
 import type { Output } from '../output.js'
 import {
   affectedJson,
@@ -255,18 +253,6 @@ function snapshotAfter(
 }
 
 const openMax = 100
-
-export function putPerson(person: Person): ProposedOp {
-  return putDocument(`/sys/people/${person.id}`, person)
-}
-
-export function putKey(key: PersonKey): ProposedOp {
-  return putDocument(`/sys/keys/${key.keyId}`, key)
-}
-
-export function revokeKey(key: PersonKey): ProposedOp {
-  return putKey({ ...key, status: 'revoked' })
-}
 
 export function withMember(group: Group, id: string): ProposedOp {
   return putMembers(group, [...new Set([...group.members, id])])

@@ -1,7 +1,6 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
 import { isOpen, type ChangeKind, type ChangeState, type Genesis } from '../../approval/index.js'
 import { timeText } from '../../base/time-text.js'
-import { firstFew } from '../../base/wording.js'
 import {
   approvedImages,
   compareContents,
@@ -27,6 +26,8 @@ import { contentLine, type Content } from './content.js'
 import { differenceLines, sentenceLines } from './diff-rows.js'
 import { fileLines, writtenFileLines, type FileNotes } from './file.js'
 import { releaseLines } from './release.js'
+
+export { namesOf } from '../../changes/path-names.js'
 
 interface DiffOptions extends FileNotes {
   /** The deadlines from genesis, which a rule's own are compared with. */
@@ -150,12 +151,6 @@ export function planLines(
 
 function missingLine(path: string, style: Style): string {
   return `${style.red(`? ${escapeLine(path)}`)}  (the node did not send the new value)`
-}
-
-const namesMax = 10
-
-export function namesOf(paths: readonly string[]): string {
-  return firstFew(paths, namesMax, escapeLine)
 }
 
 function itemLines(item: ShownDiff, style: Style, notes: FileNotes): string[] {

@@ -1,17 +1,24 @@
 /** Opens secrets and seals them for the current identities of the same services, and for the readers that they lack. */
-import { limits, openStates, type Path } from '../../approval/index.js'
+import { openStates, type Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
-import { claimOf, readReadership, resealValue, verifiedDiff } from '../../changes/index.js'
+import {
+  claimOf,
+  readReadership,
+  resealValue,
+  verifiedDiff,
+  inBatches,
+  type SealedValue,
+  type ClusterAccess,
+  type Warn,
+} from '../../changes/index.js'
 import type { ProposedOp, SealTarget } from '../../client/index.js'
-import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { readRecipients } from './recipients.js'
-import type { SealedValue } from './seal-status.js'
 
-export interface LeftOut {
+export interface WaitingSecret {
   readonly path: Path
   /** The change that must end first. */
   readonly changeId: string
@@ -21,21 +28,22 @@ export interface LeftOut {
 interface ResealPlan {
   /** The writes of each change. */
   readonly batches: readonly (readonly ProposedOp[])[]
-  readonly waiting: readonly LeftOut[]
+  readonly waiting: readonly WaitingSecret[]
   readonly unopened: readonly SealedValue[]
 }
 
 export async function planReseal(
-  session: Session,
+  access: ClusterAccess,
   outdated: readonly SealedValue[],
   identities: string,
+  warn: Warn,
 ): Promise<ResealPlan> {
-  const waiting = await findWaiting(session, outdated)
+  const waiting = await findWaiting(access, outdated)
   const busy = new Set(waiting.map(({ path }) => path))
   const due = outdated.filter(({ entry }) => !busy.has(entry.path))
   if (due.length === 0) return { batches: [], waiting, unopened: [] }
-  await refuseUnverified(session, due)
-  const recipients = await readRecipients(session)
+  await refuseUnverified(access, due)
+  const recipients = await readRecipients(access, warn)
   const stays = (id: string): boolean =>
     recipients.records.some(
       (one) => one.name === id && one.recipient !== undefined && one.status !== 'removed',
@@ -54,7 +62,7 @@ export async function planReseal(
         targets.length > 0
           ? 'It is sealed for the others only.'
           : `If nobody needs it: countersign propose --delete ${path}`
-      session.output.warn(
+      warn(
         escapeLine(
           `${path} is sealed for ${gone.join(', ')}, which has no identity any more. ${then}`,
         ),
@@ -72,7 +80,7 @@ export async function planReseal(
       unopened.push(value)
     }
   }
-  const readership = await readReadership(await session.client())
+  const readership = await readReadership(await access.client())
   const groups = groupedBy(ops, ({ path }) => readership.of(path).key)
   return { batches: [...groups.values()].flatMap(inBatches), waiting, unopened }
 }
@@ -82,10 +90,10 @@ export async function planReseal(
  * The open change may be that of an earlier run.
  */
 async function findWaiting(
-  session: Session,
+  access: ClusterAccess,
   values: readonly SealedValue[],
-): Promise<readonly LeftOut[]> {
-  const client = await session.client()
+): Promise<readonly WaitingSecret[]> {
+  const client = await access.client()
   const { value: open } = await client.listChanges({ states: openStates })
   const proposedBy = new Map(
     open.flatMap(({ changeId, paths }) => paths.map((path) => [path, changeId] as const)),
@@ -97,7 +105,7 @@ async function findWaiting(
   }
   return values.flatMap(({ entry: { path, changeId: writer, rollout } }) => {
     const changeId = proposedBy.get(path) ?? writer
-    const because = (what: string): LeftOut => ({
+    const because = (what: string): WaitingSecret => ({
       path,
       changeId,
       why: `change ${shortId(changeId)} ${what}`,
@@ -110,10 +118,10 @@ async function findWaiting(
 
 /** A value names the services that get its secret. A node that could add one would learn the secret. */
 export async function refuseUnverified(
-  session: Session,
+  access: ClusterAccess,
   values: readonly Pick<SealedValue, 'entry'>[],
 ): Promise<void> {
-  const checked = await verifiedDiff(session, claimOf(values.map(({ entry }) => entry)))
+  const checked = await verifiedDiff(access, claimOf(values.map(({ entry }) => entry)))
   const bad = checked.find(
     ({ before, unverified }) => before === undefined || unverified !== undefined,
   )
@@ -127,31 +135,12 @@ export async function refuseUnverified(
 
 /** Leaves out the services that have no recipient. No proof shows that, so a majority must say it. */
 export async function readTargets(
-  session: Session,
+  access: ClusterAccess,
   values: readonly Pick<SealedValue, 'services'>[],
+  warn: Warn,
 ): Promise<readonly SealTarget[]> {
-  const { records, named } = await readRecipients(session)
+  const { records, named } = await readRecipients(access, warn)
   const hasKey = (id: string): boolean =>
     records.some(({ name, recipient }) => name === id && recipient !== undefined)
   return named(values.flatMap(({ services }) => services).filter(hasKey))
-}
-
-/** The rest of a signed body is left for its title, stages and other fields. */
-const batchBytesMax = limits.bodyBytesMax - 4096
-/** The base names each path once more, with its revision. */
-const baseBytes = 48
-
-export function inBatches(ops: readonly ProposedOp[]): readonly (readonly ProposedOp[])[] {
-  const batches: ProposedOp[][] = []
-  let left = 0
-  for (const op of ops) {
-    const bytes = JSON.stringify(op).length + op.path.length + baseBytes
-    if (bytes > left) {
-      batches.push([])
-      left = batchBytesMax
-    }
-    batches.at(-1)?.push(op)
-    left -= bytes
-  }
-  return batches
 }

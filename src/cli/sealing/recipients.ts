@@ -1,7 +1,7 @@
 /** Finds the services that get a secret, and their keys. No single node may choose them, so a majority is asked. */
 import type { ServiceRecord } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readByMajority, verifiedDiff } from '../../changes/index.js'
+import { readByMajority, verifiedDiff, type ClusterAccess, type Warn } from '../../changes/index.js'
 import {
   chooseRecipients,
   recordsAmong,
@@ -9,7 +9,6 @@ import {
   verifyRecipients,
 } from '../../client/in-browser.js'
 import { recipientsOf, type CountersignClient, type SealTarget } from '../../client/index.js'
-import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
 interface Earlier {
@@ -28,13 +27,13 @@ export interface Recipients {
 
 type Get = CountersignClient['get']
 
-export async function readRecipients(session: Session): Promise<Recipients> {
-  const { entries, isUnconfirmed } = await readByMajority(session, async (node, how) => [
+export async function readRecipients(access: ClusterAccess, warn: Warn): Promise<Recipients> {
+  const { entries, isUnconfirmed } = await readByMajority(access, async (node, how) => [
     ...(await node.list('/sys/people/', how)).value,
     ...(await node.list('/sys/services/', how)).value,
   ])
   if (isUnconfirmed) {
-    session.output.warn(
+    warn(
       'too few nodes answer to confirm which services get this secret, and with which keys. Check `countersign status`.',
     )
   }
@@ -44,12 +43,12 @@ export async function readRecipients(session: Session): Promise<Recipients> {
       ? Promise.reject(new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`))
       : Promise.resolve({ value, revision: value.modRevision })
   }
-  const verified = verifiedDocuments({ get }, (claimed) => verifiedDiff(session, claimed))
+  const verified = verifiedDocuments({ get }, (claimed) => verifiedDiff(access, claimed))
   const documents = { get: oncePerPath(verified.get) }
   const records = recordsAmong(entries)
   const said = new Set<string>()
   const warnOnce = (text: string): void => {
-    if (!said.has(text)) session.output.warn(escapeLine(text))
+    if (!said.has(text)) warn(escapeLine(text))
     said.add(text)
   }
   return {

@@ -22,7 +22,7 @@ export async function sealOps(
   const next = 'Write --seal <path> --for <service>.'
   const ops: ProposedOp[] = []
   const places = parseSealPlaces(seal)
-  const recipients = await readRecipients(session)
+  const recipients = await readRecipients(session, session.output.warn)
   for (const { path, from } of places) {
     const targets = await (names.length > 0 ? recipients.named(names) : recipients.at(path))
     if (targets.length === 0) throw usage(`No service was invited to read ${path}.`, next)

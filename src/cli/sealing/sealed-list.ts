@@ -1,11 +1,12 @@
 import type { Command } from 'commander'
 import { timeText } from '../../base/time-text.js'
+import type { SealStatus } from '../../changes/index.js'
 import { whoHasSeen, type Exposure } from '../../workflows/exposure/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { identityOption } from './identities.js'
-import { readSealedValues, sealStateText, type SealStatus } from './seal-status.js'
+import { readSealedValues, sealStateText } from './seal-status.js'
 
 interface Options {
   readonly for?: string

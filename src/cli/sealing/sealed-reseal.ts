@@ -4,19 +4,24 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
-import { composeChange, type ChangeRequest, type ComposedChange } from '../../changes/index.js'
+import {
+  composeChange,
+  onBaseOf,
+  type ChangeRequest,
+  type ComposedChange,
+  type SealedValue,
+} from '../../changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { proposeEach } from '../changes/propose-several.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
-import { onBaseOf } from '../settings/prepare-changes.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { readIdentities } from './identities.js'
 import { planReseal } from './plan-reseal.js'
-import { readSealedValues, type SealedValue } from './seal-status.js'
+import { readSealedValues } from './seal-status.js'
 
 interface Options extends TextOptions {
   readonly identity?: string
@@ -51,7 +56,12 @@ async function reseal(session: Session, prefix: string, options: Options): Promi
     .filter(({ changed, missing }) => changed.length + missing.length > 0)
   const isRotation = outdated.some(({ changed }) => changed.length > 0)
   const newReaders = [...new Set(outdated.flatMap(({ missing }) => missing))]
-  const { batches, waiting, unopened } = await planReseal(session, outdated, identities)
+  const { batches, waiting, unopened } = await planReseal(
+    session,
+    outdated,
+    identities,
+    session.output.warn,
+  )
   for (const { path, why } of waiting) output.warn(escapeLine(`${path} is left out: ${why}.`))
 
   // A secret that is replaced meanwhile must make the change stale, and not be undone by it.

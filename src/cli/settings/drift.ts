@@ -20,9 +20,9 @@ import {
 } from '../../sync/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../review/index.js'
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
+import { leftOutText } from './idle-text.js'
 import {
   addPlacingOptions,
-  leftOutText,
   orderOf,
   placingOf,
   readPlace,

@@ -1,8 +1,6 @@
 import type { ErrorCode } from '../../base/error-table.js'
-import { explainUnsatisfiable, type Requesters } from '../changes/requesters.js'
-import { explain } from '../failure-text.js'
-import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
+import { explainUnsatisfiable, type Requesters } from '../../changes/index.js'
+import type { ImportReporter } from './task.js'
 
 /** Errors that mean a concurrent write, decision or proposal between the comparison and the signature. */
 const conflictCodes: ReadonlySet<ErrorCode> = new Set([
@@ -16,7 +14,7 @@ const roundsMax = 5
 
 /** Runs a step that compares and then signs, and runs it again if the cluster changed in between. */
 export async function retryingConflicts<T>(
-  { output }: Session,
+  { onConflict }: Pick<ImportReporter, 'onConflict'>,
   step: () => Promise<T>,
   asked: Requesters = { requestedBy: [], people: [], caveats: [] },
 ): Promise<T> {
@@ -26,8 +24,7 @@ export async function retryingConflicts<T>(
     } catch (thrown) {
       const error = explainUnsatisfiable(thrown, asked)
       if (!conflictCodes.has(error.code) || round === roundsMax) throw error
-      const why = escapeLine(explain(error).message)
-      output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+      onConflict(error)
     }
   }
 }

@@ -1,8 +1,8 @@
 /** An import that needs more changes than its author may have open is proposed in several runs. */
 import { openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { AuthorAccess } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
-import type { Session } from '../session.js'
 
 export interface Quota {
   /** Open changes that one person may have. */
@@ -13,24 +13,15 @@ export interface Quota {
 
 /** `withdrawing` counts the author's open changes that the import withdraws first. */
 export async function readQuota(
-  session: Session,
+  access: AuthorAccess,
   client: CountersignClient,
   withdrawing: number,
 ): Promise<Quota> {
-  const { genesis } = await session.cluster()
-  const { person } = await session.author()
+  const { genesis } = await access.cluster()
+  const { person } = await access.author()
   const { value: open } = await client.listChanges({ author: person, states: openStates })
   const most = genesis.limits.openChangesPerPerson
   return { most, room: Math.max(0, most - open.length + withdrawing) }
-}
-
-/** Warns, before anything is signed, if the quota is too small for the import. */
-export function quotaLines({ most, room }: Quota, changes: number): readonly string[] {
-  if (changes <= room) return []
-  return [
-    `The import needs ${changes} changes. You may have ${most} open at a time, so one run proposes only the first ${room}.`,
-    '  Run it again when they are approved. A larger --per-change needs fewer changes.',
-  ]
 }
 
 export const quotaNext =

@@ -1,43 +1,37 @@
 /** What an import prints: the plan before the question, and the result after it. */
 import { shortId } from '../../base/short-id.js'
+import { timeText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
-import { deliveredDiff, verifiedDiff } from '../../changes/index.js'
-import {
-  maskSecrets,
-  secretLines,
-  type EarlierChange,
-  type ImportPlan,
-  type ImportRequest,
-} from '../../sync/index.js'
+import { deliveredDiff, verifiedDiff, onBaseOf, tierIn } from '../../changes/index.js'
+import type { CountersignClient } from '../../client/index.js'
+import { momentText } from '../../formats/index.js'
+import { maskSecrets, secretLines, type EarlierChange, type ImportPlan } from '../../sync/index.js'
+import { touchNotice } from '../changes/rating-author.js'
+import { rotationLines } from '../changes/rotation-hint.js'
+import { explain } from '../failure-text.js'
 import type { Detail, Output } from '../output.js'
 import { limitRemarks } from '../present/content.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { pathsInFiles } from '../present/file.js'
-import { previewLines, shownFindings } from '../present/risk.js'
-import { onBaseOf } from './prepare-changes.js'
+import { joinStages, type PromptedChange } from '../present/review.js'
+import { previewLines, shownFindings, gistIn } from '../present/risk.js'
+import { nodeWarningLines } from '../present/rollout.js'
+import type { PreparedChange } from './prepare-changes.js'
 import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
-import { quotaLines } from './import-quota.js'
+import type { Quota } from './import-quota.js'
 import type { PreparedImport } from './prepare-import.js'
-import { findingsOfMarks, overwriteMarks, type ShownTrial } from '../../review/index.js'
-import { leftOutText } from './placing-options.js'
+import {
+  findingsOfMarks,
+  overwriteMarks,
+  needText,
+  fieldTerms,
+  plainText,
+} from '../../review/index.js'
 import { writerLines } from './choose-side.js'
-
-export interface ProposedChange {
-  readonly changeId: string
-  readonly state: string
-  readonly paths: number
-  readonly contentDigest: string
-  readonly shortCode: string
-  readonly trials?: readonly ShownTrial[]
-}
-
-/** The work done so far, accumulated across retries. */
-export interface ImportProgress {
-  readonly changes: ProposedChange[]
-  readonly withdrawn: EarlierChange[]
-}
+import type { ImportProgress } from './send-import.js'
+import type { ImportTask, ImportReporter } from './task.js'
 
 export interface ImportReport {
   /** The value for `--json`, with the work done by then. */
@@ -48,7 +42,7 @@ export interface ImportReport {
 
 export async function reportOf(
   session: Session,
-  request: ImportRequest,
+  { request, single }: ImportTask,
   { plan, prepared, differences, secrets, isRefused, quota, needed, separate }: PreparedImport,
   done: ImportProgress,
 ): Promise<ImportReport> {
@@ -62,7 +56,7 @@ export async function reportOf(
     client: () => Promise.resolve(client),
   }
   const shown = maskSecrets(await deliveredDiff(access, verified), secrets, request.notSecret)
-  const warnings = prepared.flatMap((change) => change.warnings ?? [])
+  const warnings = prepared.flatMap(({ preview }) => preview?.warnings ?? [])
   const result = (): object => ({
     below: request.origin.below,
     same: plan.same,
@@ -95,10 +89,13 @@ export async function reportOf(
     ...prepared.flatMap(({ risk }) => shownFindings(risk, detail)),
     ...findingsOfMarks(overwriteMarks(plan.overwrites).join('\n')),
   ]
+  const remarks: (readonly string[])[] = []
+  for (const change of prepared)
+    remarks.push(await remarksOf(session.output, client, change, single !== undefined))
   const sheet = (style: Output['style']): string[] => [
     ...diffLines(shown, style, { findings }),
-    ...prepared.flatMap(({ remarks, risk }) => [
-      ...remarks,
+    ...prepared.flatMap(({ risk }, at) => [
+      ...(remarks[at] ?? []),
       ...previewLines(risk, style, detail, pathsInFiles(shown)),
     ]),
     ...secretLines(secrets, isRefused),
@@ -109,22 +106,6 @@ export async function reportOf(
 }
 
 const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })
-
-/** Says why nothing is proposed. The files match only if `drift` says so too. */
-export function idleText({ waiting, same, drift }: ImportPlan, { leftOut }: ImportRequest): string {
-  if (drift === undefined)
-    return `${counted(waiting, 'path waits', 'paths wait')} for approval already`
-  const { values, layouts, notCompared } = drift
-  const differing =
-    values.length > 0 ? `at ${namesOf(values.map(({ path }) => path))}` : 'in order or spelling'
-  const text =
-    values.length + layouts.length > 0
-      ? `the cluster still differs from the files ${differing}`
-      : notCompared.length > 0
-        ? `${counted(notCompared.length, 'secret')} could not be compared, and the rest agrees`
-        : `${counted(same, 'path already matches', 'paths already match')} the files`
-  return text + leftOutText(leftOut)
-}
 
 export function doneLines({ changes, withdrawn }: ImportProgress): readonly string[] {
   return [
@@ -186,4 +167,64 @@ export function planLines(
 
 function nameOf({ change: { changeId, title } }: EarlierChange): string {
   return `change ${shortId(changeId)} "${escapeLine(title)}"`
+}
+
+/** Warns, before anything is signed, if the quota is too small for the import. */
+function quotaLines({ most, room }: Quota, changes: number): readonly string[] {
+  if (changes <= room) return []
+  return [
+    `The import needs ${changes} changes. You may have ${most} open at a time, so one run proposes only the first ${room}.`,
+    '  Run it again when they are approved. A larger --per-change needs fewer changes.',
+  ]
+}
+
+/** Returns the notes to show before a change is signed. */
+async function remarksOf(
+  { remarkStyle }: Output,
+  client: CountersignClient,
+  { message, written, title, risk, preview, retried, marks }: PreparedChange,
+  isSingle: boolean,
+): Promise<readonly string[]> {
+  const { rules = [] } = preview ?? {}
+  const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
+  const context = { body: message.body, timeText, momentText }
+  const terms = fieldTerms(
+    [
+      'ticket',
+      'requestedBy',
+      'stages',
+      'schedule',
+      'lasts',
+      'dependsOn',
+      'rollback',
+      ...(isSingle ? [] : (['activate'] as const)),
+    ],
+    context,
+  )
+  return [
+    `${remarkStyle.bold(escapeLine(title))}: ${counted(written.length, 'path')}${needs && `, needs ${needs}`}`,
+    ...retried.map((line) => `  ${line}`),
+    ...marks.map((line) => `${remarkStyle.yellow('warning')}: ${escapeLine(line)}`),
+    ...joinStages(terms).map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
+    ...nodeWarningLines(preview, remarkStyle, risk),
+    ...(await rotationLines(client, message.body, written, preview)).map(remarkStyle.yellow),
+  ]
+}
+
+export function promptedOf({ title, risk, preview }: PreparedChange): PromptedChange {
+  return { title, ...gistIn(risk), warnings: preview?.warnings }
+}
+
+export function importReporter(session: Session): ImportReporter {
+  const { output } = session
+  return {
+    onProgress: output.progress,
+    warn: output.warn,
+    onTouch: touchNotice(session),
+    onConflict(error) {
+      const why = escapeLine(explain(error).message)
+      output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+    },
+    explain,
+  }
 }

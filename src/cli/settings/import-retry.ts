@@ -1,14 +1,8 @@
 /** `--retry`: a value that was rolled back is proposed again only on purpose, and approvers are told. */
-import { failure, usage } from '../../base/failures.js'
+import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { RolledBack } from '../../sync/index.js'
 import { namesOf } from '../present/diff.js'
-
-/** The option names a change, so that it cannot stay in a pipeline and excuse every later rollback. */
-export function retriedId(text: string): string {
-  if (/^[0-9a-f]{8,32}$/i.test(text)) return text.toLowerCase()
-  throw usage(`--retry needs the id of a change, or its first 8 digits, not "${text}".`)
-}
 
 export function refuseRolledBack(
   found: readonly RolledBack[],

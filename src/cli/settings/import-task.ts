@@ -1,5 +1,6 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
 import { hasFeature, limits, listOfPart } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import {
   earlierChanges,
   findCarriedMarks,
@@ -9,16 +10,16 @@ import {
   type ImportRequest,
 } from '../../sync/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
-import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
+import { lookUpRequesters, requestersOf } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
 import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import { mayAsk, type Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
-import type { SingleChange } from './prepare-changes.js'
 import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { choosingOf, type SideOptions } from './choose-side.js'
 import { sealTargetsOf } from './seal-targets.js'
+import type { ImportTask, ImportTerms } from './task.js'
 import { openCopy } from './working-copy.js'
 
 export interface ImportOptions extends PlacingOptions, SideOptions, TextOptions, WaitOptions {
@@ -32,13 +33,6 @@ export interface ImportOptions extends PlacingOptions, SideOptions, TextOptions,
   readonly retry?: readonly string[]
   readonly pullRequest?: true
   readonly dryRun?: true
-}
-
-export interface ImportTask {
-  readonly request: ImportRequest
-  readonly options: ImportOptions & { readonly title: string }
-  readonly asked: Requesters
-  readonly single?: SingleChange
 }
 
 export async function readTask(
@@ -64,7 +58,12 @@ export async function readTask(
     ...(await findCarriedMarks(client, author.clusterId, settings)),
     ...findWaitingMarks(await earlierChanges(client, { ...author, ...origin }), settings),
   ].filter((path) => !secret.has(path))
-  const { sealFor, sealedFor } = sealTargetsOf(session, placing.below, options.sealSecrets)
+  const { sealFor, sealedFor } = sealTargetsOf(
+    session,
+    output.warn,
+    placing.below,
+    options.sealSecrets,
+  )
   // A wrong name is refused even if the files have no secret today.
   if (options.sealSecrets !== undefined) await sealFor()
   const copy = await openCopy(session, place, options)
@@ -99,15 +98,17 @@ export async function readTask(
   output.note(asked.caveats.map(escapeLine))
   const job = ciRunOf(session.environment.variables)
   const reason = [options.reason ?? [], jobLines(job), asked.caveats].flat().join('\n')
-  const named = {
+  const terms: ImportTerms = {
     ...(job.started !== undefined && { model: 'none (a pipeline)' }),
-    ...options,
+    ...definedFields(options, ['model', 'ticket', 'perChange', 'reason']),
+    isDryRun: options.dryRun === true,
+    isAgreed: session.options.yes === true,
     notSecret,
     title: options.title ?? titleOf(place),
     requestedBy: asked.requestedBy,
     ...(reason !== '' && { reason }),
   }
-  return { request, options: named, asked }
+  return { request, terms, asked }
 }
 
 /** These lines go into the signed reason. They are the pipeline's claims, which no node verifies. */

@@ -6,13 +6,13 @@ import { thenWait, waitOption } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
 import { countOption, gather, notSecretOption, ticketOption } from '../shared-options.js'
 import { retryingConflicts } from './import-conflicts.js'
-import type { ImportProgress } from './import-report.js'
-import { retriedId } from './import-retry.js'
+import { importReporter } from './import-report.js'
 import { readTask, type ImportOptions } from './import-task.js'
 import { addPlacingOptions } from './placing-options.js'
 import { awaitedOf, proposeImport } from './propose-import.js'
 import { importPullRequest } from './pull-request.js'
 import { addSideOptions } from './choose-side.js'
+import type { ImportProgress } from './send-import.js'
 
 export function define(command: Command, open: OpenSession): void {
   addSideOptions(addPlacingOptions(command))
@@ -67,7 +67,7 @@ export function define(command: Command, open: OpenSession): void {
       const done: ImportProgress = { changes: [], withdrawn: [] }
       await thenWait(session, options, (signing) =>
         retryingConflicts(
-          session,
+          importReporter(session),
           async () => {
             const plan = await proposeImport(signing, client, task, done)
             return options.wait === undefined ? [] : awaitedOf(client, plan, done)
@@ -86,3 +86,9 @@ If the files have changed since an earlier import, its outdated changes are with
 --prune deletes no sealed setting. With --yes and no new edit, it proposes to undo what others have changed, or fails.
 With --pull-request, the default ticket is the pull request, and --wait waits for the approvals:
 see docs/guides/pull-requests.md.`
+
+/** The option names a change, so that it cannot stay in a pipeline and excuse every later rollback. */
+function retriedId(text: string): string {
+  if (/^[0-9a-f]{8,32}$/i.test(text)) return text.toLowerCase()
+  throw usage(`--retry needs the id of a change, or its first 8 digits, not "${text}".`)
+}

@@ -1,7 +1,6 @@
 import { Option, type Command } from 'commander'
 import { isPath } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { counted } from '../../base/wording.js'
 import {
   leftOutLines,
   readSettings,
@@ -103,11 +102,4 @@ function levelsOf(text: string): number {
   const levels = Number(text)
   if (/^\d{1,2}$/.test(text) && levels <= everyLevel) return levels
   throw usage(`--levels must be a whole number from 0 to ${everyLevel}, not "${text}".`)
-}
-
-/** Ends a sentence which says that the files agree with the cluster. */
-export function leftOutText({ length }: readonly LeftOut[]): string {
-  return length === 0
-    ? ''
-    : `; ${counted(length, 'file was', 'files were')} left out, and not compared`
 }

@@ -1,27 +1,24 @@
 /** Turns the differences of an import into changes that the nodes have previewed, ready to sign. */
 import { isLayoutPath, type ProposeBody } from '../../approval/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
-import { timeText } from '../../base/time-text.js'
-import { counted } from '../../base/wording.js'
-import { requestOf, type Composed, type CountersignClient } from '../../client/index.js'
+import {
+  requestOf,
+  type Composed,
+  type CountersignClient,
+  type Preview,
+} from '../../client/index.js'
 import type { PlainWrite } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
-import type { DiffView, EntryView } from '../../queries/index.js'
+import type { DiffView } from '../../queries/index.js'
 import {
   composeChange,
   previewMessage,
   refuseUntimely,
-  tierIn,
+  previewingAuthor,
   type ChangeRequest,
+  type AuthorAccess,
 } from '../../changes/index.js'
-import { ratingAuthor } from '../changes/rating-author.js'
-import { rotationLines } from '../changes/rotation-hint.js'
-import { joinStages, type PromptedChange } from '../present/review.js'
-import { gistIn } from '../present/risk.js'
-import { nodeWarningLines } from '../present/rollout.js'
-import { fieldTerms, overwriteMarks, needText, plainText } from '../../review/index.js'
-import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
+import { overwriteMarks } from '../../review/index.js'
 import {
   expansionNotes,
   ImportIds,
@@ -33,34 +30,25 @@ import {
   type ImportPlan,
   type RolledBack,
 } from '../../sync/index.js'
-import { momentText } from '../../formats/index.js'
 import { rolledBackText } from './import-retry.js'
 import { definedFields } from '../../base/defined-fields.js'
+import type { ImportTerms, SingleChange, ImportReporter } from './task.js'
 
-export interface PreparedChange extends PromptedChange {
+export interface PreparedChange {
   readonly message: Composed<ProposeBody>
   readonly written: readonly DiffView[]
-  /** Notes to show before the change is signed. */
-  readonly remarks: readonly string[]
+  readonly title: string
+  readonly preview: Preview | undefined
+  /** A sentence for each rolled-back change whose values it repeats. */
+  readonly retried: readonly string[]
+  /** A sentence for each change of others that it undoes or replaces. */
+  readonly marks: readonly string[]
   readonly risk: Json
 }
 
-/** The one change of a pull request. It waits to be activated. */
-export interface SingleChange {
-  readonly next: NonNullable<Parameters<typeof composeChange>[3]>
-  /** True if it revises an open change, or takes the place of one. */
-  readonly replaces: boolean
-}
-
-interface PrepareOptions {
+interface PrepareOptions extends ImportTerms {
   readonly single: SingleChange | undefined
-  readonly title: string
   readonly most: number
-  readonly reason?: string
-  readonly notSecret?: readonly string[]
-  readonly ticket?: string
-  readonly model?: string
-  readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
   readonly plan: Pick<
     ImportPlan,
@@ -73,32 +61,10 @@ interface PrepareOptions {
   readonly masked: readonly PlainWrite[]
 }
 
-/**
- * Returns a client that answers `get` from the entries that the files were compared with. A concurrent write then makes
- * the change stale, and no path is read twice. Under `below`, there are no other entries.
- */
-export function onBaseOf(
-  entries: readonly EntryView[],
-  below: string | null,
-  client: CountersignClient,
-): CountersignClient {
-  const found = new Map(entries.map((entry) => [entry.path, entry]))
-  return {
-    ...client,
-    get(path, options) {
-      if ((below === null || !path.startsWith(below)) && !found.has(path))
-        return client.get(path, options)
-      const value = found.get(path)
-      return value === undefined
-        ? Promise.reject(new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`))
-        : Promise.resolve({ value, revision: value.modRevision })
-    },
-  }
-}
-
 /** The nodes check every change before the first is sent. If they refuse one, none is sent. */
 export async function prepareChanges(
-  session: Session,
+  access: AuthorAccess,
+  reporter: ImportReporter,
   client: CountersignClient,
   batches: readonly (readonly DiffView[])[],
   {
@@ -115,11 +81,11 @@ export async function prepareChanges(
     single,
     freesQuota,
     masked,
+    isAgreed = false,
   }: PrepareOptions,
 ): Promise<readonly PreparedChange[]> {
-  const { output } = session
-  const { signer } = await session.signer()
-  const author = await ratingAuthor(session)
+  const { signer } = await access.signer()
+  const author = await previewingAuthor(access, reporter.onTouch)
   const tool = single === undefined ? 'countersign import' : pullRequestTool
   const ids = new ImportIds(client, {
     ...origin,
@@ -133,7 +99,7 @@ export async function prepareChanges(
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
     const place = batches.length === 1 ? '' : ` (${index + 1} of ${batches.length})`
-    output.progress(`checking${place}`)
+    reporter.onProgress(`checking${place}`)
     const paths = new Set(written.map(({ path }) => path))
     const retried = rolledBack
       .filter((earlier) => earlier.paths.some((path) => paths.has(path)))
@@ -175,44 +141,12 @@ export async function prepareChanges(
       const fitsSoon = freesQuota && refusal.code === 'QUOTA_EXCEEDED'
       if (!fitsSoon) throw CountersignError.fromRefusal(refusal)
     }
-    refuseUntimely(preview, session.options.yes === true || single !== undefined)
-    const { rules = [], risk: rated = null } = preview ?? {}
+    refuseUntimely(preview, isAgreed || single !== undefined)
     const risk = withoutMaskFindings(
-      rated,
+      preview?.risk ?? null,
       masked.filter(({ path }) => paths.has(path)),
     )
-    const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
-    const { remarkStyle } = output
-    const context = { body: message.body, timeText, momentText }
-    const terms = fieldTerms(
-      [
-        'ticket',
-        'requestedBy',
-        'stages',
-        'schedule',
-        'lasts',
-        'dependsOn',
-        'rollback',
-        ...(single ? [] : (['activate'] as const)),
-      ],
-      context,
-    )
-    prepared.push({
-      message,
-      written,
-      title: request.title,
-      risk,
-      ...gistIn(risk),
-      warnings: preview?.warnings,
-      remarks: [
-        `${remarkStyle.bold(escapeLine(request.title))}: ${counted(ops.length, 'path')}${needs && `, needs ${needs}`}`,
-        ...retried.map((line) => `  ${line}`),
-        ...marks.map((line) => `${remarkStyle.yellow('warning')}: ${escapeLine(line)}`),
-        ...joinStages(terms).map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
-        ...nodeWarningLines(preview, remarkStyle, risk),
-        ...(await rotationLines(client, message.body, written, preview)).map(remarkStyle.yellow),
-      ],
-    })
+    prepared.push({ message, written, title: request.title, risk, preview, retried, marks })
   }
   return prepared
 }

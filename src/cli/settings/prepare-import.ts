@@ -1,6 +1,6 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
 import { hasFeature, limits } from '../../approval/index.js'
-import { refusalOfSecrets } from '../../changes/index.js'
+import { refusalOfSecrets, onBaseOf, type AuthorAccess, type Warn } from '../../changes/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -15,12 +15,11 @@ import { readLevel, type CountersignClient } from '../../client/index.js'
 import { olderReadersLevel, olderReadersText } from '../../describe/index.js'
 import { withoutPlainSecrets, type PlainWrite } from '../../risk/index.js'
 import type { DiffView } from '../../queries/index.js'
-import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
 import { refuseRolledBack } from './import-retry.js'
-import type { ImportTask } from './import-task.js'
-import { onBaseOf, prepareChanges, type PreparedChange } from './prepare-changes.js'
+import { prepareChanges, type PreparedChange } from './prepare-changes.js'
+import type { ImportTask, ImportReporter } from './task.js'
 
 export interface PreparedImport {
   readonly plan: ImportPlan
@@ -38,27 +37,28 @@ export interface PreparedImport {
 }
 
 export async function prepareImport(
-  session: Session,
-  client: CountersignClient,
+  access: AuthorAccess,
+  reporter: ImportReporter,
   task: ImportTask,
   alsoSecret: ReadonlySet<string> = new Set(),
 ): Promise<PreparedImport> {
-  const { request, options, single } = task
+  const client = await access.client()
+  const { request, terms, single } = task
   const { origin, sealFor } = request
   const inForce = await readLevel(client)
-  const mayAdapt = inForce > olderReadersLevel && options.perChange === undefined
+  const mayAdapt = inForce > olderReadersLevel && terms.perChange === undefined
   // Without an answer the import stays whole, and its preview still warns.
   const older = mayAdapt ? (await client.status().catch(() => null))?.olderReadersAt : undefined
   const level = older ? olderReadersLevel : inForce
   const order = { ...request.order, suitsOlderReaders: older !== undefined }
   const plan = await planImport(client, { ...request, alsoSecret, order })
   const { entries, overtaken, rolledBack } = plan
-  refuseRolledBack(rolledBack, options.retry)
+  refuseRolledBack(rolledBack, request.retry)
   // A pull request has one change. Where the nodes still accept a mixed one, its review warns.
   const { batches, why } =
     single !== undefined && !hasFeature(inForce, 'sameReaders')
-      ? splitImport(plan.differences, level, options.perChange)
-      : splitByReaders(plan.differences, plan.readership, level, options.perChange)
+      ? splitImport(plan.differences, level, terms.perChange)
+      : splitByReaders(plan.differences, plan.readership, level, terms.perChange)
   const needed = batches.length
   if (single !== undefined && needed > 1) {
     const next = 'Split the pull request, or import these files once without --pull-request.'
@@ -78,12 +78,12 @@ export async function prepareImport(
             : `  ${why}`,
         ]
   const freed = single?.replaces === true ? 1 : overtaken.length
-  const quota = await readQuota(session, client, freed)
+  const quota = await readQuota(access, client, freed)
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
-  const most = options.dryRun === true ? needed : quota.room
+  const most = terms.isDryRun === true ? needed : quota.room
   const base = onBaseOf(entries, origin.below, client)
   const refuse = (writes: readonly PlainWrite[]) =>
-    refuseSecrets(session, base, writes, options.dryRun === true)
+    refuseSecrets(reporter.warn, base, writes, terms.isDryRun === true)
   const isScanned = ({ path }: DiffView): boolean => request.notSecret?.has(path) !== true
   // A dry run goes on with placeholders, so that no refused secret is sent for a preview.
   const plain = writesOf(plan.differences.filter(isScanned))
@@ -91,10 +91,10 @@ export async function prepareImport(
   const sent = isRefused
     ? batches.map((batch) => batch.map((item) => (isScanned(item) ? withPlaceholders(item) : item)))
     : batches
-  const prepared = await prepareChanges(session, base, sent, {
-    ...options,
+  const prepared = await prepareChanges(access, reporter, base, sent, {
+    ...terms,
     ...(plan.caveats.length > 0 && {
-      reason: [options.reason ?? [], plan.caveats].flat().join('\n'),
+      reason: [terms.reason ?? [], plan.caveats].flat().join('\n'),
     }),
     most,
     rolledBack,
@@ -111,7 +111,7 @@ export async function prepareImport(
   // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
   const isSealable =
     [...secrets].some((path) => !alsoSecret.has(path)) && (await sealFor()).length > 0
-  if (isSealable) return prepareImport(session, client, task, secrets)
+  if (isSealable) return prepareImport(access, reporter, task, secrets)
   if (!isRefused) {
     const reported = reportedSecrets(reports)
     const writes = writesOf(scanned).filter(({ path }) => reported.has(path))
@@ -122,7 +122,7 @@ export async function prepareImport(
 
 /** Throws if a rule wants one of the values sealed. A dry run only warns, and returns true. */
 async function refuseSecrets(
-  { output }: Session,
+  warn: Warn,
   client: CountersignClient,
   writes: readonly PlainWrite[],
   isDryRun: boolean,
@@ -130,9 +130,7 @@ async function refuseSecrets(
   const refusal = await refusalOfSecrets(client, writes)
   if (refusal === null) return false
   if (!isDryRun) throw CountersignError.fromRefusal(refusal)
-  output.warn(
-    `The import would be refused. ${refusal.message} ${errorTable[refusal.code].sentence}`,
-  )
+  warn(`The import would be refused. ${refusal.message} ${errorTable[refusal.code].sentence}`)
   return true
 }
 

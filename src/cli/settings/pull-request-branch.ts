@@ -8,7 +8,6 @@ import { failure, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { BranchEvent, PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { explain } from '../failure-text.js'
 import { escapeLine } from '../terminal-text.js'
 import {
   activate,
@@ -60,7 +59,7 @@ export async function activateMerged(
       // A proposal holds every difference, so one is enough. Older files may lack the merge, and would void approvals.
       if (results.left.size === 0 && (await pipeline.forge.headOf(branch)) === commit)
         return merged(job)
-      const { value: now } = await (await job.session.client()).getChange(change.changeId)
+      const { value: now } = await (await job.access.client()).getChange(change.changeId)
       if (now.state === 'ACTIVE') return { change: now }
       throw job.status.shown(needsNewestFiles(now, branch))
     })
@@ -82,7 +81,7 @@ function readyAmong(merges: readonly Merge[]): readonly Merge[] {
 
 /** A stacked pull request merges into the branch of another one, which the prefix does not follow. */
 async function refuseOtherBase(
-  { origin, log }: Pipeline,
+  { origin, dialog }: Pipeline,
   { branch, defaultBranch, isOfClosing }: BranchEvent,
   merges: Merges,
 ): Promise<void> {
@@ -92,7 +91,9 @@ async function refuseOtherBase(
   if (followed === branch) return
   if (unanswered !== undefined) throw unanswered
   if (followed === undefined) {
-    log.warn(escapeLine(`${origin.below} now follows ${branch}, which is not the default branch.`))
+    dialog.logWarning(
+      escapeLine(`${origin.below} now follows ${branch}, which is not the default branch.`),
+    )
     return
   }
   throw usage(
@@ -123,9 +124,9 @@ class Results {
   }
 
   async settle(pull: PullRequest, step: (job: Job) => Promise<Outcome>): Promise<void> {
-    const { session, forge, origin } = this.#pipeline
+    const { access, dialog, forge, origin } = this.#pipeline
     const { number } = pull
-    const status = new PullRequestStatus(session, forge, pull, origin.below)
+    const status = new PullRequestStatus(access, dialog, forge, pull, origin.below)
     const job = { ...this.#pipeline, origin: { ...origin, number }, pull, status }
     try {
       const { change } = await status.reporting(() => step(job))
@@ -144,10 +145,9 @@ class Results {
     const failures = this.#ownFirst([...this.left, ...unknown])
     const first = failures[0]?.[1]
     if (first === undefined) return active
-    this.#pipeline.log.note(
-      active.map(({ changeId }) => `Change ${shortId(changeId)} is active.`),
-      failures.map(([number, { code }]) => `Pull request ${number} is left (${code}).`),
-    )
+    const { log, explain } = this.#pipeline.dialog
+    for (const { changeId } of active) log(`Change ${shortId(changeId)} is active.`)
+    for (const [number, { code }] of failures) log(`Pull request ${number} is left (${code}).`)
     const message = failures
       .map(([number, error]) => `Pull request ${number}: ${explain(error).message}`)
       .join(' ')

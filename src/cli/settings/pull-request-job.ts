@@ -5,6 +5,7 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { cancelled, failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import type { AuthorAccess } from '../../changes/index.js'
 import type { Forge, PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import {
   changeOfPullRequest,
@@ -18,14 +19,10 @@ import {
 } from '../../sync/index.js'
 import { waitsFor } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { Progress } from '../deployments/progress.js'
-import type { Output } from '../output.js'
-import type { Session } from '../session.js'
 import { retryingConflicts } from './import-conflicts.js'
-import { readTask, type ImportOptions } from './import-task.js'
+import type { JobDialog } from './pull-request-dialog.js'
 import type { PullRequestStatus } from './pull-request-status.js'
 import {
-  accountOfAuthor,
   followFiles,
   ownDifferences,
   signAction,
@@ -33,15 +30,29 @@ import {
   taskOfPullRequest,
   ticketOf,
 } from './pull-request-steps.js'
+import type { ImportTask } from './task.js'
 
-export interface Pipeline {
-  readonly session: Session
+export interface JobRequest {
   readonly forge: Forge
-  readonly place: string
-  readonly options: ImportOptions
+  /** The prefix that the files go under. */
+  readonly below: string
+  /** Names the files, as `sourceOf` does. */
+  readonly source: PipelineOrigin['source']
+  /** By default, a change has the title of its pull request. */
+  readonly title?: string | undefined
+  /** How long to wait for approvals. If it is set, a change that stays open fails the job. */
+  readonly waitMs?: number | undefined
+  /** Reads the files. If they may be proposed, it is told for which pull request, and the default ticket. */
+  readonly readTask: (
+    pull?: PullRequest,
+    defaults?: { readonly ticket?: string },
+  ) => Promise<ImportTask>
+}
+
+export interface Pipeline extends JobRequest {
+  readonly access: AuthorAccess
+  readonly dialog: JobDialog
   readonly origin: PipelineOrigin
-  /** Prints even with `--json`. */
-  readonly log: Output
   /** When `--wait` ends, by `performance.now()`. All pull requests of a job share it. */
   readonly endMs: number
 }
@@ -60,26 +71,26 @@ export interface Outcome {
 const late: Outcome = { text: 'nothing to do: the pull request has moved on since this job began' }
 
 export async function pushed(job: Job): Promise<Outcome> {
-  const { status, options } = job
+  const { status, waitMs } = job
   const found = await follow(job, false)
   if (found.change === undefined) return found
   const change = await approvalOf(job, found.change)
   if (change.contentDigest !== found.change.contentDigest) return late
-  const isWaitedOut = change.state === 'OPEN' && options.wait !== undefined
+  const isWaitedOut = change.state === 'OPEN' && waitMs !== undefined
   if (isWaitedOut || !(isOpen(change) || change.state === 'ACTIVE'))
     throw status.shown(notApproved(change))
   return { change }
 }
 
-export async function readPlan({ session, place, options }: Pipeline): Promise<ImportPlan> {
-  const { request } = await readTask(session, place, options)
-  return planImport(await session.client(), { ...request, isOfPullRequest: true })
+export async function readPlan({ access, readTask }: Pipeline): Promise<ImportPlan> {
+  const { request } = await readTask()
+  return planImport(await access.client(), { ...request, isOfPullRequest: true })
 }
 
 /** The queue's files hold other pull requests too, and may never be merged. So this job signs nothing. */
 export async function queued(job: Job): Promise<Outcome> {
-  const { session, origin, pull, status } = job
-  const client = await session.client()
+  const { access, origin, pull, status } = job
+  const client = await access.client()
   const { latest } = await changeOfPullRequest(client, origin)
   const open = await earlierChanges(client, origin)
   const plan = await readPlan(job)
@@ -116,7 +127,7 @@ export async function merged(
 
 /** Activates the revision that was compared with the merged files, once it is approved. */
 export async function activate(job: Job, compared: ChangeView): Promise<Outcome> {
-  const { session, status } = job
+  const { access, dialog, status } = job
   const change = await approvalOf(job, compared)
   if (change.contentDigest !== compared.contentDigest) {
     throw failure(
@@ -128,22 +139,22 @@ export async function activate(job: Job, compared: ChangeView): Promise<Outcome>
   if (change.state === 'ACTIVE') return { change }
   if (change.state !== 'APPROVED') throw status.shown(notApproved(change))
   // Any other job on the branch may activate the change first.
-  await signAction(session, 'activate', change).catch(ignoring('NOT_OPEN'))
+  await signAction(access, dialog, 'activate', change).catch(ignoring('NOT_OPEN'))
   const after = await status.show(change.changeId)
   if (after.state !== 'ACTIVE') throw status.shown(notApproved(after))
   return { change: after }
 }
 
 /** Closing needs no files, because the branch may be gone. */
-export async function closed({ session, origin, status }: Job): Promise<Outcome> {
-  const client = await session.client()
-  return retryingConflicts(session, async () => {
+export async function closed({ access, dialog, origin, status }: Job): Promise<Outcome> {
+  const client = await access.client()
+  return retryingConflicts(dialog, async () => {
     const { latest } = await changeOfPullRequest(client, origin)
     if (await status.hasMovedOn('closed')) return late
     if (latest === undefined) return { text: 'nothing to withdraw' }
     const { change } = latest
     if (isOpen(change))
-      await signAction(session, 'withdraw', change, 'The pull request was closed.')
+      await signAction(access, dialog, 'withdraw', change, 'The pull request was closed.')
     if (change.state === 'ACTIVE') {
       status.note(
         `The pull request was closed without a merge, but its change is active. To undo it: countersign rollback ${shortId(change.changeId)}`,
@@ -154,23 +165,18 @@ export async function closed({ session, origin, status }: Job): Promise<Outcome>
 }
 
 async function follow(
-  { session, place, options, pull, origin, status }: Job,
+  { access, dialog, readTask, title, pull, origin, status }: Job,
   isMerged: boolean,
   alsoMerged: readonly EarlierChange[] = [],
 ): Promise<Outcome> {
   const isLate = async (): Promise<boolean> => !isMerged && (await status.hasMovedOn('open'))
   // The files of a late job may be broken, which must not replace the comment on the newer ones.
   if (await isLate()) return late
-  const requestedBy = [...(options.requestedBy ?? []), ...accountOfAuthor(session, pull)]
-  const task = taskOfPullRequest(
-    await readTask(session, place, { ...(await ticketOf(session, pull)), ...options, requestedBy }),
-    pull,
-    options.title,
-  )
+  const task = taskOfPullRequest(await readTask(pull, await ticketOf(access, pull)), pull, title)
   status.noteSettings(task.request.settings)
   const found = await retryingConflicts(
-    session,
-    () => followFiles(session, { task, origin, pull, isMerged, alsoMerged, isLate, status }),
+    dialog,
+    () => followFiles(access, dialog, { task, origin, pull, isMerged, alsoMerged, isLate, status }),
     task.asked,
   )
   if (found === 'late') return late
@@ -183,14 +189,11 @@ const pauseMs = { first: 50, most: 2000 }
 
 /** With `--wait`, follows the revision until it is approved, closed or superseded, and keeps the status current. */
 async function approvalOf(
-  { session, log, endMs, status }: Job,
+  { access, dialog, endMs, status }: Job,
   first: ChangeView,
 ): Promise<ChangeView> {
-  const { environment } = session
-  const client = await session.client()
-  const progress = new Progress(log, () => environment.wallMs())
-  const { stop, done } = session.abortOnInterrupt()
-  const { signal } = stop
+  const client = await access.client()
+  const { signal, seen, done } = dialog.beginWait()
   let change = first
   try {
     for (
@@ -200,7 +203,7 @@ async function approvalOf(
     ) {
       const leftMs = endMs - performance.now()
       if (leftMs <= 0) break
-      progress.seen(change)
+      seen(change)
       await delay(Math.min(pause, leftMs), undefined, { signal }).catch(() => undefined)
       if (signal.aborted)
         throw status.shown(cancelled(`Interrupted. Change ${shortId(first.changeId)} stays open.`))

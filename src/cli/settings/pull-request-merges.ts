@@ -15,7 +15,6 @@ import {
   type EarlierChange,
 } from '../../sync/index.js'
 import type { DiffView } from '../../queries/index.js'
-import { explain } from '../failure-text.js'
 import { readPlan, type Pipeline } from './pull-request-job.js'
 import { isMadeFrom, ownDifferences, standsFor, type PullWithChange } from './pull-request-steps.js'
 
@@ -43,8 +42,8 @@ export class Merges {
 
   /** Returns them in the order of their merges. */
   async list(): Promise<readonly Merge[]> {
-    const { session, origin } = this.#pipeline
-    const client = await session.client()
+    const { access, origin } = this.#pipeline
+    const client = await access.client()
     let reading: Promise<readonly DiffView[]> | undefined
     const differences = (): Promise<readonly DiffView[]> =>
       (reading ??= readPlan(this.#pipeline).then((plan) => plan.differences))
@@ -72,8 +71,8 @@ export class Merges {
 
   /** Returns the branch that the pipeline's latest active change was merged into. */
   async lastBase(): Promise<string | undefined> {
-    const { session, origin } = this.#pipeline
-    const client = await session.client()
+    const { access, origin } = this.#pipeline
+    const client = await access.client()
     const query = { author: origin.person, prefix: origin.below, limit: activeSearchedMax }
     for (const { changeId } of (await client.listChanges({ ...query, states: ['ACTIVE'] })).value) {
       const { value: change } = await client.getChange(changeId)
@@ -84,8 +83,8 @@ export class Merges {
   }
 
   async #findPull(earlier: EarlierChange): Promise<PullRequest | undefined> {
-    const { session, origin, forge } = this.#pipeline
-    const number = await findPullNumber(await session.client(), origin, earlier)
+    const { access, dialog, origin, forge } = this.#pipeline
+    const number = await findPullNumber(await access.client(), origin, earlier)
     if (number === undefined || this.unknown.has(number)) return undefined
     if (this.#pulls.has(number)) return this.#pulls.get(number)
     try {
@@ -99,7 +98,7 @@ export class Merges {
       if (isGone && !isOpen(earlier.change)) return undefined
       const { changeId, state } = earlier.change
       const id = shortId(changeId)
-      const { message, next } = explain(error)
+      const { message, next } = dialog.explain(error)
       const ifGone = isGone ? ` If the pull request was deleted: countersign withdraw ${id}` : ''
       const details = { changeId, state, next: next + ifGone }
       this.unknown.set(

@@ -2,7 +2,6 @@
 import { isAtOrBelow, isLayoutPath, isOpen, type ChangeState } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { truncate } from '../../base/wording.js'
 import type { OpenChange } from '../../changes/index.js'
 import { codeBlock, forgeLimits, type Report } from '../../workflows/pull-requests/forge/index.js'
 import { maskSecrets, pathsWithSecrets } from '../../sync/index.js'
@@ -28,6 +27,7 @@ import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
 import { trialLines } from '../present/trials.js'
+import { proseBytesMax, summaryOf } from './pull-request-plain.js'
 import { quotableTrials } from './pull-request-trials.js'
 
 export interface ReportOptions {
@@ -42,7 +42,6 @@ export interface ReportOptions {
 
 /** Each of the four short blocks may take this much. The difference takes the rest. */
 const blockBytesMax = 6000
-const proseBytesMax = 2000
 
 export function changeReport(found: OpenChange, options: ReportOptions = {}): Report {
   const { change, reviewed } = found
@@ -118,20 +117,6 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   }
 }
 
-/** For a pull request that has no change, or whose import failed. */
-export function plainReport(
-  state: Report['state'],
-  summary: string,
-  notes: readonly string[] = [],
-): Report {
-  const lines = [summary, ...notes].flatMap((text) => text.split('\n'))
-  return {
-    state,
-    summary: summaryOf(summary),
-    comment: `### Countersign\n\n${codeBlock(lines, forgeLimits.commentBytesMax - proseBytesMax)}`,
-  }
-}
-
 const stateWords: Readonly<Record<ChangeState, string>> = {
   OPEN: 'waits for approval',
   APPROVED: 'approved',
@@ -194,12 +179,6 @@ function markFirst(line: string): string {
 
 function blockOf(lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [codeBlock(lines, blockBytesMax)]
-}
-
-/** GitHub refuses a description with a character of four bytes. */
-function summaryOf(text: string): string {
-  const line = escapeLine(text.split('\n', 1)[0] ?? '').replace(/[\u{10000}-\u{10ffff}]/gu, '?')
-  return truncate(line, forgeLimits.summaryCharactersMax, '…')
 }
 
 /** GitLab takes a link of 255 characters. */

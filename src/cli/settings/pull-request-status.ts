@@ -1,25 +1,23 @@
 /** Keeps the status and the comment of a pull request. They only inform, so a forge that fails stops nothing. */
 import { CountersignError } from '../../base/errors.js'
-import { readChange, awaitTrials } from '../../changes/index.js'
+import { readChange, awaitTrials, type AuthorAccess } from '../../changes/index.js'
 import { passedOverLines, type ImportPlan } from '../../sync/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { explain } from '../failure-text.js'
 import type { Forge, PullRequest, Report } from '../../workflows/pull-requests/forge/index.js'
-import { createLog, type Output } from '../output.js'
-import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { changeReport, plainReport } from './pull-request-report.js'
 import { shownTrials, trialGist } from '../../review/index.js'
 import { shortId } from '../../base/short-id.js'
 import { counted } from '../../base/wording.js'
+import type { JobDialog } from './pull-request-dialog.js'
+import { plainReport } from './pull-request-plain.js'
 
 export class PullRequestStatus {
-  readonly #session: Session
+  readonly #access: AuthorAccess
   readonly #forge: Forge
   readonly #pull: PullRequest
   readonly #context: string
-  /** Warnings are printed even with `--json`, and each only once. */
-  readonly #log: Output
+  readonly #dialog: JobDialog
+  /** Each line is logged only once. */
   readonly #said = new Set<string>()
   readonly #notes = new Set<string>()
   #inFiles: ReadonlySet<string> = new Set()
@@ -27,12 +25,18 @@ export class PullRequestStatus {
   #published = ''
   #shownError: CountersignError | undefined
 
-  constructor(session: Session, forge: Forge, pull: PullRequest, below: string) {
-    this.#session = session
+  constructor(
+    access: AuthorAccess,
+    dialog: JobDialog,
+    forge: Forge,
+    pull: PullRequest,
+    below: string,
+  ) {
+    this.#access = access
     this.#forge = forge
     this.#pull = pull
     this.#context = `countersign ${below}`
-    this.#log = createLog(session.environment)
+    this.#dialog = dialog
   }
 
   /** Adds a remark to the job's log and to the comment. */
@@ -68,16 +72,11 @@ export class PullRequestStatus {
 
   /** With `onlyDigest`, another revision is not published. */
   async show(changeId: string, onlyDigest?: string): Promise<ChangeView> {
-    const session = this.#session
-    const { person } = await session.author()
-    const found = await readChange(session, await session.client(), changeId, { asker: person })
+    const access = this.#access
+    const { person } = await access.author()
+    const found = await readChange(access, await access.client(), changeId, { asker: person })
     if (onlyDigest !== undefined && found.change.contentDigest !== onlyDigest) return found.change
-    const page = session.environment.variables['COUNTERSIGN_PAGE'] ?? ''
-    const report = changeReport(found, {
-      notes: [...this.#notes],
-      inFiles: this.#inFiles,
-      ...(page !== '' && { page }),
-    })
+    const report = this.#dialog.describe(found, [...this.#notes], this.#inFiles)
     if (await this.#publish(report)) this.#published = standingOf(found.change)
     return found.change
   }
@@ -85,7 +84,7 @@ export class PullRequestStatus {
   /** Shows the change at once, and again with the verdict of a running trial. Returns the revision that it showed first. */
   async showTried(changeId: string): Promise<ChangeView> {
     const shown = await this.show(changeId)
-    const [tried = shown] = await awaitTrials(await this.#session.client(), [shown])
+    const [tried = shown] = await awaitTrials(await this.#access.client(), [shown])
     // After another push, the comment belongs to the newer job.
     if (tried !== shown && !this.isCurrent(tried)) await this.show(changeId, shown.contentDigest)
     const gist = trialGist(shownTrials(tried))
@@ -123,7 +122,7 @@ export class PullRequestStatus {
 
   async #failed(error: CountersignError): Promise<void> {
     if (error === this.#shownError) return
-    const { message, next } = explain(error)
+    const { message, next } = this.#dialog.explain(error)
     await this.#publish(plainReport('failure', 'The import failed.', [message, next]))
   }
 
@@ -141,11 +140,11 @@ export class PullRequestStatus {
   }
 
   #warn(what: string, thrown: unknown): void {
-    this.#say(`${what}: ${explain(CountersignError.from(thrown)).message}`)
+    this.#say(`${what}: ${this.#dialog.explain(CountersignError.from(thrown)).message}`)
   }
 
   #say(text: string): void {
-    if (!this.#said.has(text)) this.#log.note(escapeLine(text))
+    if (!this.#said.has(text)) this.#dialog.log(escapeLine(text))
     this.#said.add(text)
   }
 }

@@ -1,8 +1,8 @@
 /** What the job of a pull request signs: the revision that matches the files, a withdrawal, or the activation. */
-import { hasFeature, isAccount, isOpen, isTicket, limits } from '../../approval/index.js'
+import { hasFeature, isOpen, isTicket, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { isDrillFolder, refuseProductionChange } from '../../changes/index.js'
+import { isDrillFolder, refuseProductionChange, type AuthorAccess } from '../../changes/index.js'
 import {
   changeOfPullRequest,
   earlierChanges,
@@ -21,38 +21,24 @@ import {
   signAsync,
   titleOf,
 } from '../../client/index.js'
-import { spellAccount } from '../../provisioning/index.js'
 import type { ChangeView, DiffView } from '../../queries/index.js'
-import { ciRunOf } from '../deployments/ci-run.js'
 import type { PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import { namesOf } from '../present/diff.js'
-import { proposalQuestion, signatoryLines } from '../present/review.js'
-import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
-import { idleText, planLines, reportOf } from './import-report.js'
-import type { ImportTask } from './import-task.js'
+import { idleText } from './idle-text.js'
 import { prepareImport } from './prepare-import.js'
+import type { JobDialog } from './pull-request-dialog.js'
 import type { PullRequestStatus } from './pull-request-status.js'
-import { warnOfStoredSecrets } from './stored-secrets.js'
-
-/** The author's account is in the same system as that of the person who started the job. */
-export function accountOfAuthor(
-  { environment }: Session,
-  { author }: PullRequest,
-): readonly string[] {
-  const [system] = ciRunOf(environment.variables).accounts[0]?.split(':') ?? []
-  return system === undefined ? [] : [spellAccount(`${system}:${author}`)].filter(isAccount)
-}
+import type { ImportTask } from './task.js'
 
 /** The pull request is its change's ticket, unless its address or the cluster's feature level does not allow that. */
 export async function ticketOf(
-  session: Session,
+  access: AuthorAccess,
   { url }: PullRequest,
 ): Promise<{ readonly ticket?: string }> {
   if (!isTicket(url)) return {}
-  const { genesis } = await session.cluster()
+  const { genesis } = await access.cluster()
   const isAllowed =
-    hasFeature(genesis, 'tickets') || hasFeature(await readLevel(await session.client()), 'tickets')
+    hasFeature(genesis, 'tickets') || hasFeature(await readLevel(await access.client()), 'tickets')
   return isAllowed ? { ticket: url } : {}
 }
 
@@ -65,7 +51,7 @@ export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: s
   const reason = [
     `Pull request ${pull.number} by ${pull.author}: ${pull.url}`,
     headLine(pull),
-    task.options.reason ?? [],
+    task.terms.reason ?? [],
     'The change has every difference between the files and the active values, also those that the pull request did not make.',
   ]
     .flat()
@@ -73,9 +59,9 @@ export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: s
   return {
     ...task,
     request: { ...task.request, isOfPullRequest: true },
-    options: {
-      ...task.options,
-      title: title ?? titleOf({ reason: `#${pull.number} ${pull.title}` }) ?? task.options.title,
+    terms: {
+      ...task.terms,
+      title: title ?? titleOf({ reason: `#${pull.number} ${pull.title}` }) ?? task.terms.title,
       reason,
       perChange: limits.largeOpsMax,
     },
@@ -95,19 +81,20 @@ interface Following {
 
 /** Returns the change that holds the files' differences, after proposing or revising it if necessary. */
 export async function followFiles(
-  session: Session,
+  access: AuthorAccess,
+  dialog: JobDialog,
   following: Following,
 ): Promise<{ readonly changeId: string } | { readonly whyNone: string } | 'late'> {
   const { task, origin, pull, isMerged, alsoMerged, isLate, status } = following
-  const client = await session.client()
+  const client = await access.client()
   const { latest, unusedId } = await changeOfPullRequest(client, origin)
   const isFixed = isMerged || (latest !== undefined && isMadeFrom(latest, pull))
   // These are read before the values, or a change that is activated in between would explain no difference.
   const others = isFixed ? await earlierChanges(client, origin) : []
   const plan = await planImport(client, task.request)
-  session.output.note(planLines(plan, session.output.detail))
+  dialog.onPlan(plan)
   status.notePassedOver(plan)
-  await warnOfStoredSecrets(session, plan.entries, task.request)
+  await dialog.warnOfStoredSecrets(plan, task.request)
   if (latest !== undefined) {
     // Only a new push can have changed the files on purpose.
     const own = isFixed
@@ -132,7 +119,7 @@ export async function followFiles(
   ) {
     if (await isLate()) return 'late'
     if (open !== undefined)
-      await signAction(session, 'withdraw', open, 'The files leave nothing to propose.')
+      await signAction(access, dialog, 'withdraw', open, 'The files leave nothing to propose.')
     const isOfOthers = plan.differences.length > 0
     return {
       whyNone: isOfOthers
@@ -141,32 +128,28 @@ export async function followFiles(
     }
   }
 
-  const { genesis, name } = await session.cluster()
+  const { genesis } = await access.cluster()
   const revised =
     open !== undefined && open.revision < genesis.limits.revisionsPerChange ? open : undefined
   const next = revised === undefined ? { changeId: unusedId } : nextRevisionOf(revised, origin)
-  const ready = await prepareImport(session, client, {
-    ...task,
-    single: { next, replaces: open !== undefined },
-  })
+  const asOne = { ...task, single: { next, replaces: open !== undefined } }
+  const ready = await prepareImport(access, dialog, asOne)
   const [prepared] = ready.prepared
   if (prepared === undefined)
     throw new CountersignError('STALE_BASE', 'The active values have just changed.')
-  const { sheet } = await reportOf(session, task.request, ready, { changes: [], withdrawn: [] })
-  const { message } = prepared
-  session.output.note(sheet(session.output.remarkStyle), '', signatoryLines(message.body, name), '')
-  await session.confirm(proposalQuestion([prepared], message.body.revision))
+  await dialog.confirmProposal(asOne, ready, prepared)
   // If a newer job proposes after this check, the nodes refuse this revision, and the check is made again.
   if (await isLate()) return 'late'
   if (open !== undefined && revised === undefined) {
     await signAction(
-      session,
+      access,
+      dialog,
       'withdraw',
       open,
       `It has no revision left. Change ${shortId(unusedId)} follows it.`,
     )
   }
-  await client.propose(await signAsync(message, (await session.signer()).signer))
+  await client.propose(await signAsync(prepared.message, (await access.signer()).signer))
   if (isMerged) {
     status.note(
       `No open change had what pull request ${pull.number} merged, on the values that are active now. The merged files are proposed instead, and need new approvals.`,
@@ -206,18 +189,17 @@ export function standsFor({ latest, pull }: PullWithChange, own: readonly DiffVi
 
 /** The message names the digest of the revision that was compared, so it applies to no other content. */
 export async function signAction(
-  session: Session,
+  access: AuthorAccess,
+  dialog: JobDialog,
   action: 'activate' | 'withdraw',
   change: ChangeView,
   comment?: string,
 ): Promise<void> {
-  const client = await session.client()
-  const author = await session.author()
+  const client = await access.client()
+  const author = await access.author()
   const { body, contentDigest } = openRevision(change, author)
-  if (isDrillFolder(await session.cluster())) refuseProductionChange(body)
-  await session.confirm(
-    `${action === 'activate' ? 'Activate' : 'Withdraw'} "${escapeLine(body.title)}"?`,
-  )
+  if (isDrillFolder(await access.cluster())) refuseProductionChange(body)
+  await dialog.confirmAction(action, body.title)
   const message = composeAction({
     ...author,
     notAfter: await client.notAfter(),
@@ -226,5 +208,5 @@ export async function signAction(
     contentDigest,
     ...(comment !== undefined && { comment }),
   })
-  await client[action](await signAsync(message, (await session.signer()).signer))
+  await client[action](await signAsync(message, (await access.signer()).signer))
 }

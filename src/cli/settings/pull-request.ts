@@ -1,18 +1,25 @@
-/** `import --pull-request`: decides from the pipeline's event what happens to the change, and tells the forge. */
+/** `import --pull-request`: starts the job of a pull request, and prints its log and its result. */
+import { isAccount } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
-import { forgeOf } from '../../workflows/pull-requests/forge/index.js'
+import { spellAccount } from '../../provisioning/index.js'
+import { forgeOf, type PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import { sourceOf } from '../../sync/index.js'
-import type { ChangeView } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'
+import { accessOf } from '../access.js'
+import { ciRunOf } from '../deployments/ci-run.js'
+import { Progress } from '../deployments/progress.js'
 import { createLog } from '../output.js'
+import { signatoryLines, proposalQuestion } from '../present/review.js'
 import type { Session } from '../session.js'
-import { doneLines } from './import-report.js'
-import type { ImportOptions } from './import-task.js'
+import { escapeLine } from '../terminal-text.js'
+import { doneLines, importReporter, planLines, reportOf, promptedOf } from './import-report.js'
+import { readTask, type ImportOptions } from './import-task.js'
 import { placingOf } from './placing-options.js'
-import { activateMerged } from './pull-request-branch.js'
-import { closed, pushed, queued, type Pipeline } from './pull-request-job.js'
-import { PullRequestStatus } from './pull-request-status.js'
 import { trialsForLog } from '../present/trials.js'
+import type { JobDialog } from './pull-request-dialog.js'
+import { changeReport } from './pull-request-report.js'
+import { runPullRequestJob, type JobResult } from './pull-request-run.js'
+import { warnOfStoredSecrets } from './stored-secrets.js'
 
 export async function importPullRequest(
   session: Session,
@@ -23,40 +30,72 @@ export async function importPullRequest(
     throw usage('--dry-run and --pull-request do not go together.', 'Leave out one of them.')
   }
   const { below } = placingOf(options)
-  const log = createLog(session.environment)
-  const note = (text: string): void => {
-    log.note(text)
-  }
-  const forge = forgeOf(session.environment.variables, { note })
-  const event = await forge.event()
-  if (event.kind === 'other') {
-    finish(session, 'other', [], 'nothing to do: this job belongs to no pull request')
-    return
-  }
-  const readPipeline = async (): Promise<Pipeline> => {
-    const source = sourceOf(place, session.resolve(place))
-    const origin = { ...(await session.author()), below, source, repository: forge.repository }
-    const endMs = performance.now() + (options.wait ?? 0)
-    return { session, forge, place, options, origin, log, endMs }
-  }
-  if (event.kind === 'branch') {
-    const changes = await activateMerged(await readPipeline(), event)
-    const kind = event.pull === undefined && changes.length === 0 ? 'other' : 'merged'
-    finish(session, kind, changes, 'nothing to do: no merged change waits')
-    return
-  }
-  const { kind, pull } = event
-  const head = event.kind === 'queued' ? event.commit : pull.head
-  const status = new PullRequestStatus(session, forge, { ...pull, head }, below)
-  const { change, text } = await status.reporting(async () => {
-    const pipeline = await readPipeline()
-    const origin = { ...pipeline.origin, number: pull.number }
-    return { pushed, queued, closed }[kind]({ ...pipeline, origin, pull, status })
+  const dialog = jobDialog(session)
+  const forge = forgeOf(session.environment.variables, { note: dialog.log })
+  const result = await runPullRequestJob(accessOf(session), dialog, {
+    forge,
+    below,
+    source: sourceOf(place, session.resolve(place)),
+    title: options.title,
+    waitMs: options.wait,
+    readTask(pull, defaults) {
+      const requestedBy = [
+        ...(options.requestedBy ?? []),
+        ...(pull ? accountOfAuthor(session, pull) : []),
+      ]
+      return readTask(session, place, { ...defaults, ...options, requestedBy })
+    },
   })
-  finish(session, kind, change === undefined ? [] : [change], text)
+  finish(session, result)
 }
 
-function finish({ output }: Session, event: string, views: readonly ChangeView[], text = ''): void {
+/** The author's account is in the same system as that of the person who started the job. */
+function accountOfAuthor({ environment }: Session, { author }: PullRequest): readonly string[] {
+  const [system] = ciRunOf(environment.variables).accounts[0]?.split(':') ?? []
+  return system === undefined ? [] : [spellAccount(`${system}:${author}`)].filter(isAccount)
+}
+
+function jobDialog(session: Session): JobDialog {
+  const { output, environment } = session
+  // The log is printed even with `--json`.
+  const log = createLog(environment)
+  const page = environment.variables['COUNTERSIGN_PAGE'] ?? ''
+  return {
+    ...importReporter(session),
+    log(line) {
+      log.note(line)
+    },
+    logWarning: log.warn,
+    onPlan(plan) {
+      output.note(planLines(plan, output.detail))
+    },
+    warnOfStoredSecrets: ({ entries }, request) => warnOfStoredSecrets(session, entries, request),
+    async confirmProposal(task, ready, change) {
+      const { name } = await session.cluster()
+      const { sheet } = await reportOf(session, task, ready, { changes: [], withdrawn: [] })
+      const { body } = change.message
+      output.note(sheet(output.remarkStyle), '', signatoryLines(body, name), '')
+      await session.confirm(proposalQuestion([promptedOf(change)], body.revision))
+    },
+    confirmAction: (action, title) =>
+      session.confirm(`${action === 'activate' ? 'Activate' : 'Withdraw'} "${escapeLine(title)}"?`),
+    describe: (found, notes, inFiles) =>
+      changeReport(found, { notes, inFiles, ...(page !== '' && { page }) }),
+    beginWait() {
+      const progress = new Progress(log, () => environment.wallMs())
+      const { stop, done } = session.abortOnInterrupt()
+      return {
+        signal: stop.signal,
+        seen(change) {
+          progress.seen(change)
+        },
+        done,
+      }
+    },
+  }
+}
+
+function finish({ output }: Session, { event, changes: views, text }: JobResult): void {
   const changes = views.map((change) => {
     const { changeId, state, revision, paths, contentDigest } = change
     return {

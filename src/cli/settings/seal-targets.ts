@@ -2,29 +2,29 @@
 import { readSealedFor } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
-import { readByMajority, verifiedDiff } from '../../changes/index.js'
+import { readByMajority, verifiedDiff, type ClusterAccess, type Warn } from '../../changes/index.js'
 import type { ImportRequest } from '../../sync/index.js'
 import { verifiedDocuments } from '../../client/in-browser.js'
 import type { CountersignClient } from '../../client/index.js'
 import { readRecipients, type Recipients } from '../sealing/recipients.js'
-import type { Session } from '../session.js'
 
 export function sealTargetsOf(
-  session: Session,
+  access: ClusterAccess,
+  warn: Warn,
   below: string,
   named?: readonly string[],
 ): Pick<ImportRequest, 'sealFor' | 'sealedFor'> {
   let read: Promise<Recipients> | undefined
-  const readOnce = (): Promise<Recipients> => (read ??= readRecipients(session))
+  const readOnce = (): Promise<Recipients> => (read ??= readRecipients(access, warn))
   const get: CountersignClient['get'] = async (path) => {
-    const { entries } = await readByMajority(session, async (node, how) => [
+    const { entries } = await readByMajority(access, async (node, how) => [
       (await node.get(path, { ...how, reader: 'tree' })).value,
     ])
     const [value] = entries
     if (value === undefined) throw new CountersignError('STALE_BASE', `${path} has just changed.`)
     return { value, revision: value.modRevision }
   }
-  const verified = verifiedDocuments({ get }, (claimed) => verifiedDiff(session, claimed))
+  const verified = verifiedDocuments({ get }, (claimed) => verifiedDiff(access, claimed))
   return {
     async sealFor(path = below) {
       const recipients = await readOnce()

@@ -1,16 +1,22 @@
 /** Plans the settings of a renamed service. A secret is bound to its path and names its services, so it is sealed again. */
 import { readSealedFor, type Id } from '../../../approval/index.js'
-import { badInput } from '../../../base/failures.js'
+import { badInput, usage } from '../../../base/failures.js'
+import { shellWord } from '../../../base/shell-word.js'
 import { shortId } from '../../../base/short-id.js'
-import { readTemporaryValues, resealValue, temporaryChangeText } from '../../../changes/index.js'
+import {
+  readTemporaryValues,
+  resealValue,
+  temporaryChangeText,
+  type SealedValue,
+  type ClusterAccess,
+  type Warn,
+} from '../../../changes/index.js'
 import { opOf } from '../../../sync/index.js'
 import { sealJson, sealValue } from '../../../client/index.js'
 import { isSameWritten } from '../../../review/index.js'
 import type { DiffView, EntryView } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import { readTargets, refuseUnverified } from '../../sealing/plan-reseal.js'
-import type { SealedValue } from '../../sealing/seal-status.js'
-import type { Session } from '../../session.js'
 import { readEntries, type Holdings } from './holdings.js'
 import type { NewNames } from './new-names.js'
 import { inSettingBatches, type Part } from './parts.js'
@@ -19,10 +25,10 @@ export type Secret = Pick<SealedValue, 'entry' | 'services'>
 
 /** Returns the secrets that the service can open, also in the folders that it shares. */
 export async function readSecrets(
-  session: Session,
+  access: ClusterAccess,
   { entries, shared, records }: Holdings,
 ): Promise<readonly Secret[]> {
-  const others = await readEntries(await session.client(), [...shared.keys()])
+  const others = await readEntries(await access.client(), [...shared.keys()])
   const all = new Map([...entries, ...others].map((entry) => [entry.path, entry]))
   return [...all.values()].flatMap(({ content, ...entry }) => {
     if (content.kind !== 'sealed') return []
@@ -36,14 +42,14 @@ export async function readSecrets(
 
 /** Returns what an earlier run has put into the new folders. Settings from before the new name belong to others. */
 export async function readMoved(
-  session: Session,
+  access: ClusterAccess,
   { sources }: Holdings,
   names: NewNames,
 ): Promise<readonly EntryView[]> {
   const added = [...names.ids.values()].map((id) => `/sys/people/${id}`)
   const addedAt = sources.find(({ path }) => added.includes(path))?.createRevision ?? Infinity
   const folders = [...names.folders.values()]
-  const there = await readEntries(await session.client(), folders)
+  const there = await readEntries(await access.client(), folders)
   const taken = folders.find((to) =>
     there.some(({ path, modRevision }) => path.startsWith(to) && modRevision < addedAt),
   )
@@ -64,11 +70,11 @@ export function isSealedAgain(
 
 /** A copy would give all units for good what only some have, or what is about to end. */
 export async function refuseUnsettled(
-  session: Session,
+  access: ClusterAccess,
   entries: readonly EntryView[],
   isMoved: (path: string) => boolean,
 ): Promise<void> {
-  const client = await session.client()
+  const client = await access.client()
   const [temporary] = await readTemporaryValues(client, isMoved)
   if (temporary !== undefined) {
     const [path, { change }] = temporary
@@ -156,14 +162,15 @@ function withoutCopied(
 
 /** Returns the new contents by the old paths. */
 export async function sealForNewNames(
-  session: Session,
+  access: ClusterAccess,
   names: NewNames,
   { secrets, given, identities, keys, keepsOldName }: Sealing,
+  warn: Warn,
 ): Promise<ReadonlyMap<string, EntryView['content']>> {
   const sealed = new Map<string, EntryView['content']>()
   if (secrets.length === 0) return sealed
-  await refuseUnverified(session, secrets)
-  const known = await readTargets(session, secrets)
+  await refuseUnverified(access, secrets)
+  const known = await readTargets(access, secrets, warn)
   for (const {
     entry: { path, content },
     services,
@@ -185,4 +192,17 @@ export async function sealForNewNames(
     sealed.set(path, { kind: 'sealed', ...(await sealing) })
   }
   return sealed
+}
+
+/** `lacking` are the services whose identity was not given. */
+export function refuseUnopened(secrets: readonly Secret[], lacking: readonly Id[]): void {
+  const closed = secrets.filter(({ services }) => lacking.some((id) => services.includes(id)))
+  if (closed.length === 0) return
+  const needed = lacking.filter((id) => closed.some(({ services }) => services.includes(id)))
+  const seals = closed.map(({ entry }) => `--seal ${shellWord(entry.path)}=FILE`)
+  const identities = needed.map((id) => `--identity sealed/${id}.identity`)
+  throw usage(
+    `The secrets of ${needed.join(' and ')} must be sealed again for the new name.`,
+    `Give them again, which needs no private key: ${seals.join(' ')}. Or let the file from the service's key folder open them: ${identities.join(' ')}`,
+  )
 }

@@ -20,16 +20,6 @@ export interface Substitution {
   readonly id: (id: Id) => readonly Id[]
 }
 
-type Kind = GovernedDocument['kind']
-type Held<Of extends Kind> = Exclude<Extract<GovernedDocument, { kind: Of }>['value'], 'deleted'>
-
-export function valuesOf<Of extends Kind>(
-  documents: readonly GovernedDocument[],
-  kind: Of,
-): readonly Held<Of>[] {
-  return documents.filter((one) => one.kind === kind).map(({ value }) => value as Held<Of>)
-}
-
 /** Returns the writes for the documents that change. One that is left without a purpose is deleted. */
 export function substituteAll(
   documents: readonly GovernedDocument[],

@@ -9,23 +9,24 @@ import {
 } from '../../../approval/index.js'
 import { badInput } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
+import type { AuthorAccess } from '../../../changes/index.js'
+import { namesOf } from '../../../changes/path-names.js'
 import type { ChangeSummary } from '../../../queries/index.js'
-import { decide } from '../../changes/decide.js'
-import { namesOf } from '../../present/diff.js'
-import type { Session } from '../../session.js'
+import type { LifecycleDialog } from './dialog.js'
 import { readHoldingsOf, refuseRunning, type Holdings } from './holdings.js'
 import { withdrawParts } from './propose-parts.js'
 import { planRetirement } from './retirement.js'
 
 /** Returns the first open part of an earlier run that can still succeed. The author's broken runs are withdrawn. */
 export async function findOpenRun(
-  session: Session,
+  access: AuthorAccess,
+  dialog: LifecycleDialog,
   { records, folders, entries }: Holdings,
   extensions: readonly { readonly path: string }[] = [],
   lacksGuards = false,
 ): Promise<ChangeSummary | undefined> {
-  const client = await session.client()
-  const { person } = await session.author()
+  const client = await access.client()
+  const { person } = await access.author()
   const { value: open } = await client.listChanges({ states: openStates })
   const isOwnRecord = (path: string): boolean =>
     records.some(({ name }) => path === `/sys/people/${name}`)
@@ -50,7 +51,7 @@ export async function findOpenRun(
       ({ path, modRevision }) => modRevision > openedIndex && isWithin(awaited, path),
     )
     if (late.length > 0) {
-      session.output.warn(
+      dialog.warn(
         `${namesOf(late.map(({ path }) => path))} ${late.length === 1 ? 'was' : 'were'} written after change ${shortId(changeId)} was proposed, so that change is out of date.`,
       )
     }
@@ -59,7 +60,8 @@ export async function findOpenRun(
       lacksGuards && author === person && all.some(({ paths }) => paths.some(isOwnRecord))
     if (parts.length < ids.length || late.length > 0 || isPremature) {
       await withdrawParts(
-        session,
+        access,
+        dialog,
         parts.flatMap((one) => (isOpen(one) ? one.changeId : [])),
         'Another part has ended, or is out of date.',
       )
@@ -70,12 +72,19 @@ export async function findOpenRun(
   return undefined
 }
 
+export interface ContinuedRun {
+  readonly kind: 'continued'
+  /** True if a retirement would still find something of the old name. */
+  readonly hasLeftovers: boolean
+}
+
 /** The end of a rename is approved already, and waits only for the old units to stop. */
 export async function continueRun(
-  session: Session,
+  access: AuthorAccess,
+  dialog: LifecycleDialog,
   holdings: Holdings,
   { changeId, state, title, paths }: ChangeSummary,
-): Promise<void> {
+): Promise<ContinuedRun> {
   // Nobody has named this change, so it may write only what the removal of the service writes.
   const [removal] = planRetirement(holdings)
   if (
@@ -84,13 +93,10 @@ export async function continueRun(
     holdings.records.some(({ name }) => paths.includes(`/sys/people/${name}`))
   ) {
     refuseRunning(holdings)
-    await decide(session, 'activate', [changeId], {})
+    await dialog.activate(changeId)
     const ids = holdings.records.map(({ name }) => name)
-    if (planRetirement(await readHoldingsOf(session, ids)).length > 0)
-      session.output.note(
-        `To clear what is left of the old name: countersign services retire ${holdings.name}`,
-      )
-    return
+    const left = planRetirement(await readHoldingsOf(access, ids))
+    return { kind: 'continued', hasLeftovers: left.length > 0 }
   }
   const id = shortId(changeId)
   throw badInput(

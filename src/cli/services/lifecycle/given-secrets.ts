@@ -1,11 +1,10 @@
 /** A rename opens each secret with the service's identity, unless its author gives that secret again with `--seal`. */
-import { isSealedJson, type Id, type Path } from '../../../approval/index.js'
+import { isSealedJson, type Path } from '../../../approval/index.js'
 import { badInput, usage } from '../../../base/failures.js'
 import { tryParseJson } from '../../../base/parse-json.js'
 import type { Json } from '../../../signing/index.js'
 import { parseSealPlaces, readSecret } from '../../sealing/seal-ops.js'
 import type { Session } from '../../session.js'
-import { shellWord } from '../../terminal-text.js'
 import type { Secret } from './copy-settings.js'
 
 /** Returns the secrets by their old paths. One that was a number or a list stays one. */
@@ -32,17 +31,4 @@ export async function readGivenSecrets(
     given.set(path, secret)
   }
   return given
-}
-
-/** `lacking` are the services whose identity was not given. */
-export function refuseUnopened(secrets: readonly Secret[], lacking: readonly Id[]): void {
-  const closed = secrets.filter(({ services }) => lacking.some((id) => services.includes(id)))
-  if (closed.length === 0) return
-  const needed = lacking.filter((id) => closed.some(({ services }) => services.includes(id)))
-  const seals = closed.map(({ entry }) => `--seal ${shellWord(entry.path)}=FILE`)
-  const identities = needed.map((id) => `--identity sealed/${id}.identity`)
-  throw usage(
-    `The secrets of ${needed.join(' and ')} must be sealed again for the new name.`,
-    `Give them again, which needs no private key: ${seals.join(' ')}. Or let the file from the service's key folder open them: ${identities.join(' ')}`,
-  )
 }

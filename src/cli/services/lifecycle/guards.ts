@@ -11,7 +11,7 @@ import {
   type Rule,
 } from '../../../approval/index.js'
 import { badInput } from '../../../base/failures.js'
-import { valuesOf } from './documents.js'
+import { valuesOf } from '../../governed-documents.js'
 import { overlapsFolder, type Holdings } from './holdings.js'
 import type { Move } from './moves.js'
 import type { NewNames } from './new-names.js'

@@ -19,11 +19,10 @@ import {
   type ServiceRecord,
 } from '../../../approval/index.js'
 import { badInput, failure, ignoring } from '../../../base/failures.js'
+import type { AuthorAccess } from '../../../changes/index.js'
 import { readLevel, valueOf, type CountersignClient } from '../../../client/index.js'
 import type { EntryView, ServiceCell } from '../../../queries/index.js'
-import { documentsIn, governedAfter } from '../../governed-documents.js'
-import type { Session } from '../../session.js'
-import { valuesOf } from './documents.js'
+import { documentsIn, governedAfter, valuesOf } from '../../governed-documents.js'
 
 export interface Holdings {
   /** As the user gave it. */
@@ -47,14 +46,14 @@ export interface Holdings {
   readonly isRefusing: boolean
 }
 
-export async function readHoldings(session: Session, name: string): Promise<Holdings> {
-  const { person } = await session.author()
-  const client = await session.client()
+export async function readHoldings(access: AuthorAccess, name: string): Promise<Holdings> {
+  const { person } = await access.author()
+  const client = await access.client()
   if (!hasFeature(await readLevel(client), 'serviceMoves')) {
     const message = `Retiring and renaming a service need feature level ${features.serviceMoves}.`
     throw failure('FEATURE_LEVEL', message, 'Raise the level: docs/operating/install.md#upgrade.')
   }
-  const system = await readSystem(session)
+  const system = await readSystem(access)
   const { all } = system
   const cells = await readCells(client, name, all)
   const records = all.filter((one) =>
@@ -82,14 +81,14 @@ export async function readHoldings(session: Session, name: string): Promise<Hold
 }
 
 /** Reads the holdings of exactly these services, as if no unit ran. It needs no key. */
-export async function readHoldingsOf(session: Session, ids: readonly Id[]): Promise<Holdings> {
-  const system = await readSystem(session)
+export async function readHoldingsOf(access: AuthorAccess, ids: readonly Id[]): Promise<Holdings> {
+  const system = await readSystem(access)
   const places = await readPlaces(
-    await session.client(),
+    await access.client(),
     system.all.filter(({ name }) => ids.includes(name)),
     system.all,
   )
-  const entries = await readEntries(await session.client(), places.folders)
+  const entries = await readEntries(await access.client(), places.folders)
   return { ...system, ...places, name: ids.join(), entries, runningUnits: 0, isRefusing: false }
 }
 
@@ -118,13 +117,13 @@ interface System extends Pick<
   readonly all: readonly ServiceRecord[]
 }
 
-async function readSystem(session: Session): Promise<System> {
-  const [client, { genesis }] = [await session.client(), await session.cluster()]
+async function readSystem(access: AuthorAccess): Promise<System> {
+  const [client, { genesis }] = [await access.client(), await access.cluster()]
   const { value: listing } = await client.list('/sys/')
   const sources = listing.filter(({ path }) => ![null, 'node'].includes(kindOfPath(path)))
   const documents = documentsIn(sources).filter(
     ({ kind, value }) =>
-      kind !== 'freeze' || (value !== 'deleted' && value.until > session.environment.wallMs()),
+      kind !== 'freeze' || (value !== 'deleted' && value.until > access.wallMs()),
   )
   const dormant = (await client.listStanding()).value.approvals
     .filter(({ state }) => ['suspended', 'expired', 'restored'].includes(state))

@@ -13,24 +13,14 @@ import { makeSecretFolder } from '../../join/cluster-files.js'
 import { identityFileOf, scopeFileOf, trialKeyFileOf, writeScope } from '../../joined-services.js'
 import { readSigner } from '../../local-files.js'
 import type { Session } from '../../session.js'
+import type { WantedKeys } from './rename-service.js'
 import type { NewKeys } from './renaming.js'
-
-interface Wanted {
-  readonly id: Id
-  readonly prefixes: readonly string[]
-  /** The prefix that `exec` reads unless it is given another. */
-  readonly prefix: string | undefined
-  /** The text of the old identity file. It is kept, because it also opens the secrets in shared folders. */
-  readonly identity: string | undefined
-  /** The verified public key of the old identity. */
-  readonly recipient: string | undefined
-}
 
 /** The folder is apart from the old one, where a second service would make `exec` ask which is meant. */
 export const keyFolderOf = (session: Session, id: Id): string => session.resolve(`${id}-keys`)
 
 /** A second run finds the keys of the first. */
-export async function findOrMakeKeyFolder(session: Session, wanted: Wanted): Promise<NewKeys> {
+export async function findOrMakeKeyFolder(session: Session, wanted: WantedKeys): Promise<NewKeys> {
   const { id, prefixes, prefix } = wanted
   const folder = keyFolderOf(session, id)
   const cluster = await session.cluster()
@@ -76,7 +66,10 @@ async function findOrMakeKey(
   )
 }
 
-async function findOrMakeIdentity(file: string, { identity, recipient }: Wanted): Promise<string> {
+async function findOrMakeIdentity(
+  file: string,
+  { identity, recipient }: WantedKeys,
+): Promise<string> {
   await makeSecretFolder(path.dirname(file))
   // The private key stays on the service's machines, where its operator copies it into this folder.
   if (identity === undefined && recipient !== undefined) return recipient

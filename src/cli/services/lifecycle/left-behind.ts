@@ -1,10 +1,10 @@
 /** Finds the edits under a service's old name that its new name has not got. A rename copies only what it saw. */
 import { isLayoutPath, partOf } from '../../../approval/index.js'
 import { badInput, ignoring } from '../../../base/failures.js'
+import type { ClusterAccess } from '../../../changes/index.js'
 import type { CountersignClient } from '../../../client/index.js'
 import { isSameWritten } from '../../../review/index.js'
 import type { EntryView } from '../../../queries/index.js'
-import type { Session } from '../../session.js'
 import { findUnextended, switchesIn } from './guards.js'
 import type { Holdings } from './holdings.js'
 import { findMoves, type Move } from './moves.js'
@@ -21,9 +21,12 @@ export interface LeftBehind {
   readonly losses: readonly string[]
 }
 
-export async function findLeftBehind(session: Session, holdings: Holdings): Promise<LeftBehind> {
-  const client = await session.client()
-  const moves = (await findMoves(session)).filter(
+export async function findLeftBehind(
+  access: ClusterAccess,
+  holdings: Holdings,
+): Promise<LeftBehind> {
+  const client = await access.client()
+  const moves = (await findMoves(access)).filter(
     ({ id, from }) =>
       holdings.folders.includes(from) && holdings.records.some(({ name }) => name === id),
   )

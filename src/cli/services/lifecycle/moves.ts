@@ -7,8 +7,8 @@ import {
   type Person,
   type ProposeBody,
 } from '../../../approval/index.js'
+import type { ClusterAccess } from '../../../changes/index.js'
 import { openRevision, valueOf } from '../../../client/index.js'
-import type { Session } from '../../session.js'
 
 export interface Move {
   /** The old name. */
@@ -48,8 +48,8 @@ export function foldersRenamedBy(
 }
 
 /** Leaves out a rename whose new name has been removed again. */
-export async function findMoves(session: Session): Promise<readonly Move[]> {
-  const [client, { clusterId }] = [await session.client(), await session.cluster()]
+export async function findMoves(access: ClusterAccess): Promise<readonly Move[]> {
+  const [client, { clusterId }] = [await access.client(), await access.cluster()]
   const { value: changes } = await client.listChanges({ prefix: people, states: ['ACTIVE'] })
   const firsts = changes.filter(({ changeId }) => partOf(changeId)?.number === 1)
   if (firsts.length === 0) return []

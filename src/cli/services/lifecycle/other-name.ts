@@ -5,31 +5,27 @@ import {
   type StandingApproval,
 } from '../../../approval/index.js'
 import { ignoreFailure } from '../../../base/failures.js'
-import { createLog } from '../../output.js'
-import type { Session } from '../../session.js'
-import { escapeLine } from '../../terminal-text.js'
+import type { ClusterAccess } from '../../../changes/index.js'
 import { findMoves } from './moves.js'
 
 /** Call it after the choice is sent, so that it delays nothing. */
-export async function warnOfOtherName(
-  session: Session,
+export async function otherNameWarnings(
+  access: ClusterAccess,
   { ops }: ProposeBody,
   { choices = [] }: StandingApproval,
-): Promise<void> {
+): Promise<readonly string[]> {
   const chosen = choices.flat().map(({ path }) => path)
   // A rename extends the standing approval, so most choices need no read.
-  if (!ops.some(({ path }) => chosen.some((one) => differInOneName(one, path)))) return
-  const moves = (await findMoves(session).catch(ignoreFailure)) ?? []
-  for (const { from, to } of moves.filter(({ isOldActive }) => isOldActive)) {
-    const others = ops.flatMap(({ path }) => {
-      if (path.startsWith(from)) return to + path.slice(from.length)
-      return path.startsWith(to) ? from + path.slice(to.length) : []
+  if (!ops.some(({ path }) => chosen.some((one) => differInOneName(one, path)))) return []
+  const moves = (await findMoves(access).catch(ignoreFailure)) ?? []
+  return moves
+    .filter(({ isOldActive }) => isOldActive)
+    .flatMap(({ from, to }) => {
+      const others = ops.flatMap(({ path }) => {
+        if (path.startsWith(from)) return to + path.slice(from.length)
+        return path.startsWith(to) ? from + path.slice(to.length) : []
+      })
+      if (others.length === 0) return []
+      return `${from} is being renamed to ${to}, and this reaches only one of them. If units run under both names, also set ${others.join(', ')}.`
     })
-    if (others.length === 0) continue
-    createLog(session.environment).warn(
-      escapeLine(
-        `${from} is being renamed to ${to}, and this reaches only one of them. If units run under both names, also set ${others.join(', ')}.`,
-      ),
-    )
-  }
 }

@@ -6,10 +6,9 @@
 import { isOpen, partOf, trialName, type Hex16, type ProposeBody } from '../../../approval/index.js'
 import { badInput, ignoring } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
-import type { OpenChange } from '../../../changes/index.js'
+import type { OpenChange, AuthorAccess } from '../../../changes/index.js'
 import { openRevision } from '../../../client/index.js'
 import type { ChangeView } from '../../../queries/index.js'
-import type { Session } from '../../session.js'
 import { findUnextended, switchesIn } from './guards.js'
 import { countRunningUnits, readHoldingsOf, refuseRunning, type Holdings } from './holdings.js'
 import { findLeftBehind, refuseLeftBehind } from './left-behind.js'
@@ -23,7 +22,7 @@ interface ProposedPart {
 interface Copy extends ProposedPart, Pick<Move, 'from' | 'to'> {}
 
 export async function refuseOutdatedParts(
-  session: Session,
+  access: AuthorAccess,
   word: 'approve' | 'activate',
   signed: readonly OpenChange[],
 ): Promise<void> {
@@ -32,17 +31,17 @@ export async function refuseOutdatedParts(
     const ids = partOf(change.changeId)?.all ?? []
     if (seen.has(ids[0])) continue
     seen.add(ids[0])
-    const parts = await readParts(session, [...(opened.body.dependsOn ?? []), ...ids])
+    const parts = await readParts(access, [...(opened.body.dependsOn ?? []), ...ids])
     // Restricted settings are checked by those who approve their parts.
-    await checkRun(session, word, parts).catch(ignoring('NOT_A_READER'))
+    await checkRun(access, word, parts).catch(ignoring('NOT_A_READER'))
   }
 }
 
 async function readParts(
-  session: Session,
+  access: AuthorAccess,
   ids: readonly Hex16[],
 ): Promise<readonly ProposedPart[]> {
-  const [client, { clusterId }] = [await session.client(), await session.cluster()]
+  const [client, { clusterId }] = [await access.client(), await access.cluster()]
   const parts: ProposedPart[] = []
   for (const id of new Set(ids)) {
     const found = await client
@@ -59,14 +58,14 @@ const removedBy = ({ body }: ProposedPart): readonly string[] =>
   peopleIn(body).flatMap(({ id, status }) => (status === 'removed' ? id : []))
 
 async function checkRun(
-  session: Session,
+  access: AuthorAccess,
   word: 'approve' | 'activate',
   parts: readonly ProposedPart[],
 ): Promise<void> {
   const removal = parts.findLast((part) => removedBy(part).length > 0)
   const first = parts.find(({ change }) => isOpen(change))
   if (removal === undefined || first === undefined) return
-  const holdings = await readHoldingsOf(session, parts.flatMap(removedBy))
+  const holdings = await readHoldingsOf(access, parts.flatMap(removedBy))
   const copies = findCopies(holdings, parts)
   const isManual = removal.body.activate === 'manual'
   const dropsGuards = parts
@@ -89,9 +88,9 @@ async function checkRun(
   }
   for (const copy of copies) refuseBlindCheck(copy)
   if (!isOpen(removal.change)) return
-  if (copies.length === 0) refuseLeftBehind(await findLeftBehind(session, holdings))
+  if (copies.length === 0) refuseLeftBehind(await findLeftBehind(access, holdings))
   if (isManual && word === 'approve') return
-  const runningUnits = await countRunningUnits(await session.client(), holdings)
+  const runningUnits = await countRunningUnits(await access.client(), holdings)
   refuseRunning({ ...holdings, runningUnits })
 }
 

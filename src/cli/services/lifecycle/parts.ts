@@ -1,12 +1,11 @@
 /** Divides the writes of a retirement or a rename into parts that the nodes accept as changes. */
 import { featureLevelMax, isStandingPath, kindOfPath, Readership } from '../../../approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
-import type { ChangeRequest } from '../../../changes/index.js'
+import { inBatches, type ChangeRequest } from '../../../changes/index.js'
 import { splitImport } from '../../../sync/index.js'
 import type { ProposedOp } from '../../../client/index.js'
 import type { DiffView } from '../../../queries/index.js'
-import { inBatches } from '../../sealing/plan-reseal.js'
-import { valuesOf } from './documents.js'
+import { valuesOf } from '../../governed-documents.js'
 import type { Holdings } from './holdings.js'
 
 export interface Part extends Partial<Pick<ChangeRequest, 'asserts' | 'activate' | 'notSecret'>> {

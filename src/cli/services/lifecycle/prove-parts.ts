@@ -13,12 +13,12 @@ import {
   type ProposeBody,
 } from '../../../approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { OpenChange } from '../../../changes/index.js'
+import type { OpenChange, AuthorAccess } from '../../../changes/index.js'
 import { openRevision, requestOf, type ProposedOp } from '../../../client/index.js'
 import { canonicalText } from '../../../signing/index.js'
-import type { Session } from '../../session.js'
+import { valuesOf } from '../../governed-documents.js'
 import { planCopies, readMoved } from './copy-settings.js'
-import { inList, valuesOf } from './documents.js'
+import { inList } from './documents.js'
 import { refuseLostProtection } from './guards.js'
 import { countRunningUnits, readHoldingsOf, type Holdings } from './holdings.js'
 import { asserted } from './moves.js'
@@ -29,7 +29,7 @@ import { planRetirement } from './retirement.js'
 
 /** `claimed` is in the order of the parts, and includes `named`. Returns those that the plan has, or none unless it is whole. */
 export async function proveParts(
-  session: Session,
+  access: AuthorAccess,
   named: OpenChange,
   claimed: readonly OpenChange[],
 ): Promise<readonly OpenChange[]> {
@@ -39,7 +39,7 @@ export async function proveParts(
     .slice(1)
     .every(({ opened }, at) => opened.body.dependsOn?.includes(open[at]?.change.changeId ?? ''))
   if (!isChain) return []
-  const plan = await planAgain(session, named, open)
+  const plan = await planAgain(access, named, open)
   const proven: OpenChange[] = []
   for (const one of open) if (isAsPlanned(one, plan[proven.length])) proven.push(one)
   const isNamed = proven.includes(named) || named.change.state === 'ACTIVE'
@@ -70,11 +70,11 @@ function writesOf(ops: readonly ProposedOp[]): ReadonlyMap<string, string> {
 
 /** Only the named change, or one in force that it builds on, says which service is meant. A harmless part says nothing. */
 async function planAgain(
-  session: Session,
+  access: AuthorAccess,
   { change, opened: { body } }: OpenChange,
   open: readonly OpenChange[],
 ): Promise<readonly Part[]> {
-  const client = await session.client()
+  const client = await access.client()
   const leads = [body]
   for (const id of isOpen(change) ? (body.dependsOn ?? []) : []) {
     const { value } = await client.getChange(id)
@@ -82,7 +82,7 @@ async function planAgain(
       leads.push(openRevision(value, { clusterId: body.clusterId }).body)
   }
   const holdingsOf = async (ids: readonly Id[]): Promise<Holdings> => {
-    const holdings = await readHoldingsOf(session, ids)
+    const holdings = await readHoldingsOf(access, ids)
     // No part can know of a setting that was added after it.
     const proposedAt = open[0]?.change.openedIndex ?? 0
     const entries = holdings.entries.filter(({ modRevision }) => modRevision < proposedAt)
@@ -91,7 +91,7 @@ async function planAgain(
   if (!['identity', 'config'].includes(body.kind) && asserted(body).length > 0) {
     const old = await holdingsOf(asserted(body))
     const names = await findNames(
-      session,
+      access,
       old,
       asserted(body, '/sys/services/'),
       (one) => planPreparation(old, one).length > 0,
@@ -100,7 +100,7 @@ async function planAgain(
   }
   const adding = leads.find((lead) => lead.kind === 'identity' && asserted(lead).length > 0)
   if (adding !== undefined)
-    return planRename(session, await holdingsOf(asserted(adding)), documentsOf(adding), open)
+    return planRename(access, await holdingsOf(asserted(adding)), documentsOf(adding), open)
   const removed = valuesOf(leads.flatMap(documentsOf), 'person').flatMap(({ id, status }) =>
     status === 'removed' ? id : [],
   )
@@ -114,13 +114,13 @@ function documentsOf({ kind, ops }: ProposeBody): readonly GovernedDocument[] {
 }
 
 async function planRename(
-  session: Session,
+  access: AuthorAccess,
   old: Holdings,
   added: readonly GovernedDocument[],
   open: readonly OpenChange[],
 ): Promise<readonly Part[]> {
   const scopes = new Map(valuesOf(added, 'person').map(({ id, scope }) => [id, scope]))
-  const names = await findNames(session, old, [...scopes.keys()], ({ ids, substitution }) =>
+  const names = await findNames(access, old, [...scopes.keys()], ({ ids, substitution }) =>
     old.records.every(({ name, reads }) =>
       isDeepStrictEqual(scopes.get(ids.get(name) ?? ''), inList(reads, substitution.glob)),
     ),
@@ -134,7 +134,7 @@ async function planRename(
     const copy = names.inGlob(path) === path ? undefined : proposed.get(names.inGlob(path))
     return content.kind === 'sealed' && copy?.kind === 'sealed' ? [[path, copy] as const] : []
   })
-  const copies = planCopies(old, names, await readMoved(session, old, names), new Map(sealed))
+  const copies = planCopies(old, names, await readMoved(access, old, names), new Map(sealed))
   const keys = new Map<Id, NewKeys>(
     valuesOf(added, 'service').map(({ name, recipient = '' }) => [
       name,
@@ -143,7 +143,7 @@ async function planRename(
   )
   // A plan that keeps the old name for its units stays right after they have stopped.
   const keepsOldName = open.some(({ opened }) => opened.body.activate === 'manual')
-  const runningUnits = keepsOldName ? 1 : await countRunningUnits(await session.client(), old)
+  const runningUnits = keepsOldName ? 1 : await countRunningUnits(await access.client(), old)
   const parts = partOf(open[0]?.change.changeId ?? '')?.all ?? []
   const done = old.sources.flatMap(({ path, changeId }) => (parts.includes(changeId) ? path : []))
   return planRenaming({ ...old, runningUnits }, names, { keys, copies, done })
@@ -151,7 +151,7 @@ async function planRename(
 
 /** Finds the two arguments of `services rename` that give these new ids. It fails where that command would. */
 async function findNames(
-  session: Session,
+  access: AuthorAccess,
   old: Holdings,
   ids: readonly Id[],
   fits: (names: NewNames) => boolean,
@@ -166,7 +166,7 @@ async function findNames(
         const names = new NewNames({ ...old, name }, to)
         if (!isDeepStrictEqual(new Set(names.ids.values()), new Set(ids)) || !fits(names)) continue
         refuseLostProtection(old, names)
-        await readMoved(session, old, names)
+        await readMoved(access, old, names)
         return names
       } catch (thrown) {
         if (!(thrown instanceof CountersignError)) throw thrown

@@ -8,8 +8,8 @@ import {
 } from '../../../approval/index.js'
 import type { ProposedOp } from '../../../client/index.js'
 import { servicePath } from '../../../client/invitations/index.js'
-import { putPerson, revokeKey } from '../../people/propose-identity.js'
-import { substituteAll, valuesOf, type Substitution } from './documents.js'
+import { putPerson, revokeKey, valuesOf } from '../../governed-documents.js'
+import { substituteAll, type Substitution } from './documents.js'
 import { overlapsFolder, type Holdings } from './holdings.js'
 import { documentParts, inSettingBatches, partOfOps, type Part } from './parts.js'
 

@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
+import { plainReport } from '../../../../src/cli/settings/pull-request-plain.js'
 import { forgeLimits, forgeOf } from '../../../../src/workflows/pull-requests/forge/index.js'
-import { plainReport } from '../../../../src/cli/settings/pull-request-report.js'
 
 type Reply = readonly [status: number, body: unknown, headers?: Record<string, string>]
 
