@@ -115,6 +115,8 @@ const inner = [
   'auditing/evidence',
   'workflows/exposure',
   'workflows/federation',
+  'workflows/lifecycle',
+  'workflows/pull-requests',
   'workflows/pull-requests/forge',
   'provisioning/launcher',
   'daemons/edge',
@@ -159,6 +161,10 @@ const innerDoors = [
   '^src/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
   '^src/changes/adoption-if-known\\.ts$',
+  // And for every command that opens a key or prints a difference.
+  '^src/changes/(governed-documents|path-names)\\.ts$',
+  // And for `propose` and `approve`, which rename nothing.
+  '^src/workflows/lifecycle/(other-name|outdated-parts|prove-parts)\\.ts$',
   // And for `deployments` and `rollback`, which run no gate.
   '^src/gate/(read-record|revoked-images)\\.ts$',
   '^src/formats/settings/formats\\.ts$',

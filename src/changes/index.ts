@@ -2,7 +2,6 @@
 export {
   earlierTierOf,
   findLeftOut,
-  findUses,
   leftOutTexts,
   ordinaryInstead,
   ordinaryInsteadText,
@@ -18,7 +17,6 @@ export {
   refusalOfSecrets,
   requestOfExtension,
   requestOfUndoneRollback,
-  requestOfUse,
   resealValue,
   signedReason,
   type LeftOut,
@@ -52,7 +50,6 @@ export {
   type ClusterAccess,
   type Reviewed,
 } from './verified-diff.js'
-export { claimOf } from '../review/index.js'
 export { WhatIf } from './what-if.js'
 export { mayQuote, readReadership, readRestrictions } from './restrictions.js'
 export { quoteSources } from './promoted-reasons.js'
@@ -73,3 +70,6 @@ export { previewingAuthor } from './previewing-author.js'
 export { withdrawOwn } from './withdraw-own.js'
 export { sealStatusOf, type SealedValue, type SealStatus } from './sealing/seal-status.js'
 export { inBatches } from './batches.js'
+export { readService, readServiceRecords } from './sealing/read-service.js'
+export { readRecipients, type Recipients } from './sealing/recipients.js'
+export { planReseal, readTargets, refuseUnverified } from './sealing/plan-reseal.js'

@@ -456,12 +456,12 @@ const reading: CommandRows = {
       retire: {
         summary: 'propose to remove a service, with its keys, settings and rules',
         examples: ['services retire shop --as alice'],
-        load: () => import('./services/lifecycle/retire.js'),
+        load: () => import('./services/retire.js'),
       },
       rename: {
         summary: 'propose a new name for a service, its folder and its rules',
         examples: ['services rename shop store --identity shop.identity --as alice'],
-        load: () => import('./services/lifecycle/rename.js'),
+        load: () => import('./services/rename.js'),
       },
     },
   },

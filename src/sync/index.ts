@@ -1,13 +1,5 @@
 /** Compares settings files with the active configuration and plans their import. */
-export { ImportIds, type ImportOrigin } from './change-ids.js'
-export {
-  earlierChanges,
-  isUntouched,
-  openEarlier,
-  pullRequestTool,
-  sourceOf,
-  type EarlierChange,
-} from './earlier-imports.js'
+export { earlierChanges, openEarlier, sourceOf, type EarlierChange } from './earlier-imports.js'
 export {
   passedOverLines,
   planImport,
@@ -26,7 +18,6 @@ export {
   type PipelineOrigin,
   type PullRequestOrigin,
 } from './pull-request-change.js'
-export type { RolledBack } from './rolled-back.js'
 export { planLayouts, type OrderChoice } from './plan-layouts.js'
 export { readSettings, type Setting, type Placing } from './read-settings.js'
 export {
@@ -34,14 +25,12 @@ export {
   maskSealed,
   maskSecrets,
   pathsWithSecrets,
-  reportedSecrets,
   secretBytesMax,
   secretLines,
   withoutMaskFindings,
 } from './secrets.js'
 export { findCompared, findNamed } from './named-settings.js'
-export { shapeSettings } from './shape-settings.js'
-export { opOf, splitByReaders, splitImport } from './split-import.js'
+export { opOf, splitImport } from './split-import.js'
 export type { Choosing, Conflict, Side } from './choose-sides.js'
 export {
   compareFiles,
@@ -53,10 +42,8 @@ export {
 export { notePrinted } from './printed.js'
 export { KnownSecrets } from './known-secrets.js'
 export { LocalState } from './local-state.js'
-export { deriveTagKey } from './secret-tags.js'
-export { expansionNotes } from './expansion-notes.js'
+export { deriveTagKey, sealedBytes } from './secret-tags.js'
 export { findDrift, readLayoutRules } from './find-drift.js'
-export { findLeftDrift } from './left-drift.js'
 export { isDrift } from './verdicts.js'
 export type { Doubt, SpellingDoubt, Traced } from './trace-writes.js'
 export { findCarriedMarks, findWaitingMarks } from './carried-marks.js'
@@ -66,4 +53,16 @@ export { lostLines, splitLayout } from './split-layout.js'
 export { planPull, type PullPlan } from './plan-pull.js'
 export { layOutPull, type PulledTrees } from './pulled-trees.js'
 export { temporaryLines } from './temporary-settings.js'
-export { sealedBytes } from './secret-tags.js'
+export { leftOutText, idleText } from './propose/idle-text.js'
+export type { PreparedChange } from './propose/prepare-changes.js'
+export { quotaUsedUp, type Quota } from './propose/quota.js'
+export { prepareImport, type PreparedImport } from './propose/prepare-import.js'
+export {
+  sendImport,
+  leftDriftFailure,
+  type ImportProgress,
+  type ProposedChange,
+} from './propose/send-import.js'
+export type { ImportTask, ImportReporter, ImportTerms } from './propose/task.js'
+export { sealTargetsOf } from './secrets/seal-targets.js'
+export { retryingConflicts } from './propose/conflicts.js'

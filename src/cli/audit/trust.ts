@@ -7,7 +7,7 @@ import type { Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
 import { ReadTokens } from '../../client/read-token.js'
-import { readNodes } from '../governed-documents.js'
+import { readNodes } from '../../changes/governed-documents.js'
 import { readBytes, readJsonBytes } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'
 import {

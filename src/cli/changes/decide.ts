@@ -244,7 +244,7 @@ async function checkParts(
   if (word !== 'approve' && word !== 'activate') return
   if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
   // Imported lazily, because few decisions are about a retirement or a rename.
-  const { refuseOutdatedParts } = await import('../services/lifecycle/outdated-parts.js')
+  const { refuseOutdatedParts } = await import('../../workflows/lifecycle/outdated-parts.js')
   await refuseOutdatedParts(accessOf(session), word, changes)
 }
 

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
 import type { ChangeRequest } from '../../changes/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { readGovernance } from '../governed-documents.js'
+import { readGovernance } from '../../changes/governed-documents.js'
 import type { Session } from '../session.js'
 
 /** Rethrows. Advice to add a title also names `--emergency`, if a rule lets the author propose one. */

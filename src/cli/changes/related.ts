@@ -87,7 +87,7 @@ async function prove(
   if (partOf(named.change.changeId) === undefined)
     return groupSameEdits(claimed).find((group) => group.includes(named)) ?? []
   // Imported lazily, because few decisions need the plans of a retirement or a rename.
-  const { proveParts } = await import('../services/lifecycle/prove-parts.js')
+  const { proveParts } = await import('../../workflows/lifecycle/prove-parts.js')
   return (await proveParts(accessOf(session), named, claimed).catch(ignoreFailure)) ?? []
 }
 

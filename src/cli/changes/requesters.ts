@@ -6,7 +6,7 @@ import { features, hasFeature, isAccount, limits, findAccountOwners } from '../.
 import type { Requesters } from '../../changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
-import { readGovernance } from '../governed-documents.js'
+import { readGovernance } from '../../changes/governed-documents.js'
 import { usage } from '../../base/failures.js'
 import { readAccounts, spellAccount } from '../../provisioning/index.js'
 import type { Session } from '../session.js'

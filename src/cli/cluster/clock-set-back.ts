@@ -5,7 +5,7 @@ import type { OpenSession } from '../command-module.js'
 import { momentText } from '../../formats/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { aheadText, clockList, readClocks, timeToSet } from '../nodes/read-clocks.js'
-import { readFreezes } from '../governed-documents.js'
+import { readFreezes } from '../../changes/governed-documents.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {

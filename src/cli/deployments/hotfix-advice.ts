@@ -15,7 +15,7 @@ import { shortId } from '../../base/short-id.js'
 import { groupLinked } from '../../review/index.js'
 import { hotfixPolicy, hotfixPolicyName } from '../../provisioning/index.js'
 import type { ChangeSummary } from '../../queries/index.js'
-import { readGovernance } from '../governed-documents.js'
+import { readGovernance } from '../../changes/governed-documents.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 

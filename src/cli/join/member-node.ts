@@ -26,7 +26,7 @@ import {
 } from '../../provisioning/index.js'
 import { shortCode, type JsonObject } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
-import { nodePath, readNodes } from '../governed-documents.js'
+import { nodePath, readNodes } from '../../changes/governed-documents.js'
 import { installEnrolment } from '../nodes/accept-enrolment.js'
 import { makeNodeKeys } from '../nodes/new-node-keys.js'
 import type { Session } from '../session.js'

@@ -4,6 +4,7 @@ import { exists } from '../../base/durable-files.js'
 import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { shortId } from '../../base/short-id.js'
+import { readService } from '../../changes/index.js'
 import { generateIdentity } from '../../client/index.js'
 import {
   invitationIdOf,
@@ -15,7 +16,6 @@ import {
 import { recipientCode } from '../../review/index.js'
 import { readTextFile } from '../../formats/index.js'
 import { shortCode } from '../../signing/index.js'
-import { readService } from '../sealing/read-service.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-files.js'

@@ -8,6 +8,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
+import { readService } from '../../changes/index.js'
 import { valueOf, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
 import {
   addsOnlyTrialKey,
@@ -36,7 +37,6 @@ import {
   type ApprovedScope,
 } from '../joined-services.js'
 import { closedSecretsText, findClosedSecrets } from '../sealing/closed-secrets.js'
-import { readService } from '../sealing/read-service.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { connectTo } from './cluster-files.js'

@@ -17,7 +17,7 @@ import {
 } from '../../provisioning/index.js'
 import type { Json } from '../../signing/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, putKey, putPerson } from '../governed-documents.js'
+import { readGovernance, putKey, putPerson } from '../../changes/governed-documents.js'
 import { findInvited, type RequestChoice } from '../people/invited.js'
 import { withMember } from '../people/propose-identity.js'
 import type { Session } from '../session.js'

@@ -13,7 +13,7 @@ import {
 } from '../../client/index.js'
 import { nodeCode } from '../../review/index.js'
 import { shortCode } from '../../signing/index.js'
-import { nodePath, openChangeOf, putDocument, readNodes } from '../governed-documents.js'
+import { nodePath, openChangeOf, putDocument, readNodes } from '../../changes/governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   addedNode,

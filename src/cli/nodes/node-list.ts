@@ -4,7 +4,7 @@ import type { StatusView } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { readNodes } from '../governed-documents.js'
+import { readNodes } from '../../changes/governed-documents.js'
 import { askEveryNode } from './ask-every-node.js'
 import { promotionText, roleText } from '../present/node-health.js'
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import type { Person } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
-import { putPerson, type Governance } from '../governed-documents.js'
+import { putPerson, type Governance } from '../../changes/governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { accountOption } from './key-request-file.js'

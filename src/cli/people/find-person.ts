@@ -3,7 +3,7 @@ import { isTrialKey, type Group, type Person, type PersonKey } from '../../appro
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import { nearest } from '../../base/nearest.js'
-import type { Governance } from '../governed-documents.js'
+import type { Governance } from '../../changes/governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import type { KeyRequest } from '../../provisioning/index.js'

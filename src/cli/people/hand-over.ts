@@ -5,7 +5,7 @@
 import { isMember, type Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { putPerson, type Governance } from '../governed-documents.js'
+import { putPerson, type Governance } from '../../changes/governed-documents.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

@@ -3,6 +3,7 @@ import { isId, features, hasFeature, serviceScopeOf, type Person } from '../../a
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, failure } from '../../base/failures.js'
+import { readService } from '../../changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import {
   addsOnlyTrialKey,
@@ -12,8 +13,7 @@ import {
   type Program,
   type Terms,
 } from '../../client/invitations/index.js'
-import { readNodes, type Governance } from '../governed-documents.js'
-import { readService } from '../sealing/read-service.js'
+import { readNodes, type Governance } from '../../changes/governed-documents.js'
 import { escapeLine } from '../terminal-text.js'
 import { groupNamed, nameOf } from './find-person.js'
 import { parsePrefixes } from './invited-prefixes.js'

@@ -13,7 +13,7 @@ import {
 } from '../../client/invitations/index.js'
 import { defaultCaKeyFile } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readGovernance } from '../governed-documents.js'
+import { readGovernance } from '../../changes/governed-documents.js'
 import { proposeNewNode } from '../nodes/node-change.js'
 import { proposeRecipient } from '../sealing/invited-recipient.js'
 import type { Session } from '../session.js'

@@ -2,6 +2,7 @@
 import { isFolderGlob, isWithin } from '../../approval/index.js'
 import { badInput, ignoring, usage } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
+import { readServiceRecords } from '../../changes/index.js'
 import { fitsOneSecret } from '../../client/in-browser.js'
 import { checkPrefixes, clashText, findClashes } from '../../formats/settings/several-prefixes.js'
 import type { EntryView } from '../../queries/index.js'
@@ -11,7 +12,6 @@ import {
   type ClosedSecret,
   type Reader,
 } from '../sealing/closed-secrets.js'
-import { readServiceRecords } from '../sealing/read-service.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { warnOfUnreadable } from '../values/unreadable.js'

@@ -22,7 +22,7 @@ import {
   type Terms,
 } from '../../client/invitations/index.js'
 import { shortCode } from '../../signing/index.js'
-import { readGovernance, readNodes, type Governance } from '../governed-documents.js'
+import { readGovernance, readNodes, type Governance } from '../../changes/governed-documents.js'
 import type { ClosedSecret } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine, plainStyle, shellWord } from '../terminal-text.js'

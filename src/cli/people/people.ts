@@ -6,7 +6,7 @@ import type { KeyStanding } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { readGovernance, type Governance } from '../governed-documents.js'
+import { readGovernance, type Governance } from '../../changes/governed-documents.js'
 import { plainJson } from '../present/plain-json.js'
 import { timeText } from '../../base/time-text.js'
 

@@ -2,12 +2,13 @@ import type { Command } from 'commander'
 import type { Person } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
+import { readService } from '../../changes/index.js'
 import type { ProposedOp } from '../../client/index.js'
 import { invitedPerson, serviceOps, trialKeyOps } from '../../client/invitations/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
-import { readGovernance, putKey, putPerson } from '../governed-documents.js'
+import { readGovernance, putKey, putPerson } from '../../changes/governed-documents.js'
 import { accountOption } from './key-request-file.js'
 import { keyDocument, withAccounts, type KeyRequest } from '../../provisioning/index.js'
 import { gather, addTextOptions, type TextOptions } from '../shared-options.js'
@@ -25,7 +26,6 @@ import {
 } from './program-options.js'
 import type { Session } from '../session.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readService } from '../sealing/read-service.js'
 
 interface Options extends TextOptions, KeySource, ProgramOptions {
   readonly group?: readonly string[]

@@ -1,8 +1,9 @@
 import type { Command } from 'commander'
 import type { Genesis, Person } from '../../approval/index.js'
+import { findLeaverSecrets } from '../../workflows/exposure/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
-import { putPerson, revokeKey, type Governance } from '../governed-documents.js'
+import { putPerson, revokeKey, type Governance } from '../../changes/governed-documents.js'
 import {
   delayOf,
   documentsOf,
@@ -12,7 +13,6 @@ import {
 } from './propose-identity.js'
 import { activeKeysOf, readerListsOf, findPerson, findSponsor, nameOf } from './find-person.js'
 import { agentsOf, handOver } from './hand-over.js'
-import { findLeaverSecrets } from './leaver-secrets.js'
 import { escapeLine } from '../terminal-text.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 

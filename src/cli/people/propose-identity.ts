@@ -30,7 +30,7 @@ import { findApprovalGaps } from '../../describe/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, type Governance } from '../governed-documents.js'
+import { readGovernance, type Governance } from '../../changes/governed-documents.js'
 import type { Output } from '../output.js'
 import {
   affectedJson,

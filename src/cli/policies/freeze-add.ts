@@ -19,7 +19,7 @@ import { badInput, usage } from '../../base/failures.js'
 import { momentText, parseMoment } from '../../formats/index.js'
 import { lengthText, parseTime } from '../../base/time-text.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { freezePrefix, putDocument, readFreezes } from '../governed-documents.js'
+import { freezePrefix, putDocument, readFreezes } from '../../changes/governed-documents.js'
 import type { Session } from '../session.js'
 
 interface Options extends TextOptions {

@@ -4,7 +4,7 @@ import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 import { momentText } from '../../formats/index.js'
 import { distanceText } from '../../base/time-text.js'
-import { readFreezes, type NamedFreeze } from '../governed-documents.js'
+import { readFreezes, type NamedFreeze } from '../../changes/governed-documents.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

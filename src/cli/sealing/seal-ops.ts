@@ -1,13 +1,13 @@
 import { isBinary } from '../../approval/index.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
+import { readRecipients } from '../../changes/index.js'
 import { sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes } from '../../formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { secretBytesMax } from '../../sync/index.js'
-import { readRecipients } from './recipients.js'
 
 export interface SealOptions {
   readonly seal?: readonly string[]

@@ -1,8 +1,12 @@
 /** Lists sealed values for a command, and words their state. */
-import { sealStatusOf, type SealedValue, type SealStatus } from '../../changes/index.js'
+import {
+  sealStatusOf,
+  readServiceRecords,
+  type SealedValue,
+  type SealStatus,
+} from '../../changes/index.js'
 import type { Session } from '../session.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
-import { readServiceRecords } from './read-service.js'
 
 interface SealedValues {
   readonly values: readonly SealedValue[]

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
+import { readService } from '../../changes/index.js'
 import { generateIdentity } from '../../client/index.js'
 import { servicePath, withRecipient } from '../../client/invitations/index.js'
 import { recipientCode } from '../../review/index.js'
@@ -9,7 +10,6 @@ import { readClusterFolder, writeNewFile } from '../local-files.js'
 import { codeOption } from '../people/invited.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { proposeRecipient } from './invited-recipient.js'
-import { readService } from './read-service.js'
 
 interface Options extends TextOptions {
   readonly code?: string

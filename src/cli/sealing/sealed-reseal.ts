@@ -7,6 +7,7 @@ import { firstFew } from '../../base/wording.js'
 import {
   composeChange,
   onBaseOf,
+  planReseal,
   type ChangeRequest,
   type ComposedChange,
   type SealedValue,
@@ -20,7 +21,6 @@ import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { readIdentities } from './identities.js'
-import { planReseal } from './plan-reseal.js'
 import { readSealedValues } from './seal-status.js'
 
 interface Options extends TextOptions {

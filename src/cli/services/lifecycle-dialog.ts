@@ -1,15 +1,18 @@
 /** What `services rename` and `services retire` both ask and print. */
 import { shortId } from '../../base/short-id.js'
 import { verifiedSheet } from '../../changes/index.js'
+import type {
+  LifecycleDialog,
+  PartsToConfirm,
+  ContinuedRun,
+  ProposedParts,
+} from '../../workflows/lifecycle/index.js'
 import { decide } from '../changes/decide.js'
 import { leftOpenNotice } from '../deployments/withdraw-outdated.js'
 import { reviewLines, proposalQuestion } from '../present/review.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import type { LifecycleDialog, PartsToConfirm } from './lifecycle/dialog.js'
-import type { ContinuedRun } from './lifecycle/earlier-runs.js'
-import type { ProposedParts } from './lifecycle/propose-parts.js'
 
 export function lifecycleDialog(session: Session): LifecycleDialog {
   return {

@@ -14,13 +14,13 @@ import {
   compareFiles,
   refuseUnreadable,
   saveComparison,
-  type FileComparison,
   readLayoutRules,
   temporaryLines,
+  leftOutText,
+  type FileComparison,
 } from '../../sync/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../review/index.js'
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
-import { leftOutText } from './idle-text.js'
 import {
   addPlacingOptions,
   orderOf,

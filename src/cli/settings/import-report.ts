@@ -5,7 +5,18 @@ import { counted } from '../../base/wording.js'
 import { deliveredDiff, verifiedDiff, onBaseOf, tierIn } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { momentText } from '../../formats/index.js'
-import { maskSecrets, secretLines, type EarlierChange, type ImportPlan } from '../../sync/index.js'
+import {
+  maskSecrets,
+  secretLines,
+  type EarlierChange,
+  type ImportPlan,
+  type PreparedChange,
+  type Quota,
+  type PreparedImport,
+  type ImportProgress,
+  type ImportTask,
+  type ImportReporter,
+} from '../../sync/index.js'
 import { touchNotice } from '../changes/rating-author.js'
 import { rotationLines } from '../changes/rotation-hint.js'
 import { explain } from '../failure-text.js'
@@ -17,11 +28,8 @@ import { pathsInFiles } from '../present/file.js'
 import { joinStages, type PromptedChange } from '../present/review.js'
 import { previewLines, shownFindings, gistIn } from '../present/risk.js'
 import { nodeWarningLines } from '../present/rollout.js'
-import type { PreparedChange } from './prepare-changes.js'
 import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
-import type { Quota } from './import-quota.js'
-import type { PreparedImport } from './prepare-import.js'
 import {
   findingsOfMarks,
   overwriteMarks,
@@ -30,8 +38,6 @@ import {
   plainText,
 } from '../../review/index.js'
 import { writerLines } from './choose-side.js'
-import type { ImportProgress } from './send-import.js'
-import type { ImportTask, ImportReporter } from './task.js'
 
 export interface ImportReport {
   /** The value for `--json`, with the work done by then. */

@@ -7,7 +7,10 @@ import {
   findNamed,
   findWaitingMarks,
   sourceOf,
+  sealTargetsOf,
   type ImportRequest,
+  type ImportTask,
+  type ImportTerms,
 } from '../../sync/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { lookUpRequesters, requestersOf } from '../changes/requesters.js'
@@ -18,8 +21,6 @@ import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { choosingOf, type SideOptions } from './choose-side.js'
-import { sealTargetsOf } from './seal-targets.js'
-import type { ImportTask, ImportTerms } from './task.js'
 import { openCopy } from './working-copy.js'
 
 export interface ImportOptions extends PlacingOptions, SideOptions, TextOptions, WaitOptions {

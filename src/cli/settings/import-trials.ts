@@ -6,10 +6,9 @@ import { awaitTrials } from '../../changes/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import { trialAdvice } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import type { PreparedChange, ProposedChange } from '../../sync/index.js'
 import type { Output } from '../output.js'
 import { trialLines, trialsJson } from '../present/trials.js'
-import type { PreparedChange } from './prepare-changes.js'
-import type { ProposedChange } from './send-import.js'
 
 /** A node limits the concurrent requests of one caller. */
 const changesAtOnce = 4

@@ -1,18 +1,17 @@
 import type { Command } from 'commander'
 import { limits } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
+import { retryingConflicts, type ImportProgress } from '../../sync/index.js'
 import { requestedByOption } from '../changes/requesters.js'
 import { thenWait, waitOption } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
 import { countOption, gather, notSecretOption, ticketOption } from '../shared-options.js'
-import { retryingConflicts } from './import-conflicts.js'
 import { importReporter } from './import-report.js'
 import { readTask, type ImportOptions } from './import-task.js'
 import { addPlacingOptions } from './placing-options.js'
 import { awaitedOf, proposeImport } from './propose-import.js'
 import { importPullRequest } from './pull-request.js'
 import { addSideOptions } from './choose-side.js'
-import type { ImportProgress } from './send-import.js'
 
 export function define(command: Command, open: OpenSession): void {
   addSideOptions(addPlacingOptions(command))

@@ -1,15 +1,23 @@
 /** Shows a prepared import, asks its author, and prints what was proposed. */
 import { isOfDrill, restoreId } from '../../approval/index.js'
 import { refuseProductionChange } from '../../changes/index.js'
-import { saveImport, type ImportPlan } from '../../sync/index.js'
+import {
+  saveImport,
+  idleText,
+  quotaUsedUp,
+  prepareImport,
+  sendImport,
+  leftDriftFailure,
+  type ImportPlan,
+  type ImportProgress,
+  type ImportTask,
+} from '../../sync/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { accessOf } from '../access.js'
 import type { Awaited } from '../changes/wait.js'
 import { decisionQuestion, proposalQuestion } from '../present/review.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
-import { idleText } from './idle-text.js'
-import { quotaUsedUp } from './import-quota.js'
 import {
   approvalLines,
   doneLines,
@@ -18,11 +26,8 @@ import {
   importReporter,
   promptedOf,
 } from './import-report.js'
-import { prepareImport } from './prepare-import.js'
-import { sendImport, leftDriftFailure, type ImportProgress } from './send-import.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'
 import { addTrials } from './import-trials.js'
-import type { ImportTask } from './task.js'
 
 export async function proposeImport(
   session: Session,

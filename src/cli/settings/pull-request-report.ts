@@ -23,12 +23,11 @@ import {
 import { readReport, startWarningGist } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { proseBytesMax, summaryOf, quotableTrials } from '../../workflows/pull-requests/index.js'
 import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
 import { trialLines } from '../present/trials.js'
-import { proseBytesMax, summaryOf } from './pull-request-plain.js'
-import { quotableTrials } from './pull-request-trials.js'
 
 export interface ReportOptions {
   /** The address of a node's page. */

@@ -5,6 +5,11 @@ import { spellAccount } from '../../provisioning/index.js'
 import { forgeOf, type PullRequest } from '../../workflows/pull-requests/forge/index.js'
 import { sourceOf } from '../../sync/index.js'
 import { shortCode } from '../../signing/index.js'
+import {
+  runPullRequestJob,
+  type JobDialog,
+  type JobResult,
+} from '../../workflows/pull-requests/index.js'
 import { accessOf } from '../access.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { Progress } from '../deployments/progress.js'
@@ -16,9 +21,7 @@ import { doneLines, importReporter, planLines, reportOf, promptedOf } from './im
 import { readTask, type ImportOptions } from './import-task.js'
 import { placingOf } from './placing-options.js'
 import { trialsForLog } from '../present/trials.js'
-import type { JobDialog } from './pull-request-dialog.js'
 import { changeReport } from './pull-request-report.js'
-import { runPullRequestJob, type JobResult } from './pull-request-run.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'
 
 export async function importPullRequest(

@@ -16,7 +16,7 @@ import {
 import { signAsync } from '../../client/index.js'
 import { plainWords } from '../../review/index.js'
 import { standingText } from '../../describe/index.js'
-import { putDocument } from '../governed-documents.js'
+import { putDocument } from '../../changes/governed-documents.js'
 import { failureJson } from '../output.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'

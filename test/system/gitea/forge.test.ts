@@ -1,7 +1,7 @@
 /** The calls to a forge, against a real Gitea. */
 import t from 'tap'
 import { startGitea } from '../../../cluster/testing/harness/gitea.js'
-import { plainReport } from '../../../src/cli/settings/pull-request-plain.js'
+import { plainReport } from '../../../src/workflows/pull-requests/plain-report.js'
 import { forgeOf } from '../../../src/workflows/pull-requests/forge/index.js'
 import { makeRepository, route } from './repository.js'
 

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { plainReport } from '../../../../src/cli/settings/pull-request-plain.js'
+import { plainReport } from '../../../../src/workflows/pull-requests/plain-report.js'
 import { forgeLimits, forgeOf } from '../../../../src/workflows/pull-requests/forge/index.js'
 
 type Reply = readonly [status: number, body: unknown, headers?: Record<string, string>]
