@@ -1,13 +1,18 @@
 /** Compares settings files with the active configuration and plans their import. */
-export { earlierChanges, openEarlier, sourceOf, type EarlierChange } from './earlier-imports.js'
+export {
+  earlierChanges,
+  openEarlier,
+  sourceOf,
+  type EarlierChange,
+} from './plan/earlier-imports.js'
 export {
   passedOverLines,
   planImport,
   saveImport,
   type ImportPlan,
   type ImportRequest,
-} from './plan-import.js'
-export { leftOutLines, type LeftOut } from './read-folder.js'
+} from './plan/plan-import.js'
+export { leftOutLines, type LeftOut } from './read/read-folder.js'
 export {
   changeOfPullRequest,
   findPullNumber,
@@ -17,9 +22,9 @@ export {
   writesExactly,
   type PipelineOrigin,
   type PullRequestOrigin,
-} from './pull-request-change.js'
-export { planLayouts, type OrderChoice } from './plan-layouts.js'
-export { readSettings, type Setting, type Placing } from './read-settings.js'
+} from './plan/pull-request-change.js'
+export { planLayouts, type OrderChoice } from './layouts/plan-layouts.js'
+export { readSettings, type Setting, type Placing } from './read/read-settings.js'
 export {
   maskedValue,
   maskSealed,
@@ -28,31 +33,31 @@ export {
   secretBytesMax,
   secretLines,
   withoutMaskFindings,
-} from './secrets.js'
-export { findCompared, findNamed } from './named-settings.js'
-export { opOf, splitImport } from './split-import.js'
-export type { Choosing, Conflict, Side } from './choose-sides.js'
+} from './secrets/secrets.js'
+export { findCompared, findNamed } from './read/named-settings.js'
+export { opOf, splitImport } from './plan/split-import.js'
+export type { Choosing, Conflict, Side } from './compare/choose-sides.js'
 export {
   compareFiles,
   refuseUnreadable,
   saveComparison,
   type FileComparison,
   type WorkingCopy,
-} from './compare-files.js'
-export { notePrinted } from './printed.js'
-export { KnownSecrets } from './known-secrets.js'
-export { LocalState } from './local-state.js'
-export { deriveTagKey, sealedBytes } from './secret-tags.js'
-export { findDrift, readLayoutRules } from './find-drift.js'
-export { isDrift } from './verdicts.js'
-export type { Doubt, SpellingDoubt, Traced } from './trace-writes.js'
-export { findCarriedMarks, findWaitingMarks } from './carried-marks.js'
-export { findStoredSecrets } from './stored-secrets.js'
-export { planRewrite, readFalseAlarms } from './plan-rewrite.js'
-export { lostLines, splitLayout } from './split-layout.js'
-export { planPull, type PullPlan } from './plan-pull.js'
-export { layOutPull, type PulledTrees } from './pulled-trees.js'
-export { temporaryLines } from './temporary-settings.js'
+} from './compare/compare-files.js'
+export { notePrinted } from './compare/printed.js'
+export { KnownSecrets } from './secrets/known-secrets.js'
+export { LocalState } from './compare/local-state.js'
+export { deriveTagKey, sealedBytes } from './secrets/secret-tags.js'
+export { findDrift, readLayoutRules } from './compare/find-drift.js'
+export { isDrift } from './compare/verdicts.js'
+export type { Doubt, SpellingDoubt, Traced } from './compare/trace-writes.js'
+export { findCarriedMarks, findWaitingMarks } from './secrets/carried-marks.js'
+export { findStoredSecrets } from './secrets/stored-secrets.js'
+export { planRewrite, readFalseAlarms } from './plan/plan-rewrite.js'
+export { lostLines, splitLayout } from './layouts/split-layout.js'
+export { planPull, type PullPlan } from './pull/plan-pull.js'
+export { layOutPull, type PulledTrees } from './pull/pulled-trees.js'
+export { temporaryLines } from './compare/temporary-settings.js'
 export { leftOutText, idleText } from './propose/idle-text.js'
 export type { PreparedChange } from './propose/prepare-changes.js'
 export { quotaUsedUp, type Quota } from './propose/quota.js'

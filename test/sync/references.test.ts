@@ -1,5 +1,5 @@
 import t from 'tap'
-import { maskedValue, pathsWithSecrets, standsForSecret } from '../../src/sync/secrets.js'
+import { maskedValue, pathsWithSecrets, standsForSecret } from '../../src/sync/secrets/secrets.js'
 import { plainSecretsIn, withoutPlainSecrets } from '../../src/risk/index.js'
 import { findSecurityFaults } from '../../src/risk/rules.js'
 import type { Json } from '../../src/signing/index.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { hiddenFaultLines } from '../../src/sync/seal-secrets.js'
+import { hiddenFaultLines } from '../../src/sync/secrets/seal-secrets.js'
 import type { Json } from '../../src/signing/index.js'
 
 await t.test('an import tells its author what exec would refuse inside a sealed mapping', (t) => {

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { layoutValue } from '../../src/approval/index.js'
-import { compareSettings, settingsIn, type Setting } from '../../src/sync/read-settings.js'
-import { shapeSettings, type Shaping } from '../../src/sync/shape-settings.js'
-import { opOf, splitImport } from '../../src/sync/split-import.js'
+import { compareSettings, settingsIn, type Setting } from '../../src/sync/read/read-settings.js'
+import { shapeSettings, type Shaping } from '../../src/sync/read/shape-settings.js'
+import { opOf, splitImport } from '../../src/sync/plan/split-import.js'
 import { generateIdentity, sealJson } from '../../src/client/index.js'
 import {
   fieldPathOf,

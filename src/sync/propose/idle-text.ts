@@ -1,8 +1,8 @@
 /** Words the result of a comparison that leaves nothing to do. */
 import { counted } from '../../base/wording.js'
 import { namesOf } from '../../changes/path-names.js'
-import type { ImportPlan, ImportRequest } from '../plan-import.js'
-import type { LeftOut } from '../read-folder.js'
+import type { ImportPlan, ImportRequest } from '../plan/plan-import.js'
+import type { LeftOut } from '../read/read-folder.js'
 
 /** Says why nothing is proposed. The files match only if `drift` says so too. */
 export function idleText({ waiting, same, drift }: ImportPlan, { leftOut }: ImportRequest): string {

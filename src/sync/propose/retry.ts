@@ -2,7 +2,7 @@
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { namesOf } from '../../changes/path-names.js'
-import type { RolledBack } from '../rolled-back.js'
+import type { RolledBack } from '../plan/rolled-back.js'
 
 export function refuseRolledBack(
   found: readonly RolledBack[],

@@ -12,7 +12,7 @@ import {
 } from '../../changes/index.js'
 import { verifiedDocuments } from '../../client/in-browser.js'
 import type { CountersignClient } from '../../client/index.js'
-import type { ImportRequest } from '../plan-import.js'
+import type { ImportRequest } from '../plan/plan-import.js'
 
 export function sealTargetsOf(
   access: ClusterAccess,

@@ -11,7 +11,7 @@ import {
   valueAt,
   type RawValue,
 } from '../../../src/formats/settings/raw-value.js'
-import { compareSettings } from '../../../src/sync/read-settings.js'
+import { compareSettings } from '../../../src/sync/read/read-settings.js'
 import type { EntryView } from '../../../src/queries/views.js'
 import type { Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
