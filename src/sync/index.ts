@@ -1,4 +1,7 @@
-/** Compares settings files with the active configuration and plans their import. */
+/**
+ * Keeps settings files and the cluster in step. An import goes through read/, compare/, plan/ and propose/, and pull/
+ * goes the other way. Both use layouts/ for the order and spelling of files, and secrets/ for sealed values.
+ */
 export {
   earlierChanges,
   openEarlier,

@@ -82,6 +82,7 @@ export function explanationLines(
     nextEventLines(change, options),
     state === 'APPROVED' &&
       blocked.length === 0 &&
+      options.isActivatedByMerge !== true &&
       `next: countersign activate ${shortId(changeId)}`,
   ])
 }
@@ -298,6 +299,8 @@ function approvalLines(
 interface Options {
   /** How to correct a change whose trial failed, if not with `revise`. */
   readonly correction?: string
+  /** If set, nobody is told to activate the change. */
+  readonly isActivatedByMerge?: true
   /** If set, only the findings of checks at these paths are listed. */
   readonly showsPath?: (path: string | undefined) => boolean
   readonly style: Style

@@ -68,7 +68,13 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   const showsPath = (path: string | undefined): boolean =>
     path !== undefined && known.some((each) => isAtOrBelow(each, path))
   const correction = 'Correct the files and push again, or close the pull request.'
-  const standing = explanationLines(quotable, { style: plainStyle, nowMs, showsPath, correction })
+  const standing = explanationLines(quotable, {
+    style: plainStyle,
+    nowMs,
+    showsPath,
+    correction,
+    isActivatedByMerge: true,
+  })
   const trials = quotableTrials(change, showsPath, masked.size > 0)
   const tried = isOpen(change) ? trialGist(trials) : undefined
   const gist = tried === undefined ? '' : ` (${tried})`
@@ -105,7 +111,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
     `**Risk: ${label}**`,
     ...blockOf(risk),
     ...(isOpen(change) ? ['**Approvals**'] : []),
-    ...blockOf([...standing.filter((line) => !line.startsWith('next: ')), ...timing]),
+    ...blockOf([...standing, ...timing]),
     'This comment only informs. Signatures decide: read the change itself before you sign.',
   ]
   return {

@@ -7,7 +7,13 @@ import { writtenBy } from '../plan/change-ids.js'
 import { FileBase } from './file-base.js'
 import type { KnownSecrets } from '../secrets/known-secrets.js'
 import { LocalState } from './local-state.js'
-import { compareSettings, plainOf, readActive, type Setting } from '../read/read-settings.js'
+import {
+  compareSettings,
+  plainOf,
+  readActive,
+  type Setting,
+  type ValueRemark,
+} from '../read/read-settings.js'
 import { shapeForCluster, type ClusterShaping } from '../read/shape-for-cluster.js'
 import { shapeSettings, type Stored } from '../read/shape-settings.js'
 import {
@@ -49,7 +55,7 @@ export interface FileComparison {
   /** Sealed values that are in no file. They are no difference, because many teams keep secrets out of their files. */
   readonly otherSecrets: readonly string[]
   /** Warnings about values whose type is ambiguous. */
-  readonly remarks: readonly string[]
+  readonly remarks: readonly ValueRemark[]
   /** It has taken in what agrees now, and is not saved yet. */
   readonly base: FileBase
 }

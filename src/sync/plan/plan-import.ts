@@ -157,8 +157,8 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
       ...selection.remarks,
     ],
     // A remark quotes its value.
-    stringRemarks: comparison.remarks.filter((text) =>
-      unquoted.every((path) => !text.startsWith(path)),
+    stringRemarks: comparison.remarks.flatMap(({ path, text }) =>
+      unquoted.some((one) => path.startsWith(one)) ? [] : text,
     ),
   }
 }

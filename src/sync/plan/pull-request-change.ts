@@ -8,7 +8,7 @@ import type { DiffView, HistoryView } from '../../queries/index.js'
 import { lookUpDerivedId } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { exactlyWrittenBy, type ImportOrigin } from './change-ids.js'
-import { isSealed, openEarlier, type EarlierChange } from './earlier-imports.js'
+import { openEarlier, type EarlierChange } from './earlier-imports.js'
 
 export interface PipelineOrigin extends ImportOrigin {
   readonly clusterId: string
@@ -127,9 +127,10 @@ export interface PullRequestWrite extends DiffView {
 }
 
 /** A sealed value that the job could not compare may hold the secret of the files. */
-export function holds({ written }: EarlierChange, item: PullRequestWrite): boolean {
+export function holds({ written, sealed }: EarlierChange, item: PullRequestWrite): boolean {
   const line = written.get(item.path) ?? ''
-  const mayHold = isSealed(line) && item.after !== undefined && item.unlike?.includes(line) !== true
+  const mayHold =
+    sealed.has(item.path) && item.after !== undefined && item.unlike?.includes(line) !== true
   return line === exactlyWrittenBy(item) || mayHold
 }
 

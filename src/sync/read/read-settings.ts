@@ -244,7 +244,7 @@ interface Comparison {
   /** Paths whose active value is sealed and so cannot be compared. */
   readonly sealed: readonly DiffView[]
   /** Warnings about values whose type is ambiguous. */
-  readonly remarks: readonly string[]
+  readonly remarks: readonly ValueRemark[]
 }
 
 /** Returns undefined if the content is absent or sealed. */
@@ -319,7 +319,14 @@ export function compareSettings(
     const setting = inFiles.get(path)
     return setting === undefined || after?.kind !== 'value'
       ? []
-      : remarksOn(setting.written, maskedValue(path, after.value), path, setting.isTyped)
+      : remarksOn(setting.written, maskedValue(path, after.value), path, setting.isTyped).map(
+          (text) => ({ path, text }),
+        )
   })
   return { differences, same: all.length - differences.length - sealed.length, sealed, remarks }
+}
+
+export interface ValueRemark {
+  readonly path: string
+  readonly text: string
 }
