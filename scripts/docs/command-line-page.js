@@ -44,7 +44,7 @@ async function definitionsOf(rows, parent) {
         throw new Error(`${name} opened a session while it was only defined`)
       })
       const rows = [...argumentRows(command), ...optionRows(command)]
-      definitions.push({ name, summary, rows })
+      definitions.push({ name, summary, rows, groups: groupsOf(command) })
     }
     definitions.push(...(await definitionsOf(commands, `${name} `)))
   }
@@ -64,21 +64,35 @@ function sharedOptions(commands) {
 
 const bareName = ([term]) => term.replace(/ [<[].*`$/, '`')
 
+/** Returns the rows by their heading in the help. Those without one come first. */
+function groupsOf(command) {
+  const groups = new Map([['', argumentRows(command)]])
+  for (const option of command.options) {
+    const heading = option.helpGroupHeading ?? ''
+    groups.set(heading, [...(groups.get(heading) ?? []), ...optionRows(command, [option])])
+  }
+  return groups
+}
+
 /** `firstSeen` maps each row to the first command that has it. */
-function sectionOf({ name, summary, rows }, shared, firstSeen) {
+function sectionOf({ name, summary, groups }, shared, firstSeen) {
+  return [
+    `### countersign ${name}`,
+    `${summary[0].toUpperCase()}${markdown(summary.slice(1))}.`,
+    ...[...groups].flatMap(([heading, rows]) => [heading, listOf(name, rows, shared, firstSeen)]),
+  ]
+    .filter((part) => part !== '')
+    .join('\n\n')
+}
+
+function listOf(name, rows, shared, firstSeen) {
   const common = rows.filter((row) => shared.get(bareName(row))?.join() === row.join())
   const rest = rows.filter((row) => !common.includes(row))
   const { own, references } = withoutRepeats(name, rest, firstSeen)
   const lines = [...own, ...references].map(([term, meaning]) => `- ${term}: ${meaning}`)
   if (common.length > 0)
     lines.push(`- ${common.map(bareName).join(', ')}: [shared](#shared-options)`)
-  return [
-    `### countersign ${name}`,
-    `${summary[0].toUpperCase()}${markdown(summary.slice(1))}.`,
-    lines.map((line) => line.replaceAll('\n', ' ')).join('\n'),
-  ]
-    .filter((part) => part !== '')
-    .join('\n\n')
+  return lines.map((line) => line.replaceAll('\n', ' ')).join('\n')
 }
 
 /** A short description is quicker to read again than to look up. */
@@ -109,9 +123,9 @@ function argumentRows(command) {
   ])
 }
 
-function optionRows(command) {
+function optionRows(command, options = command.options) {
   const help = command.createHelp()
-  return command.options
+  return options
     .filter(({ hidden }) => !hidden)
     .map((option) => [
       `\`${option.flags}\``,

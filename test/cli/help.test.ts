@@ -5,6 +5,7 @@ import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
 import { guessedWords } from '../../src/cli/guessed-words.js'
 import { helpTopics } from '../../src/cli/help.js'
 import { topicSummaries } from '../../src/cli/help-topics.js'
+import { readRepositoryFile } from '../support/repository.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'
 import { harnessTerminal } from './harness-terminal.js'
 import { run } from './terminal.js'
@@ -63,6 +64,21 @@ await t.test('exit codes and rare options have their own topics', async (t) => {
   const { stdout } = await cs('help get')
   t.match(stdout, /--cluster[^]*countersign help options/)
   t.notMatch(stdout, '--timeout')
+})
+
+await t.test('`propose` groups all its options, the everyday ones first', async (t) => {
+  const { stdout } = await cs('propose --help')
+  const groups = stdout.split('\n\n').filter((block) => /^.*:\n {2}-/.test(block))
+  t.match(groups[0], /^Everyday options:\n {2}--set [^]*--title [^]*--wait /)
+  const ungrouped = groups.findIndex((block) => block.startsWith('Options:'))
+  t.same(termsIn(groups[ungrouped] ?? ''), ['-h, --help'])
+  const page = readRepositoryFile('docs/reference/commands.md')
+  const section = page.split('### ').find((part) => part.startsWith('countersign propose\n'))
+  t.same(
+    section?.match(/^\w.*:$/gm),
+    groups.slice(0, ungrouped).map((block) => block.split('\n')[0]),
+    'the reference has the same headings',
+  )
 })
 
 await t.test('a guessed word names a command that exists, and hides none', async (t) => {

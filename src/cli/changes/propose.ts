@@ -40,6 +40,41 @@ interface ProposeOptions extends ChangeOptions, WaitOptions {
   readonly rewrite?: readonly string[]
 }
 
+/** The help shows the headings in the order in which their first options are defined. */
+const optionGroups: Readonly<Record<string, readonly string[]>> = {
+  'Everyday options:': [
+    'set',
+    'seal',
+    'for',
+    'delete',
+    'title',
+    'reason',
+    'ticket',
+    'emergency',
+    'wait',
+  ],
+  'Other input:': ['set-string', 'set-file', 'not-secret', 'file', 'reason-file'],
+  'Environments and earlier changes:': [
+    'promote',
+    'leave-out',
+    'like',
+    'extend',
+    'rewrite',
+    'then',
+  ],
+  'When it takes effect:': ['assert', 'depends-on', 'not-before', 'manual', 'open', 'use'],
+  'Rollout and rollback:': ['replace', 'stage', 'rollback', 'rollback-for'],
+  'Deployments and AI agents:': [
+    'deploy',
+    'range',
+    'artifact',
+    'sponsor',
+    'model',
+    'tool',
+    'prompt-file',
+  ],
+}
+
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
     .addOption(emergencyOption)
@@ -103,6 +138,9 @@ export function define(command: Command, open: OpenSession): void {
           : proposeChange(signing, compose)
       })
     })
+  for (const [heading, names] of Object.entries(optionGroups))
+    for (const option of command.options)
+      if (names.includes(option.name())) option.helpGroup(heading)
 }
 
 /** `copied` is the ordinary change whose place the emergency takes. */
