@@ -161,7 +161,7 @@ const innerDoors = [
   '^src/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
   '^src/changes/adoption-if-known\\.ts$',
-  // And for every command that opens a key or prints a difference.
+  // And for the commands that only read people and rules, or print a difference.
   '^src/changes/(governed-documents|path-names)\\.ts$',
   // And for `propose` and `approve`, which rename nothing.
   '^src/workflows/lifecycle/(other-name|outdated-parts|prove-parts)\\.ts$',

@@ -51,7 +51,6 @@ import {
   type Author,
   type OpenChange,
 } from '../../changes/index.js'
-import { accessOf } from '../access.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { createLog } from '../output.js'
@@ -245,6 +244,7 @@ async function checkParts(
   if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
   // Imported lazily, because few decisions are about a retirement or a rename.
   const { refuseOutdatedParts } = await import('../../workflows/lifecycle/outdated-parts.js')
+  const { accessOf } = await import('../access.js')
   await refuseOutdatedParts(accessOf(session), word, changes)
 }
 

@@ -5,7 +5,6 @@ import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import { readChange, type OpenChange } from '../../changes/index.js'
 import { groupLinked, groupSameEdits } from '../../review/index.js'
-import { accessOf } from '../access.js'
 import type { Session } from '../session.js'
 
 /** A node limits the concurrent requests of one caller. */
@@ -88,6 +87,7 @@ async function prove(
     return groupSameEdits(claimed).find((group) => group.includes(named)) ?? []
   // Imported lazily, because few decisions need the plans of a retirement or a rename.
   const { proveParts } = await import('../../workflows/lifecycle/prove-parts.js')
+  const { accessOf } = await import('../access.js')
   return (await proveParts(accessOf(session), named, claimed).catch(ignoreFailure)) ?? []
 }
 

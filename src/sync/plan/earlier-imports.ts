@@ -12,7 +12,7 @@ export interface EarlierChange {
   readonly opened: OpenedRevision
   /** The value that the change writes to each path, as one line of text. */
   readonly written: ReadonlyMap<string, string>
-  /** The paths to which it writes a sealed value. */
+  /** The paths at which it writes a sealed value. */
   readonly sealed: ReadonlySet<string>
   /** True if this import proposed the change, and not a person or an import with another source or prefix. */
   readonly isOwn: boolean
