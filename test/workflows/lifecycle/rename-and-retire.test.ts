@@ -19,7 +19,7 @@ client.getService = ({ name }) => {
     reads: [],
     health: 'healthy',
     units,
-    states: { applied: units },
+    states: { healthy: units },
     running: [],
     rollouts: [],
     waiting: [],
