@@ -1,21 +1,21 @@
-/** Compares settings files with the active configuration and plans their import. */
-export { ImportIds, type ImportOrigin } from './change-ids.js'
+/**
+ * Keeps settings files and the cluster in step. An import goes through read/, compare/, plan/ and propose/, and pull/
+ * goes the other way. Both use layouts/ for the order and spelling of files, and secrets/ for sealed values.
+ */
 export {
   earlierChanges,
-  isUntouched,
   openEarlier,
-  pullRequestTool,
   sourceOf,
   type EarlierChange,
-} from './earlier-imports.js'
+} from './plan/earlier-imports.js'
 export {
   passedOverLines,
   planImport,
   saveImport,
   type ImportPlan,
   type ImportRequest,
-} from './plan-import.js'
-export { leftOutLines, type LeftOut } from './read-folder.js'
+} from './plan/plan-import.js'
+export { leftOutLines, type LeftOut } from './read/read-folder.js'
 export {
   changeOfPullRequest,
   findPullNumber,
@@ -25,45 +25,52 @@ export {
   writesExactly,
   type PipelineOrigin,
   type PullRequestOrigin,
-} from './pull-request-change.js'
-export type { RolledBack } from './rolled-back.js'
-export { planLayouts, type OrderChoice } from './plan-layouts.js'
-export { readSettings, type Setting, type Placing } from './read-settings.js'
+} from './plan/pull-request-change.js'
+export { planLayouts, type OrderChoice } from './layouts/plan-layouts.js'
+export { readSettings, type Setting, type Placing } from './read/read-settings.js'
 export {
   maskedValue,
   maskSealed,
   maskSecrets,
   pathsWithSecrets,
-  reportedSecrets,
   secretBytesMax,
   secretLines,
   withoutMaskFindings,
-} from './secrets.js'
-export { findCompared, findNamed } from './named-settings.js'
-export { shapeSettings } from './shape-settings.js'
-export { opOf, splitByReaders, splitImport } from './split-import.js'
-export type { Choosing, Conflict, Side } from './choose-sides.js'
+} from './secrets/secrets.js'
+export { findCompared, findNamed } from './read/named-settings.js'
+export { opOf, splitImport } from './plan/split-import.js'
+export type { Choosing, Conflict, Side } from './compare/choose-sides.js'
 export {
   compareFiles,
   refuseUnreadable,
   saveComparison,
   type FileComparison,
   type WorkingCopy,
-} from './compare-files.js'
-export { notePrinted } from './printed.js'
-export { KnownSecrets } from './known-secrets.js'
-export { LocalState } from './local-state.js'
-export { deriveTagKey } from './secret-tags.js'
-export { expansionNotes } from './expansion-notes.js'
-export { findDrift, readLayoutRules } from './find-drift.js'
-export { findLeftDrift } from './left-drift.js'
-export { isDrift } from './verdicts.js'
-export type { Doubt, SpellingDoubt, Traced } from './trace-writes.js'
-export { findCarriedMarks, findWaitingMarks } from './carried-marks.js'
-export { findStoredSecrets } from './stored-secrets.js'
-export { planRewrite, readFalseAlarms } from './plan-rewrite.js'
-export { lostLines, splitLayout } from './split-layout.js'
-export { planPull, type PullPlan } from './plan-pull.js'
-export { layOutPull, type PulledTrees } from './pulled-trees.js'
-export { temporaryLines } from './temporary-settings.js'
-export { sealedBytes } from './secret-tags.js'
+} from './compare/compare-files.js'
+export { notePrinted } from './compare/printed.js'
+export { KnownSecrets } from './secrets/known-secrets.js'
+export { LocalState } from './compare/local-state.js'
+export { deriveTagKey, sealedBytes } from './secrets/secret-tags.js'
+export { findDrift, readLayoutRules } from './compare/find-drift.js'
+export { isDrift } from './compare/verdicts.js'
+export type { Doubt, SpellingDoubt, Traced } from './compare/trace-writes.js'
+export { findCarriedMarks, findWaitingMarks } from './secrets/carried-marks.js'
+export { findStoredSecrets } from './secrets/stored-secrets.js'
+export { planRewrite, readFalseAlarms } from './plan/plan-rewrite.js'
+export { lostLines, splitLayout } from './layouts/split-layout.js'
+export { planPull, type PullPlan } from './pull/plan-pull.js'
+export { layOutPull, type PulledTrees } from './pull/pulled-trees.js'
+export { temporaryLines } from './compare/temporary-settings.js'
+export { leftOutText, idleText } from './propose/idle-text.js'
+export type { PreparedChange } from './propose/prepare-changes.js'
+export { quotaUsedUp, type Quota } from './propose/quota.js'
+export { prepareImport, type PreparedImport } from './propose/prepare-import.js'
+export {
+  sendImport,
+  leftDriftFailure,
+  type ImportProgress,
+  type ProposedChange,
+} from './propose/send-import.js'
+export type { ImportTask, ImportReporter, ImportTerms } from './propose/task.js'
+export { sealTargetsOf } from './secrets/seal-targets.js'
+export { retryingConflicts } from './propose/conflicts.js'

@@ -243,8 +243,9 @@ async function checkParts(
   if (word !== 'approve' && word !== 'activate') return
   if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
   // Imported lazily, because few decisions are about a retirement or a rename.
-  const { refuseOutdatedParts } = await import('../services/lifecycle/outdated-parts.js')
-  await refuseOutdatedParts(session, word, changes)
+  const { refuseOutdatedParts } = await import('../../workflows/lifecycle/outdated-parts.js')
+  const { accessOf } = await import('../access.js')
+  await refuseOutdatedParts(accessOf(session), word, changes)
 }
 
 /** An active emergency is not skipped, because it may still need this person's ratification. */

@@ -86,8 +86,9 @@ async function prove(
   if (partOf(named.change.changeId) === undefined)
     return groupSameEdits(claimed).find((group) => group.includes(named)) ?? []
   // Imported lazily, because few decisions need the plans of a retirement or a rename.
-  const { proveParts } = await import('../services/lifecycle/prove-parts.js')
-  return (await proveParts(session, named, claimed).catch(ignoreFailure)) ?? []
+  const { proveParts } = await import('../../workflows/lifecycle/prove-parts.js')
+  const { accessOf } = await import('../access.js')
+  return (await proveParts(accessOf(session), named, claimed).catch(ignoreFailure)) ?? []
 }
 
 /** Tells of changes that only claim to belong with a named one. */

@@ -1,13 +1,13 @@
 import { isBinary } from '../../approval/index.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
+import { readRecipients } from '../../changes/index.js'
 import { sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes } from '../../formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { secretBytesMax } from '../../sync/index.js'
-import { readRecipients } from './recipients.js'
 
 export interface SealOptions {
   readonly seal?: readonly string[]
@@ -22,7 +22,7 @@ export async function sealOps(
   const next = 'Write --seal <path> --for <service>.'
   const ops: ProposedOp[] = []
   const places = parseSealPlaces(seal)
-  const recipients = await readRecipients(session)
+  const recipients = await readRecipients(session, session.output.warn)
   for (const { path, from } of places) {
     const targets = await (names.length > 0 ? recipients.named(names) : recipients.at(path))
     if (targets.length === 0) throw usage(`No service was invited to read ${path}.`, next)

@@ -14,15 +14,15 @@ import {
   compareFiles,
   refuseUnreadable,
   saveComparison,
-  type FileComparison,
   readLayoutRules,
   temporaryLines,
+  leftOutText,
+  type FileComparison,
 } from '../../sync/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../review/index.js'
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
 import {
   addPlacingOptions,
-  leftOutText,
   orderOf,
   placingOf,
   readPlace,

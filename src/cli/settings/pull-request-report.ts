@@ -2,7 +2,6 @@
 import { isAtOrBelow, isLayoutPath, isOpen, type ChangeState } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { truncate } from '../../base/wording.js'
 import type { OpenChange } from '../../changes/index.js'
 import { codeBlock, forgeLimits, type Report } from '../../workflows/pull-requests/forge/index.js'
 import { maskSecrets, pathsWithSecrets } from '../../sync/index.js'
@@ -24,11 +23,11 @@ import {
 import { readReport, startWarningGist } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { proseBytesMax, summaryOf, quotableTrials } from '../../workflows/pull-requests/index.js'
 import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
 import { trialLines } from '../present/trials.js'
-import { quotableTrials } from './pull-request-trials.js'
 
 export interface ReportOptions {
   /** The address of a node's page. */
@@ -42,7 +41,6 @@ export interface ReportOptions {
 
 /** Each of the four short blocks may take this much. The difference takes the rest. */
 const blockBytesMax = 6000
-const proseBytesMax = 2000
 
 export function changeReport(found: OpenChange, options: ReportOptions = {}): Report {
   const { change, reviewed } = found
@@ -70,7 +68,13 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   const showsPath = (path: string | undefined): boolean =>
     path !== undefined && known.some((each) => isAtOrBelow(each, path))
   const correction = 'Correct the files and push again, or close the pull request.'
-  const standing = explanationLines(quotable, { style: plainStyle, nowMs, showsPath, correction })
+  const standing = explanationLines(quotable, {
+    style: plainStyle,
+    nowMs,
+    showsPath,
+    correction,
+    isActivatedByMerge: true,
+  })
   const trials = quotableTrials(change, showsPath, masked.size > 0)
   const tried = isOpen(change) ? trialGist(trials) : undefined
   const gist = tried === undefined ? '' : ` (${tried})`
@@ -107,7 +111,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
     `**Risk: ${label}**`,
     ...blockOf(risk),
     ...(isOpen(change) ? ['**Approvals**'] : []),
-    ...blockOf([...standing.filter((line) => !line.startsWith('next: ')), ...timing]),
+    ...blockOf([...standing, ...timing]),
     'This comment only informs. Signatures decide: read the change itself before you sign.',
   ]
   return {
@@ -115,20 +119,6 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
     summary: summaryOf(`Change ${id}${gist} ${words}`),
     ...(link !== undefined && { link }),
     comment: parts.join('\n\n'),
-  }
-}
-
-/** For a pull request that has no change, or whose import failed. */
-export function plainReport(
-  state: Report['state'],
-  summary: string,
-  notes: readonly string[] = [],
-): Report {
-  const lines = [summary, ...notes].flatMap((text) => text.split('\n'))
-  return {
-    state,
-    summary: summaryOf(summary),
-    comment: `### Countersign\n\n${codeBlock(lines, forgeLimits.commentBytesMax - proseBytesMax)}`,
   }
 }
 
@@ -194,12 +184,6 @@ function markFirst(line: string): string {
 
 function blockOf(lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [codeBlock(lines, blockBytesMax)]
-}
-
-/** GitHub refuses a description with a character of four bytes. */
-function summaryOf(text: string): string {
-  const line = escapeLine(text.split('\n', 1)[0] ?? '').replace(/[\u{10000}-\u{10ffff}]/gu, '?')
-  return truncate(line, forgeLimits.summaryCharactersMax, '…')
 }
 
 /** GitLab takes a link of 255 characters. */
