@@ -9,7 +9,6 @@ import { CountersignError } from '../base/errors.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,
-  refusedUseText,
   type FileReport,
   type PromisedPosition,
   type ProvenChange,
@@ -149,7 +148,8 @@ function failureOf(name: string, report: FileReport, result: object): Countersig
     verdict === 'invalid' ? 'PROOF_INVALID' : isUnwitnessed ? 'UNWITNESSED' : 'PROOF_UNDECIDED'
   const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
   const reason = reasonOf(verdict, findings)
-  const isRefused = code === 'PROOF_UNDECIDED' && reason.includes(refusedUseText)
+  const cause = findings.find((each) => each.verdict === verdict)
+  const isRefused = code === 'PROOF_UNDECIDED' && cause?.code === 'standing-refused'
   const next =
     'Have a quorum approve these values in an ordinary change. If you accept standing approvals, remove the line `refuse standing` from the trust policy.'
   return new CountersignError(code, `${name} ${what}: ${reason}.`, {

@@ -18,6 +18,12 @@ export function distanceText(ms: number, nowMs: number): string {
   return ms > nowMs ? `in ${text}` : `${text} ago`
 }
 
+/** Like `distanceText` for a time that lies `ms` back, but without "ago". */
+export function elapsedText(ms: number): string {
+  const seconds = Math.round(ms / 1000)
+  return seconds < 1 ? 'now' : lengthText(seconds)
+}
+
 /** Formats whole seconds in at most two units. Seconds are shown only below a minute. */
 export function lengthText(seconds: number): string {
   const [first = '', second] = splitIntoUnits(seconds)

@@ -48,9 +48,11 @@ export async function composeChange(
   }
   const title = titleOf(request) ?? request.promoted?.title
   if (title === undefined) {
-    throw usage(
+    throw failure(
+      'USAGE',
       'A title is missing.',
       'Add --title "...", or --reason "...": its first line becomes the title.',
+      { missingOption: 'title' },
     )
   }
   const reason = wholeReason(request)

@@ -5,7 +5,7 @@ import { pushAll } from '../base/lists.js'
 import { shortId } from '../base/short-id.js'
 import { titleOf, type CountersignClient } from '../client/index.js'
 import { entriesAt, findUses, leavesAsItIs, type NamedStanding } from '../client/internal.js'
-import { escapeSentence, plainWords } from '../review/index.js'
+import { escapeSentence, unusableText } from '../review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
 
@@ -81,8 +81,7 @@ async function composeUnderApproval(
     const result = use.preview?.result
     if (result?.kind !== 'refused')
       return { ...use, ...(isRepeated && { isRewrite: true }), remarks: [] }
-    const why = escapeSentence(plainWords(result.refusal.message))
-    remarks.push(why.startsWith(name) ? why : `${name} cannot be used now. ${why}`)
+    remarks.push(unusableText(approval.name, result.refusal))
     if (result.refusal.code === 'SUSPENDED')
       remarks.push(`To propose its renewal: countersign allow ${approval.name} --renew`)
     code = result.refusal.code
@@ -90,10 +89,16 @@ async function composeUnderApproval(
   if (remarks.length === 0) pushAll(remarks, found.misses)
   // An author who gives no title counts on a use, and a script must not take a waiting change for one.
   if (remarks.length > 0 && (titleOf(request) ?? request.promoted) === undefined) {
-    const advice = (await mayPropose(client, request, author, next))
+    const isAllowed = await mayPropose(client, request, author, next)
+    const advice = isAllowed
       ? 'To propose it for the usual approvals, add --title "...".'
       : 'You may not propose it for the usual approvals. Ask somebody who may: `countersign policy show` names their groups.'
-    throw failure(code, remarks.join('\n'), `Nothing was changed. ${advice}`)
+    throw failure(
+      code,
+      remarks.join('\n'),
+      `Nothing was changed. ${advice}`,
+      isAllowed ? { missingOption: 'title' } : {},
+    )
   }
   return { ...(await composeChange(client, request, author, next)), remarks }
 }

@@ -7,8 +7,6 @@ export {
   ordinaryInstead,
   ordinaryInsteadText,
   previousOf,
-  promotedIn,
-  promotionLink,
   readPolicies,
   readStandingApprovals,
   readTrouble,

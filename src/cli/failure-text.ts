@@ -1,5 +1,7 @@
 import { errorTable } from '../base/error-table.js'
 import type { CountersignError } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
+import { isText } from '../base/refusals/read-texts.js'
 import { plainWords } from '../review/index.js'
 import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
 import { timeText } from '../base/time-text.js'
@@ -100,6 +102,9 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'changes',
   // The message of `--wait` names the units.
   'adoption',
+  // These let a program tell apart failures with one code. The message and its advice say the same.
+  'missingOption',
+  'unsupportedCall',
 ])
 
 /** Lists up to eight short details that the message does not already contain. */
@@ -167,7 +172,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
       return next === undefined ? undefined : { next }
     }
     case 'UNKNOWN_KEY':
-      if (!message.startsWith('No person owns the key')) return undefined
+      if (!isText(machineText.templates.unknownKey, message)) return undefined
       return {
         next: 'Run `countersign key request`: it says what a colleague has to do with your key. If that is done, its change still waits for approval.',
       }

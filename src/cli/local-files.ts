@@ -96,7 +96,9 @@ export async function readKey(
 ): Promise<Signer> {
   const bytes = await readFile(source.file).catch((error: unknown) => {
     if (systemCodeOf(error) !== 'ENOENT') throw readFailure(source.file, error)
-    throw failure('KEY_FILE', `There is no key file ${source.file}.`, next)
+    throw failure('KEY_FILE', `There is no key file ${source.file}.`, next, {
+      missingFile: source.file,
+    })
   })
   const encrypted = needsPassphrase(decodeLeniently(bytes))
   return readKeyFile(source.file, encrypted ? await passphraseOf(environment, source) : {})

@@ -6,7 +6,7 @@ import {
   type ClientUnaryCall,
   type ServiceError,
 } from '@grpc/grpc-js'
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, type ErrorDetails } from '../base/errors.js'
 import { decodeRefusal, refusalTrailer, traceparentHeader } from '../wire/index.js'
 
 export type Outcome =
@@ -86,6 +86,7 @@ export function failureOf(error: ServiceError, address: string): Failure {
         'MALFORMED_REQUEST',
         `${address} does not support this call: ${detail}`,
         error,
+        { unsupportedCall: true },
       )
     case status.INTERNAL:
     case status.UNKNOWN:
@@ -148,8 +149,9 @@ function refusedAs(
   code: 'TOO_LARGE' | 'MALFORMED_REQUEST' | 'INTERNAL',
   message: string,
   cause: ServiceError,
+  details: ErrorDetails = {},
 ): Failure {
-  return { kind: 'refused', error: new CountersignError(code, message, { cause }) }
+  return { kind: 'refused', error: new CountersignError(code, message, { cause, details }) }
 }
 
 /** TLS error messages of Node.js and OpenSSL, each with its explanation. The first match wins. */

@@ -9,14 +9,7 @@ export {
   ordinaryInsteadText,
   requestOfUndoneRollback,
 } from './proposals/inverse.js'
-export {
-  findLeftOut,
-  leftOutTexts,
-  promotedIn,
-  promotionLink,
-  warnOfLeftOut,
-  type LeftOut,
-} from './proposals/left-out.js'
+export { findLeftOut, leftOutTexts, warnOfLeftOut, type LeftOut } from './proposals/left-out.js'
 export { among, isReordered, mergeOrder } from './proposals/merge-order.js'
 export { refusalOfSecrets } from './proposals/plain-secrets.js'
 export { readPolicies } from './proposals/policies.js'

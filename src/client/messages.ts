@@ -41,6 +41,7 @@ import type {
 import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
 import { badInput } from '../base/failures.js'
+import { renameField } from '../base/refusals/read-texts.js'
 import type { ChangeView } from '../queries/index.js'
 import {
   compareCodeUnits,
@@ -350,7 +351,10 @@ export function composeCheck(given: CheckInput): Composed<CheckBody> {
   if (outcome === 'pass') requireValues(opened)
   const report = { ...(text !== '' && { text }), ...(link !== '' && { link }) }
   const fault = validateCheckReport(report)
-  if (fault !== null) throw badInput(fault.message.replace(/^report\./, 'The '))
+  if (fault !== null) {
+    const names = { 'report.text': 'The text', 'report.link': 'The link' }
+    throw badInput(renameField(fault, names) ?? fault.message)
+  }
   const reads = [...new Set(input.reads?.map((path) => path.replace(/(?<=.)\/$/, '')))]
   if (reads.length > limits.checkReadsMax) {
     throw badInput(`A result names at most ${limits.checkReadsMax} paths. Name a common prefix.`)

@@ -10,6 +10,7 @@ import { definedFields } from '../base/defined-fields.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { prefixesIn } from '../base/prefixes.js'
+import { isReceiptRestricted } from '../base/refusals/read-texts.js'
 import { configMethods, type WatchResponse } from '../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
 import { backoffOf, cancelled, retryElsewhere, retryLater, hintMs, type Attempts } from './calls.js'
@@ -156,11 +157,6 @@ function skippingOf(plan: WatchPlan, cursor: Cursor, signal: AbortSignal): Skipp
   })
 }
 
-/** Reports whether a change has no receipt for this reader, because it also writes a path that it may not read. */
-export function isPartlyRestricted({ details }: CountersignError): boolean {
-  return /^(TOKEN_NEEDED|NOT_A_READER):/.test(String(details['finding']))
-}
-
 /**
  * For a watch that does not skip, or whose nodes are too old for that. Once later changes have replaced the values of a
  * partly restricted one, a listing gets past it. Throws the error otherwise, and for a cache, which needs each change.
@@ -170,7 +166,7 @@ async function snapshotPast(
   plan: WatchPlan,
   cursor: Cursor,
 ): Promise<WatchEvent> {
-  if (!isPartlyRestricted(error) || plan.everyStage === true) throw error
+  if (!isReceiptRestricted(error) || plan.everyStage === true) throw error
   const listed = await plan.snapshot().catch(() => undefined)
   if (listed === undefined || listed.revision <= (cursor.complete ?? 0)) throw error
   const { value: entries, ...shown } = listed

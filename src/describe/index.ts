@@ -28,7 +28,12 @@ export { describeEffects } from './layouts/sentences.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './lost-powers.js'
 export { schemaFaults } from './policy-schema.js'
 export { signersText } from './signers.js'
-export type { DescriptionContext, Sentence, Weakening } from './sentence.js'
+export {
+  asFindingMessage,
+  type DescriptionContext,
+  type Sentence,
+  type Weakening,
+} from './sentence.js'
 export { shorterForms } from './shorten-schema.js'
 export { trialStateWords } from './trial-states.js'
 export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'

@@ -90,3 +90,8 @@ export function linesText(lines: readonly Line[], word: 'and' | 'or'): string {
   const texts = lines.map(({ count, group }) => `${count} from ${group}`)
   return listed(texts, word)
 }
+
+/** Words a sentence as the message of a finding, which has neither a full stop nor the values. */
+export function asFindingMessage(text: string): string {
+  return text.slice(0, -1) + (text.endsWith(':') ? ' (see the diff)' : '')
+}

@@ -4,6 +4,7 @@
  */
 import { isOpen, type Hex32, type Path, type Revision } from '../approval/index.js'
 import { shortId } from '../base/short-id.js'
+import { gateRequestIn } from '../base/stored-marks.js'
 import {
   approvedBy,
   checkDeployment,
@@ -25,12 +26,6 @@ import {
 } from '../review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../queries/index.js'
 import type { Approved, DeploymentStatus, GateIdentity, Obstacle, Unrequested } from './subject.js'
-
-/** Prefix of the reason of a change that the gate proposes after an objection. */
-export const askedAgain = 'Asked again.'
-
-/** Prefix of the reason of a change that the gate proposes for something that is approved already. */
-export const askedToRenew = 'Renews an approval.'
 
 export async function readStatus(
   identity: GateIdentity,
@@ -169,7 +164,7 @@ function isAskedAgain(change: ChangeView, veto: ChangeView, clusterId: Hex32): b
   const { body, rationale = '' } = openRevision(change, { clusterId })
   const isLater = (change.revisions.at(-1)?.index ?? 0) > veto.updatedIndex
   // The gate renews only an approval that has answered the veto.
-  const isOfGate = [askedAgain, askedToRenew].some((prefix) => rationale.startsWith(prefix))
+  const isOfGate = gateRequestIn(rationale) !== undefined
   return isLater && (body.sponsor === undefined || isOfGate)
 }
 

@@ -15,12 +15,12 @@ import { CountersignError } from '../base/errors.js'
 import { ignoring } from '../base/failures.js'
 import { pushAll } from '../base/lists.js'
 import { shortId } from '../base/short-id.js'
+import { gateRequestIn, replacedComment } from '../base/stored-marks.js'
 import { openRevision, type ClusterDirectory, type CountersignClient } from '../client/index.js'
 import {
   escapeLine,
   isClosedAsTwin,
   plainWords,
-  replacedComment,
   replacementOf,
   strandedComment,
   waitsFor,
@@ -31,7 +31,7 @@ import {
 import type { ChangeView } from '../queries/index.js'
 import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'
 import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
-import { askedAgain, askedToRenew, objectionFor } from './deployment-status.js'
+import { objectionFor } from './deployment-status.js'
 import { refuseUntriedImages, requireLinks } from './linking.js'
 import { findEndOfFirst, findNewerWaiting, findOvertaker, findStandIn } from './outdated.js'
 import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
@@ -328,14 +328,10 @@ export class Gate {
       `Review it at ${escapeLine(url)}`,
     )
     const own = await this.#versions.read(changeId)
-    const { rationale = '' } = own.opened
-    if (rationale.startsWith(askedToRenew)) return
+    const asked = gateRequestIn(own.opened.rationale ?? '')
+    if (asked === 'renewal') return
     // One that has its approvals goes on, or nothing would arrive while commits come faster than they stand.
-    const replaced = await this.#versions.replaceOlder(
-      own,
-      ['OPEN'],
-      rationale.startsWith(askedAgain),
-    )
+    const replaced = await this.#versions.replaceOlder(own, ['OPEN'], asked === 'again')
     if (replaced.length > 0) this.#context.progress.say(replaced.map(escapeLine))
   }
 

@@ -4,6 +4,7 @@ import { isRestrictedBy, limits, type Hex16, type Hex32 } from '../approval/inde
 import { errorTable, type ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { badInput } from '../base/failures.js'
+import { askedAgain, askedToRenew } from '../base/stored-marks.js'
 import { encodeCanonical, sha256Hex, type AsyncSigner } from '../signing/index.js'
 import {
   composeRoutine,
@@ -13,7 +14,6 @@ import {
   type ComposedChange,
 } from '../changes/index.js'
 import { signAsync, type CountersignClient } from '../client/index.js'
-import { askedAgain, askedToRenew } from './deployment-status.js'
 import type { Subject, Unrequested } from './subject.js'
 
 export interface Proposal extends Unrequested {

@@ -4,6 +4,7 @@ import type { ChangeState, Hex16, Hex32, Id, ProposeBody, Revision } from '../ap
 import { ignoring } from '../base/failures.js'
 import { mapInGroups } from '../base/map-in-groups.js'
 import { shortId } from '../base/short-id.js'
+import { replacedComment } from '../base/stored-marks.js'
 import type { ChangeSummary, ChangeView } from '../queries/index.js'
 import {
   openRevision,
@@ -16,7 +17,6 @@ import {
   buildIn,
   groupLinked,
   hasLowerVersion,
-  replacedComment,
   versionKey,
   type Build,
 } from '../review/index.js'

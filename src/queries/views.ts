@@ -24,6 +24,7 @@ import type {
   UnitRecord,
   StandingApproval,
 } from '../approval/index.js'
+import type { ErrorCode } from '../base/error-table.js'
 import type { Refusal } from '../base/errors.js'
 import type { Envelope } from '../signing/index.js'
 import type { Activation, EntryContent, MachineEvent } from '../state-machine/events.js'
@@ -456,6 +457,8 @@ export interface RollbackView {
   readonly state: 'none' | 'planned' | 'open' | 'closed'
   /** The reason: a keyword if `state` is `none`, a sentence if it is `closed`, and otherwise empty. */
   readonly why: string
+  /** The code of the refusal whose sentence is in `why`. A node of 0.4 sends none. */
+  readonly code?: ErrorCode
   readonly steps: readonly RollbackStep[]
   /** The paths that the rollback leaves alone. */
   readonly stays: readonly Path[]

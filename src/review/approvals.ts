@@ -8,6 +8,7 @@ import {
   type Tier,
 } from '../approval/index.js'
 import { groupedBy } from '../base/grouped-by.js'
+import { readMissingApprovals } from '../base/refusals/read-texts.js'
 import type { RequiredApprovalView } from '../queries/index.js'
 import { signersText } from '../describe/index.js'
 import { escapeLine } from './escape.js'
@@ -37,21 +38,11 @@ export function groupApprovals(
   })
 }
 
-/** Rewords the message about missing approvals for display. Its recorded form, which is parsed here, cannot change. */
+/** Rewords the message about missing approvals for display. Its recorded form cannot change. */
 export function missingApprovals(message: string): string {
-  const parts = /^Missing: (.+)\.$/.exec(message)?.[1]?.split('; ')
-  if (parts === undefined) return message
-  // One approval counts for every rule that requires its group.
-  const byGroup = new Map<string, number>()
-  let least = 0
-  for (const part of parts) {
-    const [, count, group] = /^(\d+) of (\S+) \(\S+\)$/.exec(part) ?? []
-    const minimum = /^(\d+) more for the floor of \d+$/.exec(part)?.[1]
-    if (count !== undefined && group !== undefined) {
-      byGroup.set(group, Math.max(Number(count), byGroup.get(group) ?? 0))
-    } else if (minimum !== undefined) least = Number(minimum)
-    else return message
-  }
+  const missing = readMissingApprovals(message)
+  if (missing === undefined) return message
+  const { byGroup, least } = missing
   const groups = [...byGroup].map(([group, count]) => ({ count, group }))
   const named = groups.reduce((sum, { count }) => sum + count, 0)
   const total = Math.max(named, least)

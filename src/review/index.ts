@@ -14,7 +14,6 @@ export {
   areDifferentBuilds,
   buildIn,
   deploymentIn,
-  replacedComment,
   replacementOf,
   strandedComment,
   hasLowerVersion,
@@ -264,6 +263,7 @@ export {
   keptText,
   standingStateText,
   standingWarning,
+  unusableText,
   switchBackText,
   switchWarning,
 } from './standing-state.js'

@@ -10,6 +10,7 @@ import {
 } from '../approval/index.js'
 import { groupedBy } from '../base/grouped-by.js'
 import { shortId } from '../base/short-id.js'
+import { partMark, titleOfAllParts } from '../base/stored-marks.js'
 import type { ChangeSummary, ChangeView } from '../queries/index.js'
 
 type Listed = Pick<ChangeSummary, 'changeId' | 'author'>
@@ -73,7 +74,7 @@ export function whyStranded({ explanation }: Pick<ChangeView, 'explanation'>): s
 }
 
 export function partTitle(whole: string, number: number, count: number, what: string): string {
-  return `${whole}${count === 1 ? '' : ` (${number} of ${count})`}: ${what}`
+  return `${whole}${count === 1 ? '' : partMark(number, count)}: ${what}`
 }
 
 /** For example `Deploy shop:7 to staging/shop, then prod/shop`. The text is not escaped. */
@@ -82,7 +83,7 @@ export function linkedTitle([first, ...later]: readonly Pick<
   'changeId' | 'title' | 'paths'
 >[]): string {
   if (first !== undefined && later.length > 0 && partOf(first.changeId) !== undefined) {
-    return `${first.title.replace(/ \(\d+ of \d+\): .*/, '')} (${later.length + 1} parts)`
+    return `${titleOfAllParts(first.title)} (${later.length + 1} parts)`
   }
   return [first?.title, ...later.map(linkedPlace)].join(', then ')
 }

@@ -1,5 +1,6 @@
 /** Chooses the command that works now, to undo an active change or to move its rollout on. */
-import { machineText } from '../base/refusals/machine-texts.js'
+import { machineText, blockedText } from '../base/refusals/machine-texts.js'
+import { isText } from '../base/refusals/read-texts.js'
 import { shortId } from '../base/short-id.js'
 import type { ChangeView, RolloutNeed } from '../queries/index.js'
 import { isDependedOn, isRollbackFrozen } from './rollback-texts.js'
@@ -30,7 +31,9 @@ export function rolloutAdvice(needs: RolloutNeed, changeId: string): string {
 export function steeringAdvice(change: ChangeView): string | undefined {
   const { changeId, state, rollout, explanation, wayBack: rollback } = change
   if (state !== 'ACTIVE') return undefined
-  const isStuck = explanation.blocked.some(({ message }) => message.startsWith('No further stage'))
+  const isStuck = explanation.blocked.some(({ message }) =>
+    isText(blockedText.templates.noFurtherStage, message),
+  )
   if (isStuck) return undoAdvice(change)
   if (rollout?.state === 'paused') return rolloutAdvice('resume', changeId)
   if (rollback?.state === 'open' && rollback.asked.length > 0) return undoAdvice(change)
@@ -57,6 +60,5 @@ export function blockedUndoAdvice({
   if (latest !== undefined) {
     return `${instead} Or first undo the later change: countersign show ${shortId(latest)}`
   }
-  const phrases = machineText.previousNotRolledOut({ list: '\n' }).split('\n')
-  return phrases.every((words) => rollback.why.includes(words)) ? instead : undefined
+  return isText(machineText.templates.previousNotRolledOut, rollback.why) ? instead : undefined
 }

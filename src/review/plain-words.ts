@@ -1,6 +1,7 @@
 /** Rewords the frozen texts of the state machine for people, by the tables of shown-texts.ts. */
 import { placeholder } from '../base/refusals/define-texts.js'
 import { machineText } from '../base/refusals/machine-texts.js'
+import { holdsHashes, readText } from '../base/refusals/read-texts.js'
 import { missingApprovals } from './approvals.js'
 import {
   approvalWordings,
@@ -24,22 +25,6 @@ export const rewordings: readonly Wordings[] = [
 const lengthMax = 16_384
 const depthMax = 3
 
-const hash = '[0-9a-f]{32,64}'
-
-const patterns: Readonly<Record<string, string>> = {
-  id: hash,
-  ourId: hash,
-  ids: `${hash}(?:, ${hash})*`,
-  list: '.+',
-  at: '.+',
-  text: '.+',
-  why: '.+',
-  rest: '.*',
-}
-
-/** Patterns are compiled on first use, because compiling all of them would cost each command 5 ms. */
-const compiled = new Map<string, RegExp>()
-
 /** Returns a recorded message in plain words, and any other text unchanged. */
 export function plainWords(message: string): string {
   return reworded(message, 0)
@@ -48,27 +33,14 @@ export function plainWords(message: string): string {
 function reworded(message: string, depth: number): string {
   if (message.length > lengthMax || depth > depthMax) return message
   for (const [recorded, plain] of rewordings) {
-    if (!recorded.split(/\{\w+\}/).every((words) => message.includes(words))) continue
-    const pattern = compiled.get(recorded) ?? patternOf(recorded)
-    compiled.set(recorded, pattern)
-    const found = pattern.exec(message)
-    if (found === null) continue
-    return plain.replace(placeholder, (_, name: string) =>
-      shown(name, found.groups?.[name] ?? '', depth),
-    )
+    const fields = readText(recorded, message)
+    if (fields === undefined) continue
+    return plain.replace(placeholder, (_, name: string) => shown(name, fields[name] ?? '', depth))
   }
   return missingApprovals(message)
 }
 
-function patternOf(recorded: string): RegExp {
-  const source = recorded
-    .replace(/[.*+?^$()|[\]\\]/g, '\\$&')
-    .replace(placeholder, (_, name: string) => `(?<${name}>${patterns[name] ?? '\\S+'})`)
-  return new RegExp(`^${source}$`)
-}
-
 function shown(name: string, text: string, depth: number): string {
   if (name === 'why') return reworded(text, depth + 1)
-  const isHash = patterns[name]?.startsWith(hash) === true
-  return isHash ? text.replace(/([0-9a-f]{8})[0-9a-f]+/g, '$1') : text
+  return holdsHashes(name) ? text.replace(/([0-9a-f]{8})[0-9a-f]+/g, '$1') : text
 }

@@ -138,7 +138,7 @@ const limits: Readonly<Record<InputLimit, string>> = {
 /** Returns what the report went by, what else guards the change, and what the analysis left out. */
 export function basisFacts(
   basis: Basis | null,
-): readonly (readonly [name: string, text: string])[] {
+): readonly (readonly [name: 'based on' | 'safeguards' | 'not read', text: string])[] {
   if (basis === null) return []
   const { paths, documents, signals, checks, stages, unitReports, learned } = basis
   const sources = [

@@ -1,6 +1,7 @@
 /** How a change can be undone. Approving the change also approves this rollback. */
 import { unitReportsTrigger, type ProposeBody } from '../approval/index.js'
-import { machineText } from '../base/refusals/machine-texts.js'
+import type { ErrorCode } from '../base/error-table.js'
+import { readRollbackCode } from '../base/refusals/read-texts.js'
 import { lengthText } from '../base/time-text.js'
 import type { RollbackView } from '../queries/index.js'
 import { escapeLine } from './escape.js'
@@ -68,11 +69,13 @@ function* standingPhrases({ overwrites, suspends }: RollbackView): Iterable<Phra
   }
 }
 
+const codeOf = ({ code, why }: RollbackView): ErrorCode | undefined => code ?? readRollbackCode(why)
+
 /** Unlike other obstacles, a freeze ends, and may stop a proposed rollback too. */
-export const isRollbackFrozen = ({ why }: RollbackView): boolean => why === machineText.frozen
+export const isRollbackFrozen = (rollback: RollbackView): boolean => codeOf(rollback) === 'FROZEN'
 
 /** Unlike a later write, a dependent change does not stop a proposed rollback. */
-export const isDependedOn = ({ why }: RollbackView): boolean => why.endsWith(' --propose')
+export const isDependedOn = (rollback: RollbackView): boolean => codeOf(rollback) === 'DEPENDED_ON'
 
 const byAnotherChange = 'To undo this, a new change has to be approved.'
 

@@ -2,6 +2,7 @@
 import { isLayoutPath, parseLayout, type Path } from '../approval/index.js'
 import {
   describeDocuments,
+  asFindingMessage,
   type DescriptionContext,
   type DocumentEdit,
   type Sentence,
@@ -47,8 +48,9 @@ export function sentencesOf(
 
 /** Reports whether the finding only repeats the sentence. */
 export function repeats({ ruleId, message }: Finding, { text, weakens }: Sentence): boolean {
-  const said = message.replace(/ \(see the diff\)$/, '')
-  return weakens !== undefined && ruleId === `rules.${weakens}` && said === text.slice(0, -1)
+  return (
+    weakens !== undefined && ruleId === `rules.${weakens}` && message === asFindingMessage(text)
+  )
 }
 
 const isLayoutEdit = ({ path, before, after }: DocumentEdit): boolean =>

@@ -20,6 +20,8 @@ import { changeMark, joinPhrases, phrase, type Phrase } from './phrase.js'
 import { stageText } from './rollout-texts.js'
 
 export interface Term {
+  /** Set for the terms that a short review joins or leaves out. */
+  readonly kind?: 'first-stage' | 'later-stage' | 'sealed-text' | 'sealed-json'
   readonly name: string
   readonly lines: readonly Phrase[]
 }
@@ -144,7 +146,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
             labels: () => stageText(stage),
             bake: (bake) => ` for ${bake}`,
           }),
-        ),
+        ).map((one): Term => ({ ...one, kind: at === 0 ? 'first-stage' : 'later-stage' })),
       ),
     compared: ['stages', json],
   },
@@ -331,14 +333,15 @@ function sealedTerms({ body: { ops, rollback } }: TermContext): readonly Term[] 
   const listSealed = (list: readonly Op[], where: string): Term[] =>
     list.flatMap((op) => {
       if (!('sealed' in op)) return []
+      const isJson = isSealedJson(op.sealed.ciphertext)
       return term('sealed', [
         `${escapeLine(op.path)}${where}: `,
         wordFields(op.sealed, {
           ciphertext: (text) => `ciphertext ${sha256OfText(text).slice(0, 16)}`,
           keyReference: (key) => `, key ${escapeLine(key)}`,
         }),
-        isSealedJson(op.sealed.ciphertext) ? '. It is JSON, so it can hide further settings' : '',
-      ])
+        isJson ? '. It is JSON, so it can hide further settings' : '',
+      ]).map((one): Term => ({ ...one, kind: isJson ? 'sealed-json' : 'sealed-text' }))
     })
   return [...listSealed(ops, ''), ...listSealed(rollback?.ops ?? [], ' in the rollback plan')]
 }

@@ -1,10 +1,11 @@
 /** Words the state of a standing approval, and the end of a temporary change. All results are safe to print. */
 import { durationText } from '../approval/index.js'
+import type { Refusal } from '../base/errors.js'
 import { shortId } from '../base/short-id.js'
 import { distanceText } from '../base/time-text.js'
 import { counted, firstFew } from '../base/wording.js'
 import type { ChangeView, EndView, ServiceSwitch, StandingView } from '../queries/index.js'
-import { escapeLine } from './escape.js'
+import { escapeLine, escapeSentence } from './escape.js'
 import { plainWords } from './plain-words.js'
 
 const namesMax = 5
@@ -57,6 +58,16 @@ export function standingStateText({ state, suspended, usesLeft }: StandingView):
       return `suspended by ${cause} change ${escapeLine(shortId(changeId))}`
     }
   }
+}
+
+/** Says why a use was refused. A refusal about the standing approval itself names it already. */
+export function unusableText(name: string, { message, details }: Refusal): string {
+  const why = plainWords(message)
+  return escapeSentence(
+    details?.['standing'] === name
+      ? why
+      : `The standing approval ${name} cannot be used now. ${why}`,
+  )
 }
 
 /** Returns a sentence if the standing approval needs a renewal, now or soon. */

@@ -1,5 +1,6 @@
 /** Decides whether two proposals are versions of one thing, so that the newer makes the older pointless. */
 import type { Hex16, ProposeBody } from '../approval/index.js'
+import { replacementIn } from '../base/stored-marks.js'
 import { membersOf } from '../base/unknown-json.js'
 import { releaseTargetAt } from '../kubernetes/index.js'
 import type { ChangeView } from '../queries/index.js'
@@ -72,9 +73,6 @@ function productOf(artifact: string): string {
   return [name, ...words.map((word) => word.replace(/\d+/g, ''))].join(' ')
 }
 
-/** The comment of the withdrawal, from which the older job learns what happened. */
-export const replacedComment = (newer: Hex16): string => `Replaced by change ${newer}.`
-
 /** The comment with which a job withdraws a second change that can never take effect. */
 export const strandedComment = 'The change that it follows has ended.'
 
@@ -88,5 +86,5 @@ export function withdrawalComment({
 
 /** Returns the newer change for which this one was withdrawn. */
 export function replacementOf(change: Pick<ChangeView, 'state' | 'actions'>): Hex16 | undefined {
-  return /^Replaced by change ([0-9a-f]{32})\.$/.exec(withdrawalComment(change) ?? '')?.[1]
+  return replacementIn(withdrawalComment(change) ?? '')
 }

@@ -1,6 +1,11 @@
 /** Reports each weakening of a document under `/sys/`, in the sentences that its signers read. */
 import { isStandingPath } from '../approval/index.js'
-import { describeDocuments, type Sentence, type Weakening } from '../describe/index.js'
+import {
+  describeDocuments,
+  asFindingMessage,
+  type Sentence,
+  type Weakening,
+} from '../describe/index.js'
 import { listOf, membersOf } from '../base/unknown-json.js'
 import { servicesPrefix } from './impact/services.js'
 import type { ConfigurationView, Edit, Finding, Severity, Subject } from './subject.js'
@@ -84,6 +89,6 @@ function signalsOfServices(configuration: ConfigurationView): ReadonlySet<unknow
 function findingOf({ text, weakens }: Sentence): readonly Finding[] {
   if (weakens === undefined) return []
   const [severity, advice] = rules[weakens]
-  const message = text.slice(0, -1) + (text.endsWith(':') ? ' (see the diff)' : '')
+  const message = asFindingMessage(text)
   return [{ ruleId: `rules.${weakens}`, severity, message, advice }]
 }

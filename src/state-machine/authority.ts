@@ -13,7 +13,7 @@ import type { Op, Revision, Hex16, Id } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import { machineText } from '../base/refusals/machine-texts.js'
+import { machineText, blockedText } from '../base/refusals/machine-texts.js'
 import type { ReadContext, ApplyContext } from './apply-context.js'
 import { saltOfChange, saltOfWrite } from './audit/salts.js'
 import type { CountedApproval, WrittenPath, Grant } from './events.js'
@@ -194,7 +194,7 @@ export function stageObstacles(context: ReadContext, change: Staged): readonly R
   const opening = nextOpening(context.reader.binding(change).rules, logTime)
   const when = opening === null ? undefined : { next: opening }
   return [
-    ended && refusal('HELD', `No further stage begins. ${ended.message}`),
+    ended && refusal('HELD', blockedText.noFurtherStage({ why: ended.message })),
     freezeObstacle(context, change),
     opening === logTime ? null : refusal('OUTSIDE_WINDOW', machineText.outsideWindow, when),
   ].filter((obstacle) => obstacle !== null)

@@ -9,7 +9,7 @@ import { limits } from '../approval/limits.js'
 import { firstOf } from '../approval/linked-change.js'
 import type { Hex16, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
-import { machineText } from '../base/refusals/machine-texts.js'
+import { machineText, blockedText } from '../base/refusals/machine-texts.js'
 import { shortId } from '../base/short-id.js'
 import type { ApplyContext, ReadContext } from './apply-context.js'
 import { signerBefore } from './readers/rewrites.js'
@@ -122,16 +122,13 @@ export function findDependents(
 export function checkNoDependents(state: State, change: ChangeRow): Refusal | null {
   // A rollout or an emergency must be able to end.
   if (isRollingOut(change) || isUnderReview(change) || change.paths.every(isRevocable)) return null
-  const instead = `have the rollback approved: countersign rollback ${shortId(change.changeId)} --propose`
+  const own = shortId(change.changeId)
   const [changeId] = findDependents(state, change, ['firm'])
   if (changeId !== undefined) {
-    const message = `Change ${shortId(changeId)} is active and depends on this one. Roll that back first, or ${instead}`
+    const message = blockedText.dependedOn({ dependent: shortId(changeId), change: own })
     return refusal('DEPENDED_ON', message, { changeId })
   }
   const most = limits.dependentsCheckedMax
   if (state.dependents.lastIds(`${change.changeId}@firm@`, most + 1).length <= most) return null
-  return refusal(
-    'DEPENDED_ON',
-    `More than ${most} changes have depended on this one, so ${instead}`,
-  )
+  return refusal('DEPENDED_ON', blockedText.tooManyDependents({ most, change: own }))
 }

@@ -316,7 +316,7 @@ export async function surveyLog(
         continue
       }
       const name = describeRaftKey(key)
-      if (name.startsWith('unknown key')) {
+      if (!Object.hasOwn(raftKeys, name)) {
         damages.push({ file, key: name, problem: 'does not belong here', range: null })
       } else single.set(name, value)
     }

@@ -12,6 +12,8 @@ export interface EarlierChange {
   readonly opened: OpenedRevision
   /** The value that the change writes to each path, as one line of text. */
   readonly written: ReadonlyMap<string, string>
+  /** The paths at which it writes a sealed value. */
+  readonly sealed: ReadonlySet<string>
   /** True if this import proposed the change, and not a person or an import with another source or prefix. */
   readonly isOwn: boolean
 }
@@ -48,7 +50,8 @@ export function openEarlier(
   const opened = openRevision(change, { clusterId })
   const diff = writesIn(opened)
   const written = new Map(diff.map((item) => [item.path, exactlyWrittenBy(item)]))
-  return { change, opened, written, isOwn: isMadeBy(origin, change, diff) }
+  const sealed = new Set(diff.flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])))
+  return { change, opened, written, sealed, isOwn: isMadeBy(origin, change, diff) }
 }
 
 export const pullRequestTool = 'countersign import --pull-request'
@@ -112,7 +115,5 @@ export function sortOutEarlier(
 export function isUntouched({ state, approvals }: ChangeView): boolean {
   return state === 'OPEN' && approvals === 0
 }
-
-export const isSealed = (line: string): boolean => line.startsWith('(sealed for ')
 
 const deleted = contentLine({ kind: 'deleted' })

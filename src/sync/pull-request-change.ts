@@ -3,12 +3,13 @@
  * has to remember it, and of two concurrent jobs only one can open it.
  */
 import { failure } from '../base/failures.js'
+import { pullNumberIn, pullRequestIn } from '../base/stored-marks.js'
 import { canonicalText, sha256OfText } from '../signing/index.js'
 import type { DiffView, HistoryView } from '../queries/index.js'
 import { lookUpDerivedId } from '../changes/index.js'
 import type { CountersignClient } from '../client/index.js'
 import { exactlyWrittenBy, type ImportOrigin } from './change-ids.js'
-import { isSealed, openEarlier, type EarlierChange } from './earlier-imports.js'
+import { openEarlier, type EarlierChange } from './earlier-imports.js'
 
 export interface PipelineOrigin extends ImportOrigin {
   readonly clusterId: string
@@ -61,13 +62,10 @@ export function isOfPullRequestFor(
   { changeId, author: person }: HistoryView,
   reason: string,
 ): boolean | undefined {
-  const [, digits, page] =
-    /^Pull request (\d{1,15}) by .*: (\S+?)(?:\/-)?\/\w+\/\d+$/m.exec(reason) ?? []
-  if (digits === undefined || page === undefined) return undefined
-  // A job may know its forge under another address than people do.
-  const ofJob = /^Imported from commit \w+ of (\S+)$/m.exec(reason)?.[1] ?? page
-  const candidates = [...new Set([page, ofJob])].flatMap((repository) =>
-    origins.map((origin) => ({ ...origin, person, repository, number: Number(digits) })),
+  const pull = pullRequestIn(reason)
+  if (pull === undefined) return undefined
+  const candidates = pull.repositories.flatMap((repository) =>
+    origins.map((origin) => ({ ...origin, person, repository, number: pull.number })),
   )
   for (let time = 0; time < changesMax; time += 1) {
     if (candidates.some((one) => idOf(one, time) === changeId)) return true
@@ -84,9 +82,8 @@ export async function findPullNumber(
   origin: PipelineOrigin,
   { change, opened }: EarlierChange,
 ): Promise<number | undefined> {
-  const [, digits] = /^Pull request (\d{1,15}) by /m.exec(opened.rationale ?? '') ?? []
-  if (digits === undefined) return undefined
-  const number = Number(digits)
+  const number = pullNumberIn(opened.rationale ?? '')
+  if (number === undefined) return undefined
   const { latest } = await changeOfPullRequest(client, { ...origin, number })
   return latest?.change.changeId === change.changeId ? number : undefined
 }
@@ -127,9 +124,10 @@ export interface PullRequestWrite extends DiffView {
 }
 
 /** A sealed value that the job could not compare may hold the secret of the files. */
-export function holds({ written }: EarlierChange, item: PullRequestWrite): boolean {
+export function holds({ written, sealed }: EarlierChange, item: PullRequestWrite): boolean {
   const line = written.get(item.path) ?? ''
-  const mayHold = isSealed(line) && item.after !== undefined && item.unlike?.includes(line) !== true
+  const mayHold =
+    sealed.has(item.path) && item.after !== undefined && item.unlike?.includes(line) !== true
   return line === exactlyWrittenBy(item) || mayHold
 }
 

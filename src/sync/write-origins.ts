@@ -2,6 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ignoreFailure, ignoring } from '../base/failures.js'
+import { importedPlaceIn } from '../base/stored-marks.js'
 import { formatOf } from '../formats/index.js'
 import type { HistoryView } from '../queries/index.js'
 import { openRevision, type CountersignClient } from '../client/index.js'
@@ -57,7 +58,7 @@ export function originReader(
     const mayBeOfOther =
       opened === undefined ||
       // The id of a revised or restricted import does not follow from its content.
-      formatOf(/^Import (\S+)/.exec(title)?.[1] ?? '') !== undefined ||
+      formatOf(importedPlaceIn(title) ?? '') !== undefined ||
       prefixes.some((one) => one.startsWith(prefix) && isOfPrefix(changeId, one, writesIn(opened)))
     return { from: mayBeOfOther ? 'other file' : 'no file', reason }
   }

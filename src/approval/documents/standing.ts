@@ -1,5 +1,6 @@
 /** A standing approval, at `/sys/standing/<name>`: changes that a quorum has approved in advance (docs/reference/standing-rules.md). */
 import type { Refusal } from '../../base/errors.js'
+import { formText } from '../../base/refusals/approval-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { features } from '../bodies/features.js'
@@ -142,7 +143,7 @@ function checkNames(
   at: Path,
 ): Refusal | null {
   const group = groups.find((name) => governed.group(name) === undefined)
-  if (group !== undefined) return invalid(at, `names the group ${group}, which does not exist`)
+  if (group !== undefined) return invalid(at, formText.unknownGroup({ group }))
   const kinds = forms === undefined ? ['human', 'agent'] : ['agent']
   const person = people.find((name) => !kinds.includes(governed.person(name)?.kind ?? ''))
   if (person === undefined) return null

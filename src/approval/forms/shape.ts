@@ -3,6 +3,7 @@
  * (`ops[3].path`). Values are never copied or converted, so the code evaluates exactly what was signed.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { formText } from '../../base/refusals/approval-texts.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fromBase64 } from '../../signing/base64.js'
 import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from '../../signing/json.js'
@@ -61,9 +62,9 @@ export function object<T>(
   const inOrder = [...byName].map(([name, { check, presence }]) => ({ name, check, presence }))
   const inner = inOrder.map(({ name, check }): Part => [`.${name}`, check])
   return recordParts(inner, (value, at) => {
-    if (!isObject(value)) return invalid(at, 'must be an object')
+    if (!isObject(value)) return invalid(at, formText.notObject)
     for (const name of Object.keys(value)) {
-      if (!byName.has(name)) return invalid(within(at, name), 'is not a known field')
+      if (!byName.has(name)) return invalid(within(at, name), formText.unknownField)
     }
     for (const { name, check, presence } of inOrder) {
       // Own members only: an inherited one was never signed.
@@ -146,7 +147,7 @@ export function oneOf(...words: readonly string[]): Check {
   return (value, at) =>
     typeof value === 'string' && words.includes(value)
       ? null
-      : invalid(at, `must be one of ${words.join(', ')}`)
+      : invalid(at, formText.notOneOf({ list: words.join(', ') }))
 }
 
 export function integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): Check {

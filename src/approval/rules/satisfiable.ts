@@ -9,7 +9,7 @@
  * One proposal makes every node run this check, so the limits on rules and globs bound its cost.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
-import { approvalText, ruleText } from '../../base/refusals/approval-texts.js'
+import { approvalText, ruleText, formText } from '../../base/refusals/approval-texts.js'
 import { hasFeature } from '../bodies/features.js'
 import { durationMs } from '../forms/duration.js'
 import { globMatches, parseGlob } from '../forms/path.js'
@@ -140,7 +140,7 @@ function checkGroups(inspection: Inspection, effective: EffectiveRule): Refusal 
     (name) => inspection.after.group(name) === undefined,
   )
   if (unknown === undefined) return null
-  return refuse(inspection, effective, `names the group ${unknown}, which does not exist`, {
+  return refuse(inspection, effective, formText.unknownGroup({ group: unknown }), {
     group: unknown,
   })
 }

@@ -30,7 +30,7 @@ export function* validateFile(
   const strays = built.strays.slice(0, fileFaultsMax).map((path): SchemaFault => {
     const names = path.slice(file.at.length).split('/')
     const why = 'has no place in the file: it lies beneath a value, or repeats a name'
-    return { names, place: names.join('.'), barePlace: '*', why }
+    return { names, place: names.join('.'), barePlace: '*', why, code: 'other' }
   })
   yield 0
   return { tree, faults: [...strays, ...report.faults], deprecated: () => report.deprecated }

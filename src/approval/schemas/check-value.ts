@@ -39,7 +39,11 @@ export interface SchemaFault {
   /** The location with `*` for each name that is not in the schema. */
   readonly barePlace: string
   readonly why: string
+  readonly code: FaultCode
 }
+
+/** `missing`: a required name. `type`: the value has another type. `forms`: no alternative matched. */
+type FaultCode = 'missing' | 'type' | 'forms' | 'other'
 
 /** A deprecated name used in a value. */
 interface Deprecated {
@@ -75,11 +79,12 @@ export function validateAgainst(
   }
   checkOne(schema, value, top, checking)
   return {
-    faults: checking.faults.map(({ at, say }) => ({
+    faults: checking.faults.map(({ at, say, code }) => ({
       names: namesTo(at),
       place: placeText(at),
       barePlace: barePlaceText(at),
       why: cut(say(), whyMax),
+      code,
     })),
     // This is lazy, because the state machine never reads it.
     get deprecated() {
@@ -98,8 +103,7 @@ const whyMax = 600
 interface PendingFault {
   readonly at: ValueLocation
   readonly say: () => string
-  /** No alternative matched. If this is nested in another such error, its details are omitted. */
-  readonly isOfForms: boolean
+  readonly code: FaultCode
 }
 
 interface Checking {
@@ -186,7 +190,7 @@ const checkType: KeywordCheck = ({ type }, value, at, checking) => {
   if (type === undefined) return
   const types = typeof type === 'string' ? [type] : type
   if (!types.some((one) => isOfType(value, one))) {
-    fail(checking, at, () => `must be ${types.map((one) => typeNames[one]).join(' or ')}`)
+    fail(checking, at, () => `must be ${types.map((one) => typeNames[one]).join(' or ')}`, 'type')
   }
 }
 
@@ -419,7 +423,8 @@ function checkMembers(
   checking.work.left -= names.length + required.length
   checkCount(names.length, [schema.minProperties, schema.maxProperties], 'member', at, checking)
   for (const name of required) {
-    if (!Object.hasOwn(value, name)) fail(checking, member(at, name, true), () => 'is missing')
+    if (!Object.hasOwn(value, name))
+      fail(checking, member(at, name, true), () => 'is missing', 'missing')
   }
   checkDependents(schema, value, at, checking, evaluated)
   const { patternProperties } = schema
@@ -478,7 +483,12 @@ function checkDependents(
       checking.work.left -= needed.length
       for (const other of needed) {
         if (Object.hasOwn(value, other)) continue
-        fail(checking, member(at, other, true), () => `is missing, and ${cut(name)} needs it`)
+        fail(
+          checking,
+          member(at, other, true),
+          () => `is missing, and ${cut(name)} needs it`,
+          'missing',
+        )
       }
     }
   }
@@ -596,7 +606,7 @@ function checkForms(
       const each = forms.slice(0, shownMax).map((form, i) => titleOf(form) ?? why(faults[i], at))
       return `fits none of its forms: ${each.join('; or ')}`
     }
-    fail(checking, at, say, true)
+    fail(checking, at, say, 'forms')
   } else if (isOne && certain > 1) {
     fail(checking, at, () => 'fits more than one of its forms')
   }
@@ -606,7 +616,8 @@ function checkForms(
 function why(fault: PendingFault | undefined, at: ValueLocation): string {
   if (fault === undefined) return ''
   const place = barePlaceText(fault.at).slice(barePlaceText(at).length)
-  const said = fault.isOfForms ? 'fits none of its forms' : fault.say()
+  // Alternatives inside an alternative are not spelled out.
+  const said = fault.code === 'forms' ? 'fits none of its forms' : fault.say()
   return `${place.startsWith('.') ? place.slice(1) : place} ${said}`.trim()
 }
 
@@ -648,7 +659,12 @@ const titleOf = (schema: ValueSchema): string | undefined =>
 const isOver = ({ work, faults, faultsMax }: Checking): boolean =>
   work.left < 0 || faults.length >= faultsMax
 
-function fail(checking: Checking, at: ValueLocation, say: () => string, isOfForms = false): void {
+function fail(
+  checking: Checking,
+  at: ValueLocation,
+  say: () => string,
+  code: FaultCode = 'other',
+): void {
   if (checking.faults.length >= checking.faultsMax) return
-  checking.faults.push({ at, say, isOfForms })
+  checking.faults.push({ at, say, code })
 }

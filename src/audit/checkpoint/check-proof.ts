@@ -84,6 +84,8 @@ export interface Finding<Step extends string = ProofStep> {
   readonly verdict: Verdict
   /** A description for people, written as a sentence fragment. */
   readonly found: string
+  /** Set if a caller has advice for this cause. */
+  readonly code?: 'standing-refused'
 }
 
 export interface SeenCosignature {

@@ -59,8 +59,6 @@ export function asksForLineage(trust: Trust): boolean {
   )
 }
 
-export const refusedUseText = 'the trust policy refuses values from the standing approval'
-
 function refusesStanding(trust: Trust): boolean {
   return trust.kind === 'policy' && trust.policy.refusesStanding === true
 }
@@ -76,7 +74,9 @@ export function checkLineage(
     const { state, standing } = replayLineage(receipt, claims, cluster)
     const [used] = state.usedStanding
     if (used !== undefined && refusesStanding(trust)) {
-      throw new Unproven(`${refusedUseText} ${name ?? used}`)
+      throw new RefusedUse(
+        `the trust policy refuses values from the standing approval ${name ?? used}`,
+      )
     }
     const { before, after } = receipt.lineage ?? emptyLineage
     const count = before.length + after.length
@@ -90,7 +90,10 @@ export function checkLineage(
   } catch (thrown) {
     if (!(thrown instanceof Unproven)) throw thrown
     // A step that fails is `invalid`. If all steps pass but are not enough, one may be missing, which is `undecided`.
-    const finding = (thrown instanceof BrokenStep ? bad : missing)('lineage', thrown.message)
+    const finding: ReceiptFinding = {
+      ...(thrown instanceof BrokenStep ? bad : missing)('lineage', thrown.message),
+      ...(thrown instanceof RefusedUse && { code: 'standing-refused' }),
+    }
     // Nothing but the lineage checks the quorum of a use.
     const isRequired = name !== undefined || requiresLineage(cluster.genesis)
     if (isRequired || receipt.lineage !== undefined) return { finding, keysFrom: 'nodes' }
@@ -142,6 +145,8 @@ function replayLineage(
 }
 
 class BrokenStep extends Unproven {}
+
+class RefusedUse extends Unproven {}
 
 /** Caches the state after each lineage. Successive receipts repeat a few, one per set of approvers. */
 const knownStates = caches.byObject<Genesis, Cache<string, LineageState>>()

@@ -17,7 +17,7 @@ export {
   type ReceiptLevel,
 } from './check-receipt.js'
 export { readRestore, whyNotTrusted, type RestoreDocument, type RestoreTrust } from './restores.js'
-export { asksForLineage, refusedUseText, requiresLineage, type KeysFrom } from './check-lineage.js'
+export { asksForLineage, requiresLineage, type KeysFrom } from './check-lineage.js'
 export { isGoverning, ruleNameOf, type Lineage, type LineageStep } from './lineage.js'
 export { receiptBytesMax, receiptSetMax } from './limits.js'
 export {

@@ -1,4 +1,4 @@
-/** The refusal texts of approval/ that are shown in other words. Never edit one: it is hashed into the log. */
+/** The refusal texts of approval/ that are reworded or recognised. Never edit one: it is hashed into the log. */
 import { defineTexts } from './define-texts.js'
 
 /** Whole messages, and reasons that other messages embed as `{why}`. */
@@ -89,4 +89,12 @@ export const fieldText = /* @__PURE__ */ defineTexts({
   schemaUnderSys: 'lies below /sys/, where each document has a form of its own',
   stagesOnlyForConfig: 'are for changes of kind config: one of kind {kind} is for everybody',
   sharesMustRise: 'must reach more with each share than with the one before',
+})
+
+/** Faults that follow the name of a field or rule. These are shown as they are, but get advice of their own. */
+export const formText = /* @__PURE__ */ defineTexts({
+  notObject: 'must be an object',
+  unknownField: 'is not a known field',
+  notOneOf: 'must be one of {list}',
+  unknownGroup: 'names the group {group}, which does not exist',
 })

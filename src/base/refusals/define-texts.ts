@@ -1,6 +1,7 @@
 /**
  * Recorded texts that people see in other words. A recorded text is hashed into the state and the audit log, so it can
- * never change. review/shown-texts.ts has the other wording. A text that is plain as recorded needs no entry.
+ * never change. review/shown-texts.ts has the other wording. A text that is plain as recorded needs no entry,
+ * unless code must recognise it, which read-texts.ts does.
  *
  * The tables are in base/ so that clients can read them without loading the state machine.
  */

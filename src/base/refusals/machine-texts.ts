@@ -1,4 +1,4 @@
-/** The refusal texts of state-machine/ that are shown in other words. Never edit one: it is hashed into the log. */
+/** The refusal texts of state-machine/ that are reworded or recognised. Never edit one: it is hashed into the log. */
 import { defineTexts } from './define-texts.js'
 
 /** Whole messages, and reasons that other messages embed as `{why}`. */
@@ -138,4 +138,13 @@ export const originText = /* @__PURE__ */ defineTexts({
   otherChange: 'it is of another change',
   notConfig: 'it is of kind {kind}; only config is carried',
   otherLog: 'it is of the log {log}, not of {expected}',
+})
+
+/** Why a rollback or a stage cannot go ahead. These are shown as they are, but clients must tell them from others. */
+// prettier-ignore
+export const blockedText = /* @__PURE__ */ defineTexts({
+  dependedOn: 'Change {dependent} is active and depends on this one. Roll that back first, or have the rollback approved: countersign rollback {change} --propose',
+  tooManyDependents: 'More than {most} changes have depended on this one, so have the rollback approved: countersign rollback {change} --propose',
+  restoresUnratified: 'That would bring back what the emergency {id} did to {path}, which nobody ratified. Propose it as an ordinary change.',
+  noFurtherStage: 'No further stage begins. {why}',
 })

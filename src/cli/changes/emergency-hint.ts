@@ -14,9 +14,9 @@ export async function throwWithEmergencyHint(
   thrown: unknown,
 ): Promise<never> {
   if (!(thrown instanceof CountersignError) || request.emergency === true) throw thrown
-  const next = thrown.details['next']
+  const { next, missingOption } = thrown.details
   // A freeze may stop emergencies too.
-  if (typeof next !== 'string' || !next.includes('--title') || thrown.code === 'FROZEN')
+  if (typeof next !== 'string' || missingOption !== 'title' || thrown.code === 'FROZEN')
     throw thrown
   if ((await allowsEmergency(session, request).catch(ignoreFailure)) !== true) throw thrown
   throw withAdvice(

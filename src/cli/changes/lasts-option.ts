@@ -2,6 +2,7 @@
 import { isId, limits } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
+import { renameField } from '../../base/refusals/read-texts.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
 import type { ChangeRequest } from '../../changes/index.js'
 import { readCurrent } from '../../client/index.js'
@@ -66,7 +67,8 @@ export async function splitFor(
 
 /** The nodes name the signed field, which the author knows as `--for`. */
 export function withLastsAdvice(error: CountersignError): CountersignError {
-  if (error.code !== 'BODY_INVALID' || !error.message.startsWith('lasts ')) return error
+  const message = renameField(error, { lasts: '--for' })
+  if (message === undefined) return error
   const next = 'For a change without an end, leave it out. See docs/guides/temporary-changes.md.'
-  return withAdvice(error, next, error.message.replace('lasts', '--for'))
+  return withAdvice(error, next, message)
 }

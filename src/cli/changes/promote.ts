@@ -5,12 +5,11 @@ import { badInput, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { invariant } from '../../base/invariant.js'
 import { maxOf } from '../../base/lists.js'
+import { promotedIn, promotionLink } from '../../base/stored-marks.js'
 import { lengthText } from '../../base/time-text.js'
 import {
   findLeftOut,
   findPromotable,
-  promotedIn,
-  promotionLink,
   quoteSources,
   type Candidate,
   type ChangeRequest,

@@ -12,6 +12,7 @@ import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, withAdvice } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
+import { partMark } from '../../base/stored-marks.js'
 import {
   composeChange,
   previewMessage,
@@ -196,7 +197,7 @@ export async function proposeEach<Part>(
   }
   let proposed: readonly Awaited[] = []
   for (const [at, part] of parts.entries()) {
-    const place = isOne ? '' : ` (${at + 1} of ${parts.length})`
+    const place = isOne ? '' : partMark(at + 1, parts.length)
     const earlier = proposed
     const signing = { ...session, output: { ...output, result } }
     proposed = [...earlier, ...(await proposeChange(signing, () => compose(part, place, earlier)))]

@@ -87,8 +87,8 @@ async function identityOf(
     return { id: person, keyId: signer.keyId }
   } catch (thrown) {
     const id = session.person()
-    const { code, message } = CountersignError.from(thrown)
-    const isMissing = code === 'KEY_FILE' && message.startsWith('There is no key file')
+    const { code, details } = CountersignError.from(thrown)
+    const isMissing = code === 'KEY_FILE' && 'missingFile' in details
     if (id === undefined || session.options.key !== undefined || !isMissing) throw thrown
     return { id, keyId: null }
   }

@@ -1,5 +1,7 @@
 import path from 'node:path'
 import { decodePolicy, isId, type PolicyDocument } from '../../approval/index.js'
+import { formText } from '../../base/refusals/approval-texts.js'
+import { fieldWithFault } from '../../base/refusals/read-texts.js'
 import { schemaFaults } from '../../describe/index.js'
 import type { CountersignError, Refusal } from '../../base/errors.js'
 import { plainWords } from '../../review/index.js'
@@ -62,7 +64,7 @@ function refusedPolicy(
   faults: readonly string[],
 ): CountersignError {
   const why =
-    refusal.message === ' must be an object'
+    fieldWithFault(formText.notObject, refusal.message) === ''
       ? 'the file is empty, or is not a mapping with `format` and `rules`'
       : plainWords(refusal.message)
   return failure(

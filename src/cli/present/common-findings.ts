@@ -1,4 +1,5 @@
 /** Joins findings that say the same of many paths. */
+import { withoutFailedValue } from '../../base/stored-marks.js'
 import type { Finding } from '../../risk/index.js'
 
 /** Fewer findings are easier to read at their own lines. */
@@ -26,9 +27,7 @@ function keyOf(finding: Finding): string {
 
 /** One rule begins its message with the value, which the diff shows too. */
 function commonMessage({ ruleId, message }: Finding): string {
-  return ruleId === 'values.failed-before'
-    ? message.replace(/^.*(?= was already set by change )/, 'the value')
-    : message
+  return ruleId === 'values.failed-before' ? withoutFailedValue(message) : message
 }
 
 function pathsText(paths: readonly string[]): string {

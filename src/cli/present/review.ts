@@ -76,8 +76,7 @@ export function headLines(
 }
 
 /** The diff has the readers of a sealed value and its fingerprint, but does not say that it holds JSON. */
-const isInDiff = ({ name, lines }: Term): boolean =>
-  name === 'sealed' && !plainText(lines).includes('It is JSON')
+const isInDiff = ({ kind }: Term): boolean => kind === 'sealed-text'
 
 function writeLines(
   reviewed: Reviewed,
@@ -138,11 +137,11 @@ function factLines(terms: readonly Term[]): string[] {
 
 /** Puts all stages into the line of the first. */
 export function joinStages(terms: readonly Term[]): Term[] {
-  const later = terms.filter(({ name }) => name === 'then to')
+  const later = terms.filter(({ kind }) => kind === 'later-stage')
   const rest = later.map(({ lines }) => [', then to ', lines])
   return terms
     .filter((term) => !later.includes(term))
-    .map((term) => (term.name === 'first to' ? { ...term, lines: [[term.lines, rest]] } : term))
+    .map((term) => (term.kind === 'first-stage' ? { ...term, lines: [[term.lines, rest]] } : term))
 }
 
 /** `clusterName` is undefined if only the cluster id is known. */

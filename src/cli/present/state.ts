@@ -5,6 +5,8 @@ import {
   type ChangeState,
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
+import { isText } from '../../base/refusals/read-texts.js'
 import { shortId } from '../../base/short-id.js'
 import {
   checkAdvice,
@@ -221,8 +223,8 @@ const correctingOptions: Readonly<Partial<Record<Refusal['code'], string>>> = {
 function endWords({ code, message }: Refusal): string {
   if (code === 'FROZEN') return 'The freeze ends'
   if (code === 'OVERLAPS_BAKE') return 'The bake time ends'
-  // Windows, schedules and delays share one code, so go by the message. It is recorded, so it never changes.
-  return message.startsWith('No window') ? 'The next window opens' : 'The wait ends'
+  // Windows, schedules and delays share one code.
+  return isText(machineText.outsideWindow, message) ? 'The next window opens' : 'The wait ends'
 }
 
 /**

@@ -124,7 +124,7 @@ async function composeReseal(
 function throwWithAdvice(thrown: unknown): never {
   const error = CountersignError.from(thrown)
   const isUnfit =
-    ['NOT_IN_GROUP', 'KEY_USE'].includes(error.code) || error.message.includes('as an AI agent')
+    ['NOT_IN_GROUP', 'KEY_USE'].includes(error.code) || error.details['missingOption'] === 'model'
   throw isUnfit ? withAdvice(error, whoRuns) : thrown
 }
 

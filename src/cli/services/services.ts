@@ -48,8 +48,8 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function explainOlderNode(thrown: unknown): never {
-  const { code, message } = CountersignError.from(thrown)
-  if (code !== 'MALFORMED_REQUEST' || !message.includes('does not support this call')) throw thrown
+  const { code, details } = CountersignError.from(thrown)
+  if (details['unsupportedCall'] !== true) throw thrown
   const next = 'Upgrade the nodes, or ask an upgraded one with --address and --local.'
   throw new CountersignError(code, 'Only a node of version 0.4 or later can show services.', {
     cause: thrown,

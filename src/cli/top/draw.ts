@@ -6,7 +6,7 @@ import { incidentStateText } from '../incidents/incident-report.js'
 import { lagText, roleText, verdictLines } from '../present/node-health.js'
 import { ratificationText, stateText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
-import { distanceText, timeText } from '../../base/time-text.js'
+import { distanceText, timeText, elapsedText } from '../../base/time-text.js'
 import { evaluateCluster, lastBackupText, tookText, shownState } from '../../review/index.js'
 import {
   leaderStatus,
@@ -134,7 +134,7 @@ function nodeLines(snapshot: ClusterSnapshot, { filter, sort }: View, style: Sty
         ? '-'
         : link.connected
           ? 'up'
-          : style.red(`down ${distanceText(0, link.silentMs).replace(' ago', '')}`)
+          : style.red(`down ${elapsedText(link.silentMs)}`)
     const lag = link === undefined ? '-' : lagText(link)
     if (status === null) {
       return [
@@ -203,7 +203,7 @@ function changeLines(
         stateText(shownState(change.summary), style),
         escapeLine(change.missing ?? '...'),
         escapeLine(author),
-        distanceText(openedAt, Math.max(nowMs, openedAt)).replace(' ago', ''),
+        elapsedText(nowMs - openedAt),
         cut(escapeLine(title), rows === Infinity ? Infinity : titleColumnsMax),
         escapeSentence(difference),
       ]

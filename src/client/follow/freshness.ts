@@ -2,7 +2,7 @@
 import type { ErrorCode } from '../../base/error-table.js'
 import type { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
-import { isPartlyRestricted } from '../watch.js'
+import { isReceiptRestricted } from '../../base/refusals/read-texts.js'
 
 export interface Freshness {
   /** False while no node or edge confirms the values, so they may be out of date. */
@@ -55,6 +55,6 @@ export function staleError(cause: CountersignError, revision: number): Countersi
 function nextStep(cause: CountersignError): string {
   const { next } = cause.details
   if (typeof next === 'string') return next
-  if (isPartlyRestricted(cause)) return beNamed
+  if (isReceiptRestricted(cause)) return beNamed
   return nextSteps[cause.code] ?? 'See docs/reference/following.md#when-a-reader-is-stale.'
 }

@@ -241,6 +241,7 @@ async function accountability(
       'USAGE',
       `${person} is registered as an AI agent: say which model wrote the change.`,
       'Add --model <name>. --tool and --prompt-file are optional.',
+      { missingOption: 'model' },
     )
   }
   return {

@@ -3,7 +3,8 @@ import { isLayoutPath } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
-import { machineText } from '../../base/refusals/machine-texts.js'
+import { machineText, blockedText } from '../../base/refusals/machine-texts.js'
+import { isText } from '../../base/refusals/read-texts.js'
 import { shortId } from '../../base/short-id.js'
 import { canonicalText } from '../../signing/index.js'
 import type { ChangeView, HistoryView } from '../../queries/index.js'
@@ -134,10 +135,8 @@ export function ordinaryInstead(
   if (target === undefined && isUnstaged !== true) return undefined
   const path = details?.['path']
   const lacksLayout = code === 'BODY_INVALID' && typeof path === 'string' && isLayoutPath(path)
-  const paths = (Array.isArray(details?.['paths']) ? details['paths'] : []) as { path: string }[]
-  const list = paths.map((each) => each.path).join(', ')
-  const wasPartial = message === machineText.previousNotRolledOut({ list })
-  const hasLapsed = code === 'ROLLBACK_CONFLICT' && message.includes('which nobody ratified')
+  const wasPartial = isText(machineText.templates.previousNotRolledOut, message)
+  const hasLapsed = isText(blockedText.templates.restoresUnratified, message)
   return code === 'STAGES_REQUIRED' || lacksLayout || wasPartial || hasLapsed ? ordinary : undefined
 }
 

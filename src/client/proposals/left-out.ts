@@ -12,6 +12,7 @@ import { ignoring } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
+import { partMark, promotedIn, readPartTitle } from '../../base/stored-marks.js'
 import { firstFew } from '../../base/wording.js'
 import type { ChangeSummary, ChangeView } from '../../queries/index.js'
 import { entriesAt } from '../current-entries.js'
@@ -120,17 +121,16 @@ class SourceReader {
   /** An import that is split by size or by readers links its changes only by their titles. A part that is not found is undefined. */
   async partsOf(changeId: Hex16): Promise<readonly (ChangeView | undefined)[]> {
     const change = await this.#change(changeId)
-    const [, whole, own = '', count = ''] =
-      /^(.*) \((\d{1,3}) of (\d{1,3})\)$/.exec(change?.title ?? '') ?? []
-    if (change === undefined || whole === undefined) return [change]
+    const part = readPartTitle(change?.title ?? '')
+    if (change === undefined || part === undefined) return [change]
     const { author } = change
     const { value: newestFirst } = await this.#client.listChanges({ author, ...this.#read })
     const at = newestFirst.findIndex((one) => one.changeId === changeId)
     const parts: (ChangeView | undefined)[] = [change]
-    for (let number = 1; number <= Number(count); number++) {
-      if (number === Number(own)) continue
-      const near = number < Number(own) ? newestFirst.slice(at) : newestFirst.slice(0, at).reverse()
-      const title = `${whole} (${number} of ${count})`
+    for (let number = 1; number <= part.count; number++) {
+      if (number === part.number) continue
+      const near = number < part.number ? newestFirst.slice(at) : newestFirst.slice(0, at).reverse()
+      const title = part.whole + partMark(number, part.count)
       const part = near.find((one) => one.author === author && one.title === title)
       parts.push(part && at >= 0 ? await this.#change(part.changeId) : undefined)
     }
@@ -219,10 +219,4 @@ export async function warnOfLeftOut(
     'Its sources are too large to compare here, so it may leave out more: `countersign diff PREFIX`.'
   const isCut = count > writesReviewedMax || ids.size > changesReviewedMax
   return [...leftOutTexts(leftOut), ...(isCut ? [more] : [])]
-}
-
-export const promotionLink = (changeId: Hex16): string => `Promotes change ${changeId}`
-
-export function promotedIn(reason: string): readonly Hex16[] {
-  return reason.match(/(?<=^Promotes change )[0-9a-f]{32}/gm) ?? []
 }

@@ -8,7 +8,7 @@ import { readJson } from '../settings/read-json.js'
 import { depthMax, readTextFile } from './read-text.js'
 import { inPlainWords } from '../settings/read-yaml.js'
 import { inFormat, ParseError } from '../settings/raw-value.js'
-import { findLookAlike, namesSpace } from '../settings/look-alikes.js'
+import { findLookAlike } from '../settings/look-alikes.js'
 
 /** Edits a parsed document in place, before it is checked to be I-JSON. */
 type Adjust = (value: unknown) => void
@@ -29,7 +29,12 @@ export function parseDocumentText(text: string, file: string, adjust?: Adjust): 
 
 type YamlResult =
   | { readonly kind: 'ok'; readonly value: Json }
-  | { readonly kind: 'error'; readonly message: string; readonly line?: number }
+  | {
+      readonly kind: 'error'
+      readonly message: string
+      readonly line?: number
+      readonly namesSpace?: true
+    }
 
 /**
  * Parses a hand-written document under a strict YAML profile: YAML 1.2 core schema, one document, unique keys, no
@@ -37,7 +42,7 @@ type YamlResult =
  */
 export function parseYaml(text: string, adjust?: Adjust): YamlResult {
   const parsed = parseEither(text, adjust)
-  const isUnexplained = parsed.kind === 'error' && !namesSpace(parsed.message)
+  const isUnexplained = parsed.kind === 'error' && parsed.namesSpace !== true
   const fault = isUnexplained ? findPasteFault(text, parseOrThrow) : findOpeningFence(text)
   return fault === undefined ? parsed : { kind: 'error', message: fault.why, line: fault.line }
 }
@@ -81,7 +86,12 @@ function parseStrict(text: string, adjust?: Adjust): YamlResult {
   const problem =
     findLookAlike(document) ?? document.errors[0] ?? document.warnings[0] ?? findForbidden(document)
   if (problem !== undefined) {
-    return { kind: 'error', message: inPlainWords(problem), line: lineAt(text, problem.pos[0]) }
+    return {
+      kind: 'error',
+      message: inPlainWords(problem),
+      line: lineAt(text, problem.pos[0]),
+      ...(problem.code === 'SPECIAL_SPACE' && { namesSpace: true }),
+    }
   }
   let value: unknown
   try {

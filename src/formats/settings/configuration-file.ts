@@ -12,7 +12,6 @@ import { findOpeningFence, findPasteFault } from '../../base/pasted-text.js'
 import { looksLikeJson } from '../documents/read-document.js'
 import { readTextFile } from '../documents/read-text.js'
 import type { LineSetting } from './line-setting.js'
-import { namesSpace } from './look-alikes.js'
 import { lineReaders } from './read-lines.js'
 import { formatOf } from './formats.js'
 import {
@@ -60,7 +59,7 @@ function readByKind(file: string, text: string): ConfigurationFile {
   }
   const imported = format === undefined || format === 'toml' ? undefined : lineReaders[format](text)
   if (imported?.odd.length === 0) return { settings: withNotes(imported.settings, text), odd: [] }
-  const unseen = imported?.odd.filter(({ why }) => namesSpace(why)) ?? []
+  const unseen = imported?.odd.filter(({ namesSpace }) => namesSpace === true) ?? []
   if (unseen.length > 0) return { ...readLooseLines(text), odd: unseen }
   const isYaml = !['.properties', '.ini', '.cnf', '.toml'].includes(ending) && looksLikeYaml(text)
   return isYaml ? flattenYaml(text) : readLooseLines(text)

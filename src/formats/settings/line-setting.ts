@@ -36,6 +36,8 @@ export interface EmptySection {
 export interface OddLine {
   readonly line: number
   readonly why: string
+  /** The fault is a special space, and `why` says which. */
+  readonly namesSpace?: boolean
 }
 
 export interface ReadLines {

@@ -3,7 +3,7 @@ import { specialSpace, specialSpaceIn } from '../../base/pasted-text.js'
 
 /** The same shape as the YAML parser's errors. */
 interface LookAlike {
-  readonly code: 'UNSEEN_SIGN'
+  readonly code: 'SPECIAL_SPACE' | 'UNSEEN_SIGN'
   readonly message: string
   readonly pos: readonly [number, number]
 }
@@ -25,7 +25,8 @@ export function findLookAlike(document: Document.Parsed): LookAlike | undefined 
       if (fault === undefined) return undefined
       const why = `${isName ? nameIn(node.value) : placeOf(node.value, parent)} ${fault}`
       const start = isNode(node) && isScalar(node) ? (node.range?.[0] ?? 0) : 0
-      found = { code: 'UNSEEN_SIGN', message: why, pos: [start, start] }
+      const code = hasStraySpace(node.value) ? 'SPECIAL_SPACE' : 'UNSEEN_SIGN'
+      found = { code, message: why, pos: [start, start] }
       return visit.BREAK
     },
   })
@@ -57,7 +58,7 @@ function faultIn(text: string, mayBeLine: boolean): string | undefined {
     : /:␣/u.test(shown)
       ? 'after a colon'
       : 'at its end'
-  if (edges.test(text) || shown.includes(':␣')) {
+  if (hasStraySpace(text)) {
     return `has a special space character ${place}, ${specialSpaceIn(text) ?? ''}: type it again, or use quotes if it is intended`
   }
   if (mayBeLine && text.includes('：')) {
@@ -69,10 +70,9 @@ function faultIn(text: string, mayBeLine: boolean): string | undefined {
   return undefined
 }
 
+const hasStraySpace = (text: string): boolean => edges.test(text) || visible(text).includes(':␣')
+
 const visible = (text: string): string => text.replace(blanks, '␣')
 
 const blanks = new RegExp(specialSpace, 'g')
 const edges = new RegExp(`^${specialSpace.source}|${specialSpace.source}$`)
-
-/** True for a message that already says which special space is where. */
-export const namesSpace = (message: string): boolean => message.includes(' space (U+')

@@ -34,10 +34,13 @@ export class Restored extends Plain {}
 /** The reason why a file cannot be read, with the line number (from 1). */
 export class ParseError extends Error {
   readonly line: number | undefined
+  /** The message already says which special space is where. */
+  readonly namesSpace: boolean
 
-  constructor(message: string, line?: number) {
+  constructor(message: string, line?: number, { namesSpace = false } = {}) {
     super(message)
     this.line = line
+    this.namesSpace = namesSpace
   }
 }
 

@@ -238,7 +238,8 @@ function checkingSpaces(read: (text: string) => ReadLines): (text: string) => Re
       if (specialSpaceIn(lines[line - 1] ?? '') === undefined) continue
       const inName = specialSpaceIn(name)
       const atEdge = isQuoted ? undefined : specialSpaceIn(text.charAt(0) + text.slice(-1))
-      if (inName !== undefined) odd.push({ line, why: `the name has ${inName}. ${retypeAdvice}` })
+      if (inName !== undefined)
+        odd.push({ line, why: `the name has ${inName}. ${retypeAdvice}`, namesSpace: true })
       else if (atEdge !== undefined)
         warnings.push({
           line,

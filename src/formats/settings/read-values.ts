@@ -9,7 +9,6 @@ import { dataOfConfigMap } from './read-configmap.js'
 import { readToml } from './read-toml.js'
 import { readJson } from './read-json.js'
 import type { EmptySection, LineSetting, ReadLines } from './line-setting.js'
-import { namesSpace } from './look-alikes.js'
 import { lineReaders } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
 import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
@@ -72,7 +71,7 @@ export function parseValues(
   try {
     return parseAs(text, format, warn, keepsEmptySections)
   } catch (error) {
-    if (!(error instanceof ParseError) || namesSpace(error.message)) throw error
+    if (!(error instanceof ParseError) || error.namesSpace) throw error
     const fault = findPasteFault(text, (other) => parseAs(other, format))
     throw fault === undefined ? error : new ParseError(fault.why, fault.line)
   }
@@ -123,7 +122,7 @@ function namesOf(
   keepsEmptySections: boolean,
 ): RawValue {
   const fault = odd[0] ?? repeatedSections[0]
-  if (fault !== undefined) throw new ParseError(fault.why, fault.line)
+  if (fault !== undefined) throw new ParseError(fault.why, fault.line, fault)
   const names = new Map<string, RawValue>()
   const places = new Map<string, number>()
   const sectionNamed = (section: string, line: number): Map<string, RawValue> => {

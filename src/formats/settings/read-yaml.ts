@@ -45,7 +45,10 @@ export function readYaml(text: string): RawValue {
   }
   const written = new Reader(lineOf).read(document)
   const unseen = findLookAlike(document)
-  if (unseen !== undefined) throw new ParseError(unseen.message, lineOf(unseen.pos[0]))
+  if (unseen !== undefined) {
+    const namesSpace = unseen.code === 'SPECIAL_SPACE'
+    throw new ParseError(unseen.message, lineOf(unseen.pos[0]), { namesSpace })
+  }
   return written
 }
 

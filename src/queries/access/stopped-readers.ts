@@ -28,8 +28,9 @@ export interface StoppedReaders {
   readonly services: readonly Id[]
   /** The earlier changes that would be split. Empty if the proposal itself mixes readers. */
   readonly changeIds: readonly string[]
-  /** Follows "shop could not start with this: ", and ends with the cure. It names no restricted value. */
+  /** Follows "shop could not start with this: ". Like the advice, it names no restricted value. */
   readonly why: string
+  readonly advice: string
 }
 
 /** Returns null if nobody would stop. The work is paced (base/pacing.ts). */
@@ -50,7 +51,8 @@ export function findStoppedReaders(
   return {
     services: servicesStopped(context, body, readership, [{ paths, shown }]),
     changeIds: [],
-    why: 'it shows paths with different readers, and anybody who may read only some of them cannot verify it. Propose one change for each set of readers.',
+    why: 'it shows paths with different readers, and anybody who may read only some of them cannot verify it.',
+    advice: 'Propose one change for each set of readers.',
   }
 }
 
@@ -86,7 +88,8 @@ function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReader
   return {
     services: newlyStopped(splits),
     changeIds,
-    why: `${what} ${named}${more} would show paths with different readers, and anybody who may read only some of them cannot verify it. First write the values again: ${cureOf(state, publicSplits, before, after)}`,
+    why: `${what} ${named}${more} would show paths with different readers, and anybody who may read only some of them cannot verify it.`,
+    advice: `First write the values again: ${cureOf(state, publicSplits, before, after)}`,
   }
 }
 

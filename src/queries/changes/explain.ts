@@ -21,6 +21,8 @@ import {
 import { definedFields } from '../../base/defined-fields.js'
 import type { Refusal } from '../../base/errors.js'
 import { maxOf, minOf } from '../../base/lists.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
+import { isText } from '../../base/refusals/read-texts.js'
 import { utcText } from '../../risk/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import {
@@ -276,8 +278,7 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
 export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
   const tooEarly = withNeededLevel(context.state.governance.featureLevel, command, refusal)
   if (tooEarly !== null) return tooEarly
-  const isUncovered =
-    refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
+  const isUncovered = isText(approvalText.templates.noRule, refusal.message)
   // Only check 12 gives `floor` in its details. The same code also refuses unsatisfiable policies.
   const isUnreachable =
     refusal.code === 'POLICY_UNSATISFIABLE' && refusal.details?.['floor'] !== undefined

@@ -1,6 +1,8 @@
 /** Below its feature level a field is refused as unknown, as the builds of that time did. This names the level. */
 import { features, hasFeature, type Feature } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
+import { formText } from '../../base/refusals/approval-texts.js'
+import { fieldWithFault } from '../../base/refusals/read-texts.js'
 import type { Command } from '../../state-machine/commands.js'
 
 /** For each feature: what needs it, and how the names of its fields end. */
@@ -25,10 +27,11 @@ const laterFields: readonly (readonly [Feature, string, readonly string[]])[] = 
 /** Returns null unless a higher feature level would know what was refused. */
 export function withNeededLevel(level: number, command: Command, refusal: Refusal): Refusal | null {
   if (refusal.code !== 'BODY_INVALID') return null
+  const unknown = fieldWithFault(formText.unknownField, refusal.message) ?? ''
   const found = laterFields.find(
     ([feature, , fields]) =>
       !hasFeature(level, feature) &&
-      (fields.some((field) => refusal.message.endsWith(`${field} is not a known field`)) ||
+      (fields.some((field) => unknown.endsWith(field)) ||
         (feature === 'checks' && addsKeyForChecks(command, refusal))),
   )
   if (found === undefined) return null
@@ -42,6 +45,7 @@ export function withNeededLevel(level: number, command: Command, refusal: Refusa
 }
 
 function addsKeyForChecks(command: Command, { message }: Refusal): boolean {
-  if (command.kind !== 'submit' || !/uses\[\d\] must be one of/.test(message)) return false
+  const field = fieldWithFault(formText.templates.notOneOf, message) ?? ''
+  if (command.kind !== 'submit' || !/uses\[\d\]$/.test(field)) return false
   return new TextDecoder().decode(command.envelope.body).includes('"uses":["check"]')
 }

@@ -48,8 +48,8 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   const first = [...new Set([...dependents, ...later])]
   const ended = activation.grant && checkSameEpoch(context.state, change)
   const found = ended ? refuse(ended) : findRollback(context, change)
-  const why =
-    found.kind === 'refused' ? (overRollout(context, change) ?? found.refusal).message : ''
+  const obstacle = found.kind === 'refused' ? (overRollout(context, change) ?? found.refusal) : null
+  const cause = obstacle === null ? { why: '' } : { why: obstacle.message, code: obstacle.code }
   const state = found.kind === 'covered' ? 'open' : 'closed'
   const { grant } = found.kind === 'covered' ? found : activation
   // A temporary change can be ended without a grant, and its signer is shown which values return.
@@ -66,7 +66,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
       steps: withSkips(context.state, steps, ending),
       stays: spared,
       state,
-      why,
+      ...cause,
       first,
     }
   }
@@ -83,7 +83,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
     ...planned,
     steps: withSkips(context.state, planned.steps, [...writes, ...ending]),
     state,
-    why,
+    ...cause,
     first: first.filter(
       (id) => (state !== 'open' && spared.length === 0) || !context.state.changes.get(id)?.isChoice,
     ),

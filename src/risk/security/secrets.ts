@@ -1,7 +1,7 @@
 /** Finds secrets in plain text. Every reader of the configuration would see one, and the history keeps it forever. */
 import { hasSecretWord, isSecretName } from '../../base/secret-names.js'
 import type { Place, Scalar } from '../changes/differences.js'
-import { findingAt } from '../changes/wording.js'
+import { findingAt, shownPlace } from '../changes/wording.js'
 import type { Finding, Severity } from '../subject.js'
 import { hasAny, wordSet, type ChangedField } from './changed-fields.js'
 import { holdsCredentials } from './credentials.js'
@@ -71,7 +71,7 @@ export function randomTextsIn(values: readonly Scalar[] = []): readonly string[]
 
 function secretAt(place: Place, ruleId: string, severity: Severity, what: string): Finding {
   const found = findingAt(place, { ruleId, severity, what, advice })
-  const name = found.message.slice(0, -what.length).replace(/: $/, '') || 'the new value'
+  const name = place.inside === '' ? 'the new value' : shownPlace(place.inside)
   return { ...found, message: `${name} ${what}` }
 }
 

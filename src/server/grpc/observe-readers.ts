@@ -3,12 +3,12 @@ import type { ServerUnaryCall } from '@grpc/grpc-js'
 import { readersLevel, hasFeature, type Person } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { CountersignError } from '../../base/errors.js'
+import { isReceiptRestricted } from '../../base/refusals/read-texts.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { readVerifiedLevel, type ReaderFinding } from '../../wire/index.js'
 import type { ReaderIdentity } from '../access/index.js'
 import type { Caller } from '../reading/index.js'
 import { addressOf, type ServiceContext } from './handlers.js'
-import { isRestricted } from './prove-batch.js'
 import type { StreamRequest, WatchObserver } from './watches.js'
 
 type Call = Pick<ServerUnaryCall<Buffer, Buffer>, 'metadata' | 'getPeer' | 'once'>
@@ -85,7 +85,7 @@ export function observeWatch(
       const isRefused = error?.code === 'UNPROVEN' || error?.code === 'COMPACTED'
       if (recheck || afterRevision === undefined || !(error ? isRefused : wasOffered)) return
       if ((attempt?.() ?? 0) < attemptsOfStuck) return
-      const kind = error && isRestricted(error) ? 'restricted' : 'stuck'
+      const kind = error && isReceiptRestricted(error) ? 'restricted' : 'stuck'
       sightings?.note({ ...who, kind, revision: afterRevision, ...definedFields({ level }) })
     },
   }

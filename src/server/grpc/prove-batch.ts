@@ -1,12 +1,10 @@
 /** Gives a batch its receipt. If the reader may not see that, it is told so, or its watch ends. */
 import { CountersignError } from '../../base/errors.js'
+import { isReceiptRestricted } from '../../base/refusals/read-texts.js'
 import { shortId } from '../../base/short-id.js'
 import { unproven, type Prove } from './watch-outbox.js'
 
 type Batch = Parameters<Prove>[0]
-
-export const isRestricted = ({ details }: CountersignError): boolean =>
-  /^(TOKEN_NEEDED|NOT_A_READER):/.test(String(details['finding']))
 
 export async function proveBatch(
   batch: Batch,
@@ -23,7 +21,7 @@ export async function proveBatch(
     return receipt && { ...batch, receipt }
   } catch (thrown) {
     const isNeeded = !maySkip || written.some(({ path }) => path.startsWith('/sys/'))
-    if (isNeeded || !isRestricted(CountersignError.from(thrown))) throw thrown
+    if (isNeeded || !isReceiptRestricted(CountersignError.from(thrown))) throw thrown
     const restricted = written.map(({ path, modRevision, previousModRevision, content }) => ({
       path,
       modRevision,

@@ -3,7 +3,6 @@ import type { Hex16 } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'
 import { paced } from '../../base/pacing.js'
-import { machineText } from '../../base/refusals/machine-texts.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { Reach, suspectsOf, type History, type KnownUnit } from '../../incidents/index.js'
@@ -80,9 +79,9 @@ function suspectText(reads: ConfigReads, changeId: Hex16): string {
 
 function undoingText({ changeId, wayBack: rollbackPlan }: ChangeView, logTime: number): string {
   const id = shortId(changeId)
-  const { state, why, by = [], forMs, until = Infinity } = rollbackPlan ?? {}
+  const { state, code, by = [], forMs, until = Infinity } = rollbackPlan ?? {}
   if (state === 'open') return `To undo the change: countersign rollback ${id}`
-  if (why === machineText.frozen) {
+  if (code === 'FROZEN') {
     return `A freeze stops its rollback. Lift that (countersign freeze list), then: countersign rollback ${id}`
   }
   if (forMs === 0 && by.length > 0) {

@@ -155,9 +155,8 @@ function* compareFile(
   if (before === 'too large' || (before === undefined && revisions.size > 0)) return null
   if (after === 'too large') return tooLarge(target)
   const faults = findNewFaults(before, after).filter(
-    ({ names, why }) =>
-      !why.startsWith('is missing') ||
-      !isLeftToOthers(reading.state, written, pathTo(target.at, names)),
+    ({ names, code }) =>
+      code !== 'missing' || !isLeftToOthers(reading.state, written, pathTo(target.at, names)),
   )
   return faults.length === 0 ? null : misfit(target, faults, after.showsNames, written)
 }
@@ -222,7 +221,13 @@ function* checkExisting(reading: Reading, ops: readonly Op[]): Steps<Refusal | n
   return null
 }
 
-const restrictedFault: SchemaFault = { names: [], place: '', barePlace: '', why: 'does not fit' }
+const restrictedFault: SchemaFault = {
+  names: [],
+  place: '',
+  barePlace: '',
+  why: 'does not fit',
+  code: 'other',
+}
 const filesShownMax = 5
 const faultsShownMax = 3
 

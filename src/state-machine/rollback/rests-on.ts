@@ -5,7 +5,7 @@
 import { hasFeature } from '../../approval/bodies/features.js'
 import type { Path, Hex16, Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
-import { machineText } from '../../base/refusals/machine-texts.js'
+import { machineText, blockedText } from '../../base/refusals/machine-texts.js'
 import type { Activation } from '../events.js'
 import { isUnderReview, isUnfinished, isRollingOut, isTemporary } from '../state/change-index.js'
 import { type Write, contentAt, isSame, restoringOp } from '../state/config-tree.js'
@@ -196,7 +196,7 @@ export function checkNotLapsed(
     const emergency = findLapsedUnder(state, op.path, top) ?? top
     if (isUnderReview(emergency) && (mustEnd || emergency.review.overdue === undefined)) continue
     const [path, by] = [op.path, emergency.changeId]
-    const message = `That would bring back what the emergency ${by} did to ${path}, which nobody ratified. Propose it as an ordinary change.`
+    const message = blockedText.restoresUnratified({ id: by, path })
     return refusal('ROLLBACK_CONFLICT', message, { paths: [{ path, by }] })
   }
   return null

@@ -9,7 +9,7 @@ import {
   type Proposal,
   type ProposalRequest,
 } from '../../client/in-browser.js'
-import { escapeLine, isSameWritten, plainWords } from '../../review/index.js'
+import { isSameWritten, unusableText } from '../../review/index.js'
 import { readReport } from '../../risk/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
@@ -53,9 +53,7 @@ export async function composeCovered(request: Request, composing: Composing): Pr
     const tried = await previewed(asUse, composing)
     const { result } = tried.answer
     if (result.kind !== 'refused') return { ...tried, use, remarks: [] }
-    const name = `The standing approval ${use.name}`
-    const why = escapeLine(plainWords(result.refusal.message))
-    refusals.push(why.startsWith(name) ? why : `${name} cannot be used now. ${why}`)
+    refusals.push(unusableText(use.name, result.refusal))
   }
   const remarks = refusals.length > 0 ? refusals : misses
   return { ...(await previewed(request, composing)), use: undefined, remarks }

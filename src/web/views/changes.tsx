@@ -24,13 +24,14 @@ interface Tab {
 }
 
 const all: Tab = { name: '', label: 'All', order: 'opened' }
+const rolledBack: Tab = { name: 'Rolled back', states: ['ROLLED_BACK'], order: 'decided' }
 
 const tabs: readonly Tab[] = [
   all,
   { name: 'Open', states: openStates, order: 'opened' },
   { name: 'Decided', states: ['ACTIVE', 'ROLLED_BACK', ...closed], order: 'decided' },
   { name: 'Active', states: ['ACTIVE'], order: 'decided' },
-  { name: 'Rolled back', states: ['ROLLED_BACK'], order: 'decided' },
+  rolledBack,
   { name: 'Ended', label: 'Closed', states: closed, order: 'decided' },
 ]
 
@@ -41,7 +42,7 @@ export function Changes({ query }: { readonly query: Query }) {
   // The node leaves temporary changes that have ended out of the list of rollbacks.
   const countOf = ({ name, states = Object.keys(byState) }: Tab): number =>
     states.reduce((sum, state) => sum + (byState[state] ?? 0), 0) -
-    (name === 'Rolled back' ? ended : 0)
+    (name === rolledBack.name ? ended : 0)
   const tab = tabs.find(({ name }) => name === show) ?? all
   const isFiltered = q + prefix + author !== ''
   // Only the unfiltered first page refreshes. A search or a later page stays fixed while it is being read.

@@ -1,3 +1,4 @@
+import { isErrorCode, type ErrorCode } from '../../base/error-table.js'
 import type {
   ActionView,
   ChangeListed,
@@ -253,9 +254,16 @@ export const explanation = message(() => v1.Explanation, {
   ),
 }) satisfies Converts<Explanation>
 
+/** As in a refusal, a code of a later version reads as INTERNAL. */
+const errorCode = custom<ErrorCode, string>(
+  (code) => code,
+  (wire) => (wire != null && isErrorCode(wire) ? wire : 'INTERNAL'),
+)
+
 export const rollback = message(() => v1.WayBack, {
   state: named('way_back.state', word('none', 'planned', 'open', 'closed')),
   why: text,
+  code: optional(errorCode),
   steps: list(
     message(() => v1.WayBackStep, {
       path: text,

@@ -9,6 +9,7 @@ import {
   type Op,
   type Origin,
 } from '../../approval/index.js'
+import { replacedAtOrigin } from '../../base/stored-marks.js'
 import {
   composeAction,
   composePropose,
@@ -29,7 +30,7 @@ import { falseAlarmsIn, withFalseAlarms } from '../../risk/index.js'
 import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../audit/receipt/index.js'
 import { decodePersonKey, detachedDigest, type AsyncSigner } from '../../signing/index.js'
 import { readSigners, type Followed, type Route } from './followed.js'
-import { replacedComment, type Surveyed } from './survey.js'
+import type { Surveyed } from './survey.js'
 
 export interface Author {
   readonly person: string
@@ -61,7 +62,7 @@ export async function takeStep(
   if (next === 'withdraw') {
     const { changeId = '', contentDigest = '' } = surveyed.here.last ?? {}
     const { value: change } = await here.getChange(changeId, { asker: person })
-    const comment = surveyed.isReplaced ? replacedComment : `Rolled back in ${name}`
+    const comment = surveyed.isReplaced ? replacedAtOrigin : `Rolled back in ${name}`
     const about = { ...own, change, contentDigest, comment }
     await here.withdraw(await signAsync(composeAction({ ...about, action: 'withdraw' }), signer))
     return (await here.getChange(changeId)).value

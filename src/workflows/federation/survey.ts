@@ -2,6 +2,7 @@
 import { durationMs, followedSince, isOpen, type ChangeState } from '../../approval/index.js'
 import type { Hex16, Path } from '../../approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
+import { isReplacedAtOrigin } from '../../base/stored-marks.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import { pathHere } from '../../state-machine/index.js'
@@ -30,9 +31,6 @@ interface Proposals {
   /** The id of the proposal that has `state`, or else of the next. A second courier computes the same id and finds it taken. */
   readonly nextId: Hex16
 }
-
-/** The comment on a withdrawal that people have not decided, so that the change may come again. It must not change. */
-export const replacedComment = 'Replaced in the followed cluster'
 
 /** Lists the followed cluster's changes in the order of their activation, each with its next step. */
 export async function survey(
@@ -157,7 +155,7 @@ async function proposalsOf(
 
 function wasReplaced({ actions }: ChangeView): boolean {
   const comments = actions.find(({ action }) => action === 'withdraw')?.detached ?? []
-  return comments.some((part) => new TextDecoder().decode(part).includes(replacedComment))
+  return comments.some((part) => isReplacedAtOrigin(new TextDecoder().decode(part)))
 }
 
 /** The local action that follows from a change's state in the other cluster. */

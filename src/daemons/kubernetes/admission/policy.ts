@@ -3,7 +3,7 @@
  * stale copy. A fault in the policy never admits an image. A schema violation invalidates the whole policy. Any other
  * fault (the schema has no patterns) invalidates only its entry, so a mistyped date does not stop a whole cluster.
  */
-import { validateAgainst } from '../../../approval/index.js'
+import { validateAgainst, type SchemaFault } from '../../../approval/index.js'
 import { minOf } from '../../../base/lists.js'
 import {
   builtInKinds,
@@ -108,12 +108,12 @@ export function readPolicy(value: Json): ReadPolicy {
 }
 
 /** The schema speaks of types and lengths, which does not tell an author what to write. */
-function withForm(fault: { place: string; barePlace: string; why: string }): string {
+function withForm(fault: SchemaFault): string {
   const [place, { why }] = [fault.place || 'it', fault]
   const key = fault.barePlace.replaceAll(/\[[^\]]*\]/g, '[]') || 'it'
   if (!Object.hasOwn(forms, key)) return `${place} ${why}`
   const form = forms[key as keyof typeof forms]
-  const isOfForm = /^must be (a list|an object|a string)$/.test(why) || key.endsWith('.until')
+  const isOfForm = fault.code === 'type' || key.endsWith('.until')
   return isOfForm ? `${place} must be ${form}` : `${place} ${why} (write ${form})`
 }
 

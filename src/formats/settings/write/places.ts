@@ -1,6 +1,6 @@
 /** Names the places in a tree, for errors and for the formats that have no nesting. */
 import { CountersignError } from '../../../base/errors.js'
-import { badInput } from '../../../base/failures.js'
+import { badInput, failure } from '../../../base/failures.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 
 /** The names and list indexes that lead to a value. */
@@ -50,9 +50,11 @@ export class Unwritable extends CountersignError {
 /** The message never has the value, because it may be a secret. */
 export function cannotHold(format: string, place: Place, why: string): CountersignError {
   const subject = place.length === 0 ? 'The value' : `"${placeText(place)}"`
-  const error = badInput(
+  const error = failure(
+    'INPUT_INVALID',
     `${subject} cannot be written as ${format}: ${why}.`,
     'Change it, or use the format json or yaml.',
+    { format },
   )
   return new Unwritable(error, [place])
 }

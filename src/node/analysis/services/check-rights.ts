@@ -104,8 +104,7 @@ export const lostAccess = ({ person }: KnownReader, what: string): Cause => ({
 export function* findUnverifiable(scene: ChangeScene): Steps<readonly Fault[]> {
   const stopped = yield* paced(() => scene.stoppedReaders())
   if (stopped === null) return []
-  const [why = '', ...cure] = stopped.why.split(/(?<=\.) /)
-  const cause = { why, advice: cure.join(' ') }
+  const cause = { why: stopped.why, advice: stopped.advice }
   if (stopped.services.length === 0) return [{ ...cause, who: 'Some readers', certainty: 'likely' }]
   return stopped.services.map((who) => ({ ...cause, who, certainty: 'certain' }))
 }

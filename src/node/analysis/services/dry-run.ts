@@ -163,7 +163,7 @@ function findFault(
   return {
     paths: fault.blame.paths,
     why: fault.message,
-    advice: next.includes('use the format') ? usualAdvice : next,
+    advice: 'format' in fault.details ? usualAdvice : next,
   }
 }
 

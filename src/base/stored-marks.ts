@@ -1,0 +1,74 @@
+/**
+ * Marks that our tools leave in a signed title, reason, comment or report, and read again later. A signed message has no
+ * field for them, and the log holds those of every release. So they are formats: never reword one.
+ */
+
+export const partMark = (number: number, count: number): string => ` (${number} of ${count})`
+
+/** Reads a title that ends in a `partMark`. */
+export function readPartTitle(
+  title: string,
+): { readonly whole: string; readonly number: number; readonly count: number } | undefined {
+  const [, whole, number, count] = /^(.*) \((\d{1,3}) of (\d{1,3})\)$/.exec(title) ?? []
+  return whole === undefined ? undefined : { whole, number: Number(number), count: Number(count) }
+}
+
+/** Cuts a title at a `partMark` that is followed by what this part does. */
+export const titleOfAllParts = (title: string): string => title.replace(/ \(\d+ of \d+\): .*/, '')
+
+export const promotionLink = (changeId: string): string => `Promotes change ${changeId}`
+
+export function promotedIn(reason: string): readonly string[] {
+  return reason.match(/(?<=^Promotes change )[0-9a-f]{32}/gm) ?? []
+}
+
+/** The comment of a withdrawal by the gate, from which the older job learns what happened. */
+export const replacedComment = (newer: string): string => `Replaced by change ${newer}.`
+
+export function replacementIn(comment: string): string | undefined {
+  return /^Replaced by change ([0-9a-f]{32})\.$/.exec(comment)?.[1]
+}
+
+/** A courier's comment on a withdrawal that people have not decided, so that the change may come again. */
+export const replacedAtOrigin = 'Replaced in the followed cluster'
+
+export const isReplacedAtOrigin = (comment: string): boolean => comment.includes(replacedAtOrigin)
+
+/** Prefix of the reason of a change that the gate proposes after an objection. */
+export const askedAgain = 'Asked again.'
+
+/** Prefix of the reason of a change that the gate proposes for something that is approved already. */
+export const askedToRenew = 'Renews an approval.'
+
+export function gateRequestIn(reason: string): 'again' | 'renewal' | undefined {
+  if (reason.startsWith(askedAgain)) return 'again'
+  return reason.startsWith(askedToRenew) ? 'renewal' : undefined
+}
+
+/** Returns the file or folder that the default title of an import names. */
+export const importedPlaceIn = (title: string): string | undefined =>
+  /^Import (\S+)/.exec(title)?.[1]
+
+export function pullNumberIn(reason: string): number | undefined {
+  const digits = /^Pull request (\d{1,15}) by /m.exec(reason)?.[1]
+  return digits === undefined ? undefined : Number(digits)
+}
+
+/** There can be two repositories, because a job may know its forge under another address than people do. */
+export function pullRequestIn(
+  reason: string,
+): { readonly number: number; readonly repositories: readonly string[] } | undefined {
+  const [, digits, page] =
+    /^Pull request (\d{1,15}) by .*: (\S+?)(?:\/-)?\/\w+\/\d+$/m.exec(reason) ?? []
+  if (digits === undefined || page === undefined) return undefined
+  const ofJob = /^Imported from commit \w+ of (\S+)$/m.exec(reason)?.[1] ?? page
+  return { number: Number(digits), repositories: [...new Set([page, ofJob])] }
+}
+
+/** In the finding `values.failed-before`, this follows the value. */
+export const setBeforeMark = ' was already set by change '
+
+export function withoutFailedValue(message: string): string {
+  const at = message.lastIndexOf(setBeforeMark)
+  return at < 0 ? message : `the value${message.slice(at)}`
+}
