@@ -5,6 +5,7 @@ import { pushAll } from '../base/lists.js'
 import { shortId } from '../base/short-id.js'
 import { titleOf, type CountersignClient } from '../client/index.js'
 import { entriesAt, findUses, leavesAsItIs, type NamedStanding } from '../client/internal.js'
+import { renewalCommand } from '../describe/index.js'
 import { escapeSentence, unusableText } from '../review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
@@ -83,7 +84,7 @@ async function composeUnderApproval(
       return { ...use, ...(isRepeated && { isRewrite: true }), remarks: [] }
     remarks.push(unusableText(approval.name, result.refusal))
     if (result.refusal.code === 'SUSPENDED')
-      remarks.push(`To propose its renewal: countersign allow ${approval.name} --renew`)
+      remarks.push(`To propose its renewal: ${renewalCommand(approval.name)}`)
     code = result.refusal.code
   }
   if (remarks.length === 0) pushAll(remarks, found.misses)

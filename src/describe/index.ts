@@ -2,6 +2,14 @@
 export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './approval-gaps.js'
 export { describeDocuments, type DocumentEdit } from './describe.js'
 export { Environments, type Location } from './environments.js'
+export {
+  earlyEndText,
+  harmText,
+  renewalCommand,
+  stageNumberText,
+  suspensionText,
+  triggerText,
+} from './events.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText, lapseTexts } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'

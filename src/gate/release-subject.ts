@@ -1,5 +1,6 @@
 /** A release as what the gate asks for: the value, and an approval of each image that has none yet. */
 import { isOpen, type Hex16, type Hex32, type Revision } from '../approval/index.js'
+import { stageNumberText } from '../describe/index.js'
 import { releasePath, type Release } from '../kubernetes/index.js'
 import { shortId } from '../base/short-id.js'
 import {
@@ -242,6 +243,6 @@ async function stagesLeft(client: CountersignClient, { path }: Claim): Promise<r
   const { rollout, changeId = '' } = value[0] ?? {}
   if (rollout === undefined || rollout.stage + 1 >= rollout.stages) return []
   return [
-    `It is in stage ${rollout.stage + 1} of ${rollout.stages}. Leave applying it to the file agents, and follow it with \`countersign show ${shortId(changeId)} --wait 1h\`.`,
+    `It is in ${stageNumberText(rollout)}. Leave applying it to the file agents, and follow it with \`countersign show ${shortId(changeId)} --wait 1h\`.`,
   ]
 }

@@ -262,6 +262,7 @@ export {
   endText,
   keptText,
   standingStateText,
+  isStandingValid,
   standingWarning,
   unusableText,
   switchBackText,

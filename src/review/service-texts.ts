@@ -1,5 +1,6 @@
 /** Words the view of services, the same for the terminal and the page. All results are safe to print. */
 import { counted } from '../base/wording.js'
+import { stageNumberText } from '../describe/index.js'
 import type {
   ServiceCell,
   ServiceHealth,
@@ -74,7 +75,7 @@ export function healthReasonText({ health, units, states }: ServiceCell): string
 }
 
 export function serviceRolloutText({ stage, stages, state }: ServiceRollout): string {
-  return `${state === 'running' ? '' : `${state} `}in stage ${stage + 1} of ${stages}`
+  return `${state === 'running' ? '' : `${state} `}in ${stageNumberText({ stage, stages })}`
 }
 
 /** Returns a phrase such as `2 differ from staging`. */

@@ -4,6 +4,7 @@ import type { Refusal } from '../base/errors.js'
 import { shortId } from '../base/short-id.js'
 import { distanceText } from '../base/time-text.js'
 import { counted, firstFew } from '../base/wording.js'
+import { earlyEndText, suspensionText } from '../describe/index.js'
 import type { ChangeView, EndView, ServiceSwitch, StandingView } from '../queries/index.js'
 import { escapeLine, escapeSentence } from './escape.js'
 import { plainWords } from './plain-words.js'
@@ -28,7 +29,7 @@ export function endText(
     case 'ended':
       return by === undefined
         ? `ended ${time(endedAt)}`
-        : `was ended early by ${firstFew(by, namesMax, escapeLine)}, ${time(endedAt)}`
+        : `was ${earlyEndText(firstFew(by, namesMax, escapeLine))}, ${time(endedAt)}`
   }
 }
 
@@ -51,12 +52,10 @@ export function standingStateText({ state, suspended, usesLeft }: StandingView):
       return 'suspended by the restore of the cluster'
     case 'quorum-lost':
       return 'not valid under the current rules and people'
-    case 'suspended': {
-      const { why = 'person', by = '', changeId = '' } = suspended ?? {}
-      if (why === 'person') return `suspended by ${escapeLine(by)}`
-      const cause = why === 'rollback' ? 'the rollback of' : 'an incident with'
-      return `suspended by ${cause} change ${escapeLine(shortId(changeId))}`
-    }
+    case 'suspended':
+      return suspended === undefined
+        ? 'suspended'
+        : `suspended ${escapeLine(suspensionText(suspended))}`
   }
 }
 
@@ -70,10 +69,14 @@ export function unusableText(name: string, { message, details }: Refusal): strin
   )
 }
 
+/** False if only a renewal makes it usable again. */
+export const isStandingValid = ({ state }: StandingView): boolean =>
+  state === 'in-force' || state === 'used-up' || state === 'frozen'
+
 /** Returns a sentence if the standing approval needs a renewal, now or soon. */
 export function standingWarning(view: StandingView, nowMs: number): string | undefined {
-  const { name, state, why, document } = view
-  if (state !== 'in-force' && state !== 'used-up' && state !== 'frozen') return escapeLine(why)
+  const { name, why, document } = view
+  if (!isStandingValid(view)) return escapeLine(why)
   if (document.until - nowMs > expiryWarningMs) return undefined
   return `The standing approval ${escapeLine(name)} expires ${distanceText(document.until, nowMs)}.`
 }

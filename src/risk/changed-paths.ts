@@ -1,5 +1,6 @@
 import { isSystemPath } from '../approval/index.js'
 import { shortId } from '../base/short-id.js'
+import { harmText } from '../describe/index.js'
 import { lookBack } from './look-back.js'
 import { isSame, type Edit, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'
@@ -96,7 +97,7 @@ export function recallEarlierChanges({
     ruleId: 'history.ended-badly',
     severity: 'low',
     path,
-    message: `${shortId(changeId)} changed this path${more.length === 0 ? '' : ` (and ${more.length} more)`} on ${utcText(activatedAt)} and ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
+    message: `${shortId(changeId)} changed this path${more.length === 0 ? '' : ` (and ${more.length} more)`} on ${utcText(activatedAt)} and ${harmText(outcome === 'blamed')}`,
     advice: lookBack({ changeId, outcome }, path),
   }))
 }

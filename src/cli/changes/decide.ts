@@ -61,7 +61,7 @@ import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { keepsRunningText } from '../../describe/index.js'
+import { keepsRunningText, renewalCommand } from '../../describe/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { changesAtOnce } from './related.js'
 import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
@@ -322,7 +322,7 @@ async function reportOne(
   if (running !== undefined) output.note(running)
   if (word === 'reject' && change.standingApproval !== undefined) {
     const name = escapeLine(change.standingApproval.name)
-    output.note(`${name} is suspended. To propose its renewal: countersign allow ${name} --renew`)
+    output.note(`${name} is suspended. To propose its renewal: ${renewalCommand(name)}`)
   } else if (word === 'reject' && result.state !== 'REJECTED') {
     output.note(rejectionText(change, author.person))
   }

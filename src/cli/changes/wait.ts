@@ -8,6 +8,7 @@ import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import { adoptionIfKnown } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
+import { stageNumberText } from '../../describe/index.js'
 import {
   steeringAdvice,
   isExplainedByUnits,
@@ -177,7 +178,7 @@ class Wait {
     if (rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)) return sentence
     const lack = waitsForText(adoption)
     const hold = explanation.blocked.find((one) => lack === undefined || !isExplainedByUnits(one))
-    const stage = `stage ${rollout.stage + 1} of ${rollout.stages}`
+    const stage = stageNumberText(rollout)
     const why =
       hold === undefined ? lack && `Waiting: ${lack}` : escapeLine(plainWords(hold.message))
     return [`${stage}: ${sentence}`, why ?? []].flat().join('. ')

@@ -10,8 +10,9 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { standingIfKnown } from '../../changes/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { isStandingValid } from '../../review/index.js'
 import type { Session } from '../session.js'
-import { asDue, isValid, type Due } from '../standing/due.js'
+import { asDue, type Due } from '../standing/due.js'
 import { proposeRenewals, renewalLines, type Renewal } from '../standing/renew.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -59,7 +60,7 @@ async function findStopped(
   const minimum = minimumForStanding((await session.cluster()).genesis.floor)
   const due: Due[] = []
   for (const view of (await standingIfKnown(client, {}))?.approvals ?? []) {
-    if (!isValid(view) || !view.approvers.some((id) => losers.includes(id))) continue
+    if (!isStandingValid(view) || !view.approvers.some((id) => losers.includes(id))) continue
     if (keepsQuorum((await client.getChange(view.changeId)).value, after, minimum)) continue
     const why = `Change ${shortId(changeId)} would stop the standing approval ${escapeLine(view.name)}.`
     due.push(await asDue(client, view, why))

@@ -16,7 +16,7 @@ import {
   waiverNeedsText,
   type Phrase,
 } from '../../review/index.js'
-import { isTrueCopyText } from '../../describe/index.js'
+import { isTrueCopyText, stageNumberText } from '../../describe/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type {
   ChangeView,
@@ -122,13 +122,6 @@ function stageLines(rollout: RolloutView, isOver: boolean, style: Style): string
 }
 
 const isAboutReports = ({ details }: Refusal): boolean => details?.['waitsFor'] === 'reports'
-
-export function stageNumberText({
-  stage,
-  stages,
-}: Pick<RolloutSummary, 'stage' | 'stages'>): string {
-  return `stage ${stage + 1} of ${stages}`
-}
 
 function nextText(
   { state, stage, stages, until }: RolloutSummary & { readonly until?: number },

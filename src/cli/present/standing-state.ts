@@ -3,7 +3,14 @@ import { pathsOfStanding } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
-import { endText, keptText, standingStateText, standingWarning } from '../../review/index.js'
+import { renewalCommand } from '../../describe/index.js'
+import {
+  endText,
+  keptText,
+  standingStateText,
+  standingWarning,
+  isStandingValid,
+} from '../../review/index.js'
 import type { ChangeView, EndView, StandingList, StandingView } from '../../queries/index.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 
@@ -46,7 +53,7 @@ function scopeText({ document }: StandingView): string {
 }
 
 function stateText(view: StandingView): string {
-  const isValid = ['in-force', 'used-up', 'frozen'].includes(view.state)
+  const isValid = isStandingValid(view)
   return standingStateText(view) + (isValid ? `, expires ${timeText(view.document.until)}` : '')
 }
 
@@ -65,7 +72,7 @@ function renewalLines(view: StandingView, { style, nowMs }: Options): string[] {
       : ''
   return [
     `  ${style.yellow('warning')}: ${isTold ? `Nobody can use it${only}.` : warning}`,
-    `  To renew it: countersign allow ${escapeLine(view.name)} --renew`,
+    `  To renew it: ${renewalCommand(escapeLine(view.name))}`,
   ]
 }
 

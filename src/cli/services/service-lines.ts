@@ -4,6 +4,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
+import { renewalCommand } from '../../describe/index.js'
 import { maskSecrets } from '../../sync/index.js'
 import {
   cellFacts,
@@ -76,7 +77,7 @@ function renewalLines({ switches }: ServiceCell, nowMs: number): Lines {
     const [name, warning] = [escapeLine(one.name), switchWarning(one, nowMs)]
     return (
       warning !== undefined &&
-      fact('warning', `${name} ${warning}. To renew it: countersign allow ${name} --renew`)
+      fact('warning', `${name} ${warning}. To renew it: ${renewalCommand(name)}`)
     )
   })
 }

@@ -4,7 +4,8 @@ import { ignoreFailure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { standingIfKnown } from '../../changes/index.js'
 import type { CountersignClient, ReadOptions } from '../../client/index.js'
-import { standingWarning } from '../../review/index.js'
+import { renewalCommand } from '../../describe/index.js'
+import { standingWarning, isStandingValid } from '../../review/index.js'
 import type { StandingView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -17,9 +18,6 @@ export interface Due {
   readonly isRenewable: boolean
 }
 
-export const isValid = ({ state }: StandingView): boolean =>
-  state === 'in-force' || state === 'used-up' || state === 'frozen'
-
 export async function findDue(
   session: Session,
   views: readonly StandingView[],
@@ -31,7 +29,7 @@ export async function findDue(
   for (const view of views) {
     const warning = standingWarning(view, nowMs)
     if (warning === undefined) continue
-    if (isValid(view)) {
+    if (isStandingValid(view)) {
       // An approval that lasts only days would otherwise be due again right after its renewal.
       const { openedAt } = (await client.getChange(view.changeId, read)).value
       if (nowMs < (openedAt + view.document.until) / 2) continue
@@ -56,7 +54,7 @@ export async function asDue(
     return { view, text, isRenewable: false }
   }
   if (view.suspended?.why !== 'person') return { view, text: why, isRenewable: true }
-  const text = `${why} To lift its suspension: countersign allow ${escapeLine(view.name)} --renew`
+  const text = `${why} To lift its suspension: ${renewalCommand(escapeLine(view.name))}`
   return { view, text, isRenewable: false }
 }
 

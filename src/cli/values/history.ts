@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { epochStartIndex } from '../../approval/index.js'
+import { earlyEndText } from '../../describe/index.js'
 import { differenceLine } from '../../review/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import { contentLine, writerText, type Content } from '../present/content.js'
@@ -133,7 +134,7 @@ function valueLines(before: Content | undefined, after: Content, difference: str
 
 function whoText({ author, approvers, modRevision, standing, isEnd }: HistoryView): string {
   const people = approvers.map(escapeLine).join(', ')
-  if (isEnd === true) return people === '' ? 'its time was over' : `ended early by ${people}`
+  if (isEnd === true) return people === '' ? 'its time was over' : earlyEndText(people)
   if (standing !== undefined) {
     const approved = people === '' ? '' : `, approved by ${people}`
     return `by ${escapeLine(author)}${approved}, under the standing approval ${escapeLine(standing)}`

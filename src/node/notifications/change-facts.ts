@@ -8,6 +8,7 @@ import {
   type TrialSummary,
   type WaitingChange,
 } from '../../queries/index.js'
+import { readFindings } from '../../review/index.js'
 import { coverageText, ratingOf, readReport, riskLabel, type Rating } from '../../risk/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
 import type { ConfigReads } from '../ports/index.js'
@@ -15,12 +16,8 @@ import { pathsListedMax } from './limits.js'
 
 /** Code of higher layers that notices need. */
 export interface NoticeSources {
-  /** Escapes control and invisible characters. */
-  readonly escape: (text: string) => string
   /** Returns the difference in one escaped line, or null if that could show a secret. */
   readonly difference: (reads: ConfigReads, change: ChangeSummary) => string | null
-  /** Reports whether the text of a check's result has a warning or an error. */
-  readonly warns: (text: string) => boolean
 }
 
 export interface ChangeFacts {
@@ -92,7 +89,7 @@ export function factsOf(
     pathCount: paths.length,
     difference: isRestricted || hasSecret ? null : sources.difference(reads, view),
     risk: isRestricted ? null : risk,
-    trials: isRestricted ? [] : trialsOf(reads, sources, view),
+    trials: isRestricted ? [] : trialsOf(reads, view),
     needed: neededFor(reads, view),
     channels: channelsOf(view.rules),
   }
@@ -123,11 +120,7 @@ function riskOf({ reports, revision }: ChangeView): {
   return { risk: { rating, text }, hasSecret }
 }
 
-function trialsOf(
-  reads: ConfigReads,
-  sources: NoticeSources,
-  { trials = [] }: ChangeView,
-): readonly TrialFacts[] {
+function trialsOf(reads: ConfigReads, { trials = [] }: ChangeView): readonly TrialFacts[] {
   const { seesAllBelow } = reads.filterFor(null)
   return trials
     .filter(({ state }) => state !== 'missing')
@@ -139,11 +132,14 @@ function trialsOf(
         service,
         state,
         required,
-        hasWarnings: texts.some(sources.warns),
+        hasWarnings: texts.some(hasWarning),
         ...(isInterim && { isInterim }),
       }
     })
 }
+
+const hasWarning = (text: string): boolean =>
+  readFindings('', text).findings.some(({ level }) => level !== 'note')
 
 function neededFor(reads: ConfigReads, view: ChangeView): Needed | null {
   const [waiting] = reads.waiting({ after: view.openedIndex - 1, limit: 1 }).changes

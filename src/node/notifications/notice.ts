@@ -4,6 +4,7 @@ import { shortId } from '../../base/short-id.js'
 import { truncate } from '../../base/wording.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { OngoingIncident } from '../../queries/index.js'
+import { escapeLine } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { WebhookEvent } from '../config/index.js'
 import type { ConfigReads } from '../ports/index.js'
@@ -99,25 +100,25 @@ export function changeNotice(
   return [
     {
       ...head,
-      sentence: withUsersText(sentence, (text) => printable(sources, text, usersTextLengthMax)),
+      sentence: withUsersText(sentence, (text) => printable(text, usersTextLengthMax)),
       data: { ...head.data, changeId, title, ...data },
       change: facts,
       to: [...new Set(to)],
       ...(quote !== undefined &&
-        !facts.isRestricted && { quote: printable(sources, quote, quoteLengthMax) }),
+        !facts.isRestricted && { quote: printable(quote, quoteLengthMax) }),
       ...(commenter !== undefined && { commenter }),
     },
   ]
 }
 
 /** The text is also cut before it is escaped, to bound the work. */
-function printable({ escape }: NoticeSources, text: string, lengthMax: number): string {
-  return truncate(escape(truncate(text, lengthMax)), lengthMax)
+function printable(text: string, lengthMax: number): string {
+  return truncate(escapeLine(truncate(text, lengthMax)), lengthMax)
 }
 
 /** Returns null if the event is too old, or needs no notice any more. */
 function headOf(
-  { reads, sources, nowMs, isNew }: NoticeScan,
+  { reads, nowMs, isNew }: NoticeScan,
   event: NoticeEvent,
 ): Pick<Notice, 'id' | 'type' | 'at' | 'clusterName' | 'data'> | null {
   const { type, index, at } = event
@@ -126,7 +127,7 @@ function headOf(
   const id = noticeIdOf(reads, event)
   if (!isNew(id, type)) return null
   const data = { clusterId, clusterName, index }
-  return { id, type, at, clusterName: sources.escape(clusterName), data }
+  return { id, type, at, clusterName: escapeLine(clusterName), data }
 }
 
 /** Dots separate the parts of the signed text, so the id must have none. */

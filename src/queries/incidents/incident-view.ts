@@ -1,5 +1,5 @@
 /** The view of an incident: an active change that detectors blamed, or that was rolled back. */
-import { endingText } from '../../describe/index.js'
+import { endingText, triggerText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   epochStartIndex,
@@ -196,7 +196,7 @@ function textOf(
       if (word === undefined) return `${who} blames it again`
       // A score of 0 means that the change is one of several suspects.
       const verb = word.scorePpm === 0 ? 'suspects' : 'blames'
-      const harm = word.trigger === unitReportsTrigger ? 'failed units' : word.trigger
+      const harm = triggerText(word.trigger)
       return `${who} on ${word.node} ${verb} it for ${harm} and asks for ${actionTexts[word.action]}`
     }
     case 'asked':

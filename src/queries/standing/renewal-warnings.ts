@@ -3,6 +3,7 @@ import { isRestrictedBy, sharesPath, type Id } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { firstFew, truncate } from '../../base/wording.js'
+import { suspensionText } from '../../describe/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { findStanding, type Standing } from '../../state-machine/standing/in-force.js'
@@ -13,14 +14,10 @@ const valueColumns = 80
 export function* warnOfSuspension(context: ReadContext, name: Id): Iterable<string> {
   const standing = findStanding(context.state, name)
   if (standing?.change.suspended === undefined) return
-  const { at, why, by = '', changeId = standing.change.changeId } = standing.change.suspended
-  const id = shortId(changeId)
-  const fate = why === 'rollback' ? 'rolled back' : 'blamed for an incident'
-  const cause =
-    why === 'person'
-      ? `by ${by}.`
-      : `because change ${id} was ${fate}.${writesText(context, standing, changeId)}`
-  yield `The standing approval ${name} has been suspended since ${timeText(at)}, ${cause} This renewal lifts that. See why: countersign show ${id}`
+  const { suspended } = standing.change
+  const { at, why, changeId = standing.change.changeId } = suspended
+  const writes = why === 'person' ? '' : writesText(context, standing, changeId)
+  yield `The standing approval ${name} has been suspended since ${timeText(at)}, ${suspensionText(suspended)}.${writes} This renewal lifts that. See why: countersign show ${shortId(changeId)}`
 }
 
 /** Everybody can read a renewal, so restricted paths are left out. */

@@ -1,5 +1,6 @@
 /** Says what the nodes have done about a change, or why they have not. Their own reasons are shown as they give them. */
 import { unitReportsTrigger } from '../../approval/index.js'
+import { stageNumberText } from '../../describe/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { isExplainedByUnits, nextStepTexts } from '../adoption-texts.js'
 import { escapeLine } from '../escape.js'
@@ -91,7 +92,7 @@ function rolloutLines({
   adoption,
 }: ChangeFacts): string[] {
   if (rollout === undefined || rollout.state === 'everywhere') return []
-  const stage = `stage ${rollout.stage + 1} of ${rollout.stages}`
+  const stage = stageNumberText(rollout)
   if (rollout.state === 'paused') return [`The rollout is paused in ${stage}.`]
   const waits = adoption?.waitsFor === undefined ? '' : `: ${escapeLine(adoption.waitsFor)}`
   const unwatched =

@@ -1,4 +1,5 @@
 /** Runs the rules about releases (docs/reference/findings.md#releases). Their work is linear in the size of the values. */
+import { harmText } from '../../describe/index.js'
 import { releaseTargetAt, type Release } from '../../kubernetes/index.js'
 import { shortId } from '../../base/short-id.js'
 import { lookBack } from '../look-back.js'
@@ -94,7 +95,7 @@ function checkApprovals(edits: readonly Edit[], history: Subject['history']): re
     {
       ruleId: 'release.failed-images',
       severity: 'medium',
-      message: `It approves every image of change ${id} again, which ${failed.outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}.`,
+      message: `It approves every image of change ${id} again, which ${harmText(failed.outcome === 'blamed')}.`,
       advice: `${lookBack(failed, failed.edits[0]?.path ?? '/')} Say in your reason what is different now.`,
     },
   ]

@@ -2,6 +2,7 @@ import { caches } from '../../base/caches.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { setBeforeMark } from '../../base/stored-marks.js'
+import { harmText } from '../../describe/index.js'
 import { lookBack } from '../look-back.js'
 import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
@@ -93,7 +94,7 @@ function checkFailedBefore(
     ruleId: 'values.failed-before',
     severity: 'high',
     path,
-    message: `${shownValue({ name: path, text: after.get(path) ?? '' })}${setBeforeMark}${shortId(changeId)}, which ${outcome === 'blamed' ? 'was blamed for an incident' : 'was rolled back'}`,
+    message: `${shownValue({ name: path, text: after.get(path) ?? '' })}${setBeforeMark}${shortId(changeId)}, which ${harmText(outcome === 'blamed')}`,
     advice: `${lookBack({ changeId, outcome }, path)} Say in your reason what is different now.`,
   }))
 }

@@ -1,5 +1,4 @@
 import { turns } from '../../base/turns.js'
-import { escapeLine, readFindings } from '../../review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { NoticeSources } from '../../node/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
@@ -11,8 +10,6 @@ import { adoptionsOf, type Fleet } from '../reports/index.js'
 
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
 export const noticeSources: NoticeSources = {
-  escape: escapeLine,
-  warns: (text) => readFindings('', text).findings.some(({ level }) => level !== 'note'),
   difference: (reads, change) =>
     hasPlainSecret(reads.firstWrites(change.changeId))
       ? null

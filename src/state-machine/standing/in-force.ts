@@ -64,6 +64,7 @@ export function checkInForce(
   )
 }
 
+/** This wording is recorded, so it cannot follow `suspensionText` of describe/. */
 function causeText({ why, by = '', changeId = '' }: Suspension): string {
   if (why === 'person') return `by ${by}`
   return `when change ${shortId(changeId)} was ${why === 'rollback' ? 'rolled back' : 'blamed for an incident'}`

@@ -1,4 +1,5 @@
 /** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
+import { renewalCommand } from '../../describe/index.js'
 import { escapeLine, standingWarning } from '../../review/index.js'
 import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
@@ -77,7 +78,7 @@ function Renewals({ person }: { readonly person: string }) {
       isOwn &&
       warning !== undefined && (
         <Notice key={name} tone="warn">
-          {warning} To renew it: <code>countersign allow {name} --renew</code>
+          {warning} To renew it: <code>{renewalCommand(name)}</code>
         </Notice>
       )
     )

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { deploymentsPrefix, pathsOfStanding, type AllowedValues } from '../../approval/index.js'
 import { readCurrent } from '../../client/in-browser.js'
 import { escapeLine, standingWarning, arrivalTexts } from '../../review/index.js'
-import { standingText } from '../../describe/index.js'
+import { standingText, renewalCommand } from '../../describe/index.js'
 import type { EntryView, StandingView } from '../../queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
@@ -61,7 +61,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
       {state === 'frozen' && <Notice tone="warn">{escapeLine(approval.why)}</Notice>}
       {warning !== undefined && (
         <Notice tone="warn">
-          {warning} To renew it: <code>countersign allow {name} --renew</code>
+          {warning} To renew it: <code>{renewalCommand(name)}</code>
         </Notice>
       )}
       <Answered answer={read}>

@@ -1,7 +1,7 @@
 /** The steps in the life of a change: approved, active, rejected, closed, and the reminders before its deadlines. */
 import { durationText, trialName, type ChangeState, type Id } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
-import { lapseTexts } from '../../../describe/index.js'
+import { lapseTexts, earlyEndText } from '../../../describe/index.js'
 import type { Json } from '../../../signing/index.js'
 import {
   restrictedText,
@@ -140,7 +140,7 @@ function useText({ view: { author, standing }, facts }: Subject): string {
 
 function endOf({ changeId, state, end }: ChangeSummary): Step {
   const { by = [], kept } = end ?? {}
-  const how = by.length === 0 ? 'has ended as planned' : `was ended early by ${by.join(', ')}`
+  const how = by.length === 0 ? 'has ended as planned' : `was ${earlyEndText(by.join(', '))}`
   const outcome =
     state === 'ACTIVE'
       ? 'Later changes had replaced its values.'

@@ -1,5 +1,10 @@
 import { unitReportsTrigger } from '../../../approval/index.js'
-import { endingText, rollbackHarmText, keepsRunningText } from '../../../describe/index.js'
+import {
+  endingText,
+  rollbackHarmText,
+  keepsRunningText,
+  triggerText,
+} from '../../../describe/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { readEvidence } from '../../../incidents/index.js'
 import type { IncidentSummary, IncidentView } from '../../../queries/index.js'
@@ -12,7 +17,7 @@ import { someUnits } from './units.js'
 export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonly Notice[] {
   const { reads, nowMs } = scan
   const { changeId, state, trigger, beganIndex, detectedAt, endedAt } = incident
-  const cause = trigger === unitReportsTrigger ? 'failed units' : trigger
+  const cause = trigger === undefined ? undefined : triggerText(trigger)
   const because = cause === undefined ? '' : ` because of ${cause}`
   const problem = cause === undefined ? 'a problem' : `the problem with ${cause}`
   const look = `Run "countersign incident show ${shortId(changeId)}".`

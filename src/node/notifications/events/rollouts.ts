@@ -1,3 +1,4 @@
+import { stageNumberText } from '../../../describe/index.js'
 import type { LiveChange, RunningRollout } from '../../../queries/index.js'
 import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
 import { say } from '../phrase.js'
@@ -6,7 +7,7 @@ import { say } from '../phrase.js'
 export function ofStages(scan: NoticeScan, { changeId, rollout }: LiveChange): readonly Notice[] {
   const { moves = [], stages = [] } = rollout ?? {}
   return moves.slice(1).flatMap(({ stage, index, at }) => {
-    const place = `stage ${stage + 1} of ${stages.length}`
+    const place = stageNumberText({ stage, stages: stages.length })
     const now = stage === stages.length - 1 ? 'everybody' : place
     const key = `${changeId}-${stage}`
     return changeNotice(scan, { type: 'rollout.moved', changeId, index, key, at }, (name) => ({

@@ -1,6 +1,7 @@
 /** Tells those who approved a standing approval that it needs a renewal. Its uses have the notices of any change. */
-import { shortId } from '../../../base/short-id.js'
+import { renewalCommand, suspensionText } from '../../../describe/index.js'
 import type { StandingView } from '../../../queries/index.js'
+import { isStandingValid } from '../../../review/index.js'
 import { renewalNoticeMsMax } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
 import { say } from '../phrase.js'
@@ -10,15 +11,13 @@ export function ofSuspension(scan: NoticeScan, standing: StandingView): readonly
   const { name, changeId, suspended, approvers } = standing
   if (suspended === undefined) return []
   const { at, why, by = null, changeId: cause = null } = suspended
-  const what = why === 'rollback' ? 'rolled back' : 'blamed for an incident'
-  const because = by === null ? `because change ${shortId(cause ?? '')} was ${what}` : `by ${by}`
   // A person can still suspend what a rollback has suspended in part.
   const event = { changeId, at, index: indexOf(scan, changeId), key: `${changeId}-${why}` }
   return changeNotice(
     scan,
     { ...event, type: 'standing.suspended' },
     (_change, { view, authors }) => ({
-      sentence: say`The standing approval ${name} was suspended ${because}. ${renewal(name)}`,
+      sentence: say`The standing approval ${name} was suspended ${suspensionText(suspended)}. ${renewal(name)}`,
       data: { standing: name, why, by, cause },
       to: [...authors, ...approvers].filter((person) => person !== by),
       quote: textOf(view.decisions.findLast(({ person }) => person === by)),
@@ -30,11 +29,10 @@ export function ofComingExpiry(scan: NoticeScan, standing: StandingView): readon
   const {
     name,
     changeId,
-    state,
     approvers,
     document: { until },
   } = standing
-  if (state !== 'in-force' && state !== 'used-up' && state !== 'frozen') return []
+  if (!isStandingValid(standing)) return []
   const { activatedAt = until } = scan.reads.milestones(changeId)
   const at = until - Math.min(renewalNoticeMsMax, Math.round((until - activatedAt) / 4))
   if (scan.nowMs < at) return []
@@ -47,7 +45,7 @@ export function ofComingExpiry(scan: NoticeScan, standing: StandingView): readon
   }))
 }
 
-const renewal = (name: string): string => `To renew it, run "countersign allow ${name} --renew".`
+const renewal = (name: string): string => `To renew it, run "${renewalCommand(name)}".`
 
 const indexOf = ({ reads }: NoticeScan, changeId: string): number =>
   reads.outline(changeId)?.openedIndex ?? 0

@@ -2,7 +2,7 @@
 import { unitReportsTrigger } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Adoption, Straggler } from '../../../incidents/index.js'
-import { ongoingText } from '../../../describe/index.js'
+import { ongoingText, stageNumberText } from '../../../describe/index.js'
 import type { IncidentSummary, OngoingIncident, RunningRollout } from '../../../queries/index.js'
 import type { ConfigReads } from '../../ports/index.js'
 import {
@@ -51,7 +51,7 @@ export function ofMissingReports(scan: NoticeScan, rollout: RunningRollout): rea
   const adoption = scan.adoptions?.get(changeId)
   const why = adoption?.waitsFor === undefined ? '' : say`: ${unquoted(adoption.waitsFor)}`
   return changeNotice(scan, { ...event, type: 'rollout.overdue' }, (name, { authors }) => ({
-    sentence: say`${name} still waits in stage ${stage + 1} of ${stages}${why}. ${advice(adoption, `show ${shortId(changeId)}`)}`,
+    sentence: say`${name} still waits in ${stageNumberText(rollout)}${why}. ${advice(adoption, `show ${shortId(changeId)}`)}`,
     data: { stage, stages },
     to: authors,
   }))
