@@ -6,8 +6,6 @@ export {
   ordinaryInstead,
   ordinaryInsteadText,
   previousOf,
-  promotedIn,
-  promotionLink,
   readPolicies,
   readStandingApprovals,
   readTrouble,

@@ -2,6 +2,14 @@
 export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './approval-gaps.js'
 export { describeDocuments, type DocumentEdit } from './describe.js'
 export { Environments, type Location } from './environments.js'
+export {
+  earlyEndText,
+  harmText,
+  renewalCommand,
+  stageNumberText,
+  suspensionText,
+  triggerText,
+} from './events.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText, lapseTexts } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'
@@ -28,7 +36,12 @@ export { describeEffects } from './layouts/sentences.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './lost-powers.js'
 export { schemaFaults } from './policy-schema.js'
 export { signersText } from './signers.js'
-export type { DescriptionContext, Sentence, Weakening } from './sentence.js'
+export {
+  asFindingMessage,
+  type DescriptionContext,
+  type Sentence,
+  type Weakening,
+} from './sentence.js'
 export { shorterForms } from './shorten-schema.js'
 export { trialStateWords } from './trial-states.js'
 export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'

@@ -14,7 +14,6 @@ export {
   areDifferentBuilds,
   buildIn,
   deploymentIn,
-  replacedComment,
   replacementOf,
   strandedComment,
   hasLowerVersion,
@@ -263,7 +262,9 @@ export {
   endText,
   keptText,
   standingStateText,
+  isStandingValid,
   standingWarning,
+  unusableText,
   switchBackText,
   switchWarning,
 } from './standing-state.js'
