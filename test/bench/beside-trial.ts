@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import { open, startShell } from '../daemons/trial/sandbox/harness.js'
+import { open, startShell } from '../daemons/sandbox/harness.js'
 
 const rounds = 5
 const seconds = 3

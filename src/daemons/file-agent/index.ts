@@ -2,16 +2,16 @@
  * Renders the configuration into the files of a service and reloads it, or tries open changes on such files. It can also
  * run another installer: daemons/kubernetes/apply/ is one.
  */
-export { whyNotConfined } from './check/confined-command.js'
-export { appendFindings } from './check/findings.js'
-export { variablesFor } from './check/folder.js'
-export { quotesKey } from './check/local-files.js'
-export { openWithAwaited, written, writtenBy } from './check/open-change.js'
-export { cleanLines, plainText, shortened } from './check/output-text.js'
-export { readSarif } from './check/read-sarif.js'
-export { coveringPaths, readLatestValues } from './check/read-values.js'
-export { killGroup } from './check/run-command.js'
-export { Runner, type RunnerEvent } from './check/runner.js'
+export { whyNotConfined } from '../sandbox/confined-command.js'
+export { appendFindings } from '../check/findings.js'
+export { variablesFor } from '../sandbox/folder.js'
+export { quotesKey } from '../sandbox/local-files.js'
+export { openWithAwaited, written, writtenBy } from '../runner/open-change.js'
+export { cleanLines, plainText, shortened } from '../sandbox/output-text.js'
+export { readSarif } from '../check/read-sarif.js'
+export { coveringPaths, readLatestValues } from '../runner/read-values.js'
+export { killGroup } from '../sandbox/run-command.js'
+export { Runner, type RunnerEvent } from '../check/jobs.js'
 export { openMemory, runAgent } from './follow.js'
 export {
   createReporter,
@@ -39,11 +39,11 @@ export {
 export { contentOf, emptyRefusal, isEmptyByMistake, renderFiles } from './render-files.js'
 export { openStampKey, stampKeyFileOf } from './stamp.js'
 export type { TrialPlan } from './read-trial.js'
-export { readsChange } from './check/reads-change.js'
+export { readsChange } from '../check/reads-change.js'
 export {
   findLaterFault,
   lastingAmong,
   laterAdvice,
   readLaterValues,
   type LaterValues,
-} from './check/later-values.js'
+} from '../runner/later-values.js'

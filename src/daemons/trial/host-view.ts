@@ -3,7 +3,7 @@ import { existsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import type { TimedCommand } from '../run-command.js'
 import type { TriedProgram } from './program.js'
-import type { HostView } from './sandbox/index.js'
+import type { HostView } from '../sandbox/index.js'
 
 const script = /\.(?:[cm]?[jt]s|py|rb|pl|php|sh|jar|dll)$/
 const projectFiles = ['package.json', 'pyproject.toml', 'Gemfile', 'composer.json']

@@ -6,7 +6,7 @@ import { sha256OfText } from '../../signing/index.js'
 import type { Reading } from '../file-agent/index.js'
 import type { HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
-import type { HostView } from './sandbox/index.js'
+import type { HostView } from '../sandbox/index.js'
 
 /** Default time for a tried program to become healthy. Exceeded: the trial fails. See docs/reference/limits.md#trials. */
 export const trialStartMs = 30_000

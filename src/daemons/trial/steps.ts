@@ -5,7 +5,7 @@ import { checkMsMax, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import type { Failure, Observation, Reply, Step, StepName } from './observation.js'
 import type { Rendering, TriedProgram } from './program.js'
-import type { Ending, Sandbox } from './sandbox/index.js'
+import type { Ending, Sandbox } from '../sandbox/index.js'
 
 const lookEveryMs = 100
 /** Without a health check, a program has started when it has run this long. */

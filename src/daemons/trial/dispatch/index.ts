@@ -1,1 +1,1 @@
-export { followTrials, listDueTrials } from './follow.js'
+export { followTrials, listDueTrials } from '../jobs.js'

@@ -1,0 +1,314 @@
+/** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
+import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { isAtOrBelow, type Op } from '../../approval/index.js'
+import { badInput, ignoring } from '../../base/failures.js'
+import type { OpenedRevision } from '../../client/index.js'
+import type { ReportedFinding } from '../../review/index.js'
+import type { Json } from '../../signing/index.js'
+import { findNamedForeignFiles, withheldText } from '../file-marks.js'
+import { realPathOf } from '../host-files.js'
+import { hasMadeUpWord } from '../made-up/index.js'
+import type { CheckPlan, Plan } from '../file-agent/read-plan.js'
+import { chooseResults, publishResult } from './findings.js'
+import { inFolder, variablesFor } from '../sandbox/folder.js'
+import { findWithheldFiles, isWithheld } from './foreign-files.js'
+import { noChange, type Launch, type Launcher } from './launcher.js'
+import { namesOutsideFile, quotesKey } from '../sandbox/local-files.js'
+import { written, writtenBy } from '../runner/open-change.js'
+import { cleanLines, plainText, shortened } from '../sandbox/output-text.js'
+import { readSarif } from './read-sarif.js'
+import { render, renderAfter, type Rendered } from './render.js'
+import { choiceName, choicesToTry, triedChoicesMax, type TriedChoices } from '../../risk/index.js'
+import { counted } from '../../base/wording.js'
+import {
+  findLaterFault,
+  lastingAmong,
+  laterAdvice,
+  type LaterValues,
+} from '../runner/later-values.js'
+import { readsChange } from './reads-change.js'
+
+type Values = ReadonlyMap<string, Json>
+
+interface CheckSubject {
+  readonly change: OpenedRevision
+  /** The open changes that it depends on, in the order in which they would take effect. */
+  readonly earlier: readonly OpenedRevision[]
+  /** The active values. */
+  readonly values: Values
+  readonly later: readonly LaterValues[]
+}
+
+export interface CheckOutcome {
+  readonly passed: boolean
+  /** Safe to publish, and not yet cut to the length of a result. */
+  readonly text: string
+  /** The output of a command that failed. */
+  readonly output: readonly string[]
+  /** True if `output` may quote sealed values or a local file. `text` then has none of it. */
+  readonly isConfidential: boolean
+  /** The first findings of a command that printed SARIF. Safe to publish. */
+  readonly findings?: readonly ReportedFinding[]
+  readonly findingsTotal?: number
+}
+
+interface CheckContext {
+  readonly plan: CheckPlan
+  /** The runner's own environment, of which the command gets only a few variables. */
+  readonly variables: Readonly<NodeJS.ProcessEnv>
+  /** The content of the runner's key file, or '' if an ssh-agent holds the key. */
+  readonly keyText: string
+  readonly launcher: Launcher
+  readonly signal: AbortSignal
+}
+
+/** Throws if the runner itself is in trouble, which says nothing about the change. */
+export async function checkFiles(
+  context: CheckContext,
+  subject: CheckSubject,
+): Promise<CheckOutcome> {
+  const { plan } = context
+  const { change, earlier, values } = subject
+  const { ops, rollback } = change.body
+  const choices = choicesToTry(ops)
+  if (choices !== undefined)
+    return checkChoices(context, { ...subject, later: lastingAmong(subject.later) }, choices)
+  const outcome = await checkWrites(context, subject, ops)
+  if (!outcome.passed) return outcome
+  if (rollback?.ops !== undefined) {
+    const after = written(writtenBy(earlier, values), change, ops)
+    const back = await checkValues(context, subject, written(after, change, rollback.ops), after)
+    if (!back.passed) return aboutOtherValues('After its rollback plan', back)
+    return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
+  }
+  if (ops.some((op) => isRead(plan, op.path))) return outcome
+  return { ...outcome, text: `${outcome.text} The files of ${plan.service} use none of its paths.` }
+}
+
+async function checkWrites(
+  context: CheckContext,
+  subject: CheckSubject,
+  ops: readonly Op[],
+): Promise<CheckOutcome> {
+  const { change, earlier, later } = subject
+  const before = writtenBy(earlier, subject.values)
+  const write = (values: Values): Values => written(values, change, ops)
+  const after = write(before)
+  const now = await checkValues(context, subject, after, before)
+  if (!now.passed) return now
+  const fault = await findLaterFault({ before, later }, write, async (when, values) => {
+    const its = await checkValues(context, subject, values, after).catch(ignoring('INPUT_INVALID'))
+    const outcome = its === undefined ? 'inconclusive' : its.passed ? 'pass' : 'fail'
+    return { outcome, when, its } as const
+  })
+  if (fault === undefined) return now
+  const { when, its } = fault.result
+  if (fault.isBlamed && its !== undefined)
+    return aboutOtherValues(`It fails ${when}. ${laterAdvice} The result`, its)
+  const message = `${its === undefined ? 'The check cannot tell what happens' : 'The check fails'} ${when}.`
+  const { findings = [], findingsTotal = 0 } = now
+  return {
+    ...now,
+    findings: [{ level: 'warning', message }, ...findings],
+    findingsTotal: findingsTotal + 1,
+  }
+}
+
+/** A use waits for no check, so each choice must pass now. */
+async function checkChoices(
+  context: CheckContext,
+  subject: CheckSubject,
+  { tried, untried }: TriedChoices,
+): Promise<CheckOutcome> {
+  const { plan } = context
+  const verdict = (passed: boolean, text: string): CheckOutcome => ({
+    passed,
+    text,
+    output: [],
+    isConfidential: false,
+  })
+  if (untried.some((at) => isRead(plan, at))) {
+    return verdict(
+      false,
+      `Its choices have more than ${triedChoicesMax} combinations of values. Split it into several standing approvals.`,
+    )
+  }
+  const read = tried.filter((ops) => ops.some((op) => isRead(plan, op.path)))
+  if (read.length === 0) return verdict(true, `The files of ${plan.service} use none of its paths.`)
+  let warned: CheckOutcome | undefined
+  for (const ops of read) {
+    const outcome = aboutOtherValues(
+      `With ${plainText(choiceName(ops))}`,
+      await checkWrites(context, subject, ops),
+    )
+    if (!outcome.passed) return outcome
+    if (outcome.findingsTotal !== undefined) warned ??= outcome
+  }
+  const text = `${path.basename(plan.check.program)} passed with ${counted(read.length, 'choice')}.`
+  return warned ? { ...warned, text: `${text} ${warned.text}` } : verdict(true, text)
+}
+
+/** Findings about other values than the diff shows get no place in it. */
+function aboutOtherValues(lead: string, outcome: CheckOutcome): CheckOutcome {
+  const findings = (outcome.findings ?? []).map(({ level, path: at, message }) => ({
+    level,
+    message: at === undefined ? message : `${at} ${message}`,
+  }))
+  return { ...outcome, findings, text: `${lead}: ${outcome.text}` }
+}
+
+function isRead({ files }: Plan, at: string): boolean {
+  return files.some(({ template }) => template.reads.some((from) => isAtOrBelow(at, from)))
+}
+
+async function checkValues(
+  context: CheckContext,
+  { change, values: active }: CheckSubject,
+  values: Values,
+  before: Values,
+): Promise<CheckOutcome> {
+  const { plan, launcher } = context
+  const rendered = await renderAfter(plan, values, before)
+  if (typeof rendered === 'string') {
+    const text = `The files cannot be rendered: ${rendered}`
+    return { passed: false, text, output: [], isConfidential: false }
+  }
+  const unseen = [...rendered.replaced.keys()].filter(
+    (at) => !isDeepStrictEqual(before.get(at), values.get(at)),
+  )
+  const whole = unseen.find((at) => rendered.opaque.includes(at))
+  if (whole !== undefined) throw cannotTell(`${whole} is sealed whole.`)
+  const approved = await render(plan, active)
+  const launch = await launcher.launchFor(typeof approved === 'string' ? [] : approved.contents)
+  const { changeId, revision } = change.body
+  const named = { CHECK_CHANGE: changeId, CHECK_REVISION: String(revision) }
+  const outcome = await checkRendered(context, { launch, change, named, rendered, values })
+  if (outcome.passed) return { ...outcome, text: outcome.text + standInNote(rendered, unseen) }
+
+  // The comparison gets the same stand-ins, or a new secret would look like the author's mistake.
+  const usual = await render(plan, new Map([...active, ...rendered.replaced]))
+  const compared =
+    typeof usual === 'string' ||
+    usual.empty.length > 0 ||
+    (await readsChange(plan.check, context.variables))
+      ? undefined
+      : await checkRendered(context, {
+          launch,
+          change,
+          named: noChange,
+          rendered: usual,
+          values: active,
+        }).catch(() => undefined)
+  if (compared?.passed === true) return outcome
+  const complaint = complaintOf(outcome)
+  const isAlike =
+    compared !== undefined && withoutNumbers(complaintOf(compared)) === withoutNumbers(complaint)
+  const [sealed] = rendered.replaced.keys()
+  if (sealed !== undefined && (isAlike || hasMadeUpWord(complaint))) {
+    throw cannotTell(
+      `the cause may be the stand-in for a sealed value, such as ${sealed}.${compared ? ' The active values fail too.' : ''} ${shortened(outcome.text, quotedBytesMax)}`,
+    )
+  }
+  return compared === undefined
+    ? outcome
+    : { ...outcome, text: `${outcome.text} (The active values fail too.)` }
+}
+
+const quotedBytesMax = 600
+
+/** A fail would blame the author, and a pass would let an unchecked change through, so neither is signed. */
+function cannotTell(why: string): Error {
+  return badInput(
+    `Cannot tell: ${why}`,
+    'To check with the real secrets, add the identity file of the service to the plan: identity: <file>. To decide by hand, use `countersign report-check`.',
+  )
+}
+
+/** Line numbers, times and process ids differ between two runs that fail for one reason. */
+const withoutNumbers = (text: string): string => text.replace(/\d+/g, '')
+
+function complaintOf({ output, findings = [] }: CheckOutcome): string {
+  return [...output, ...findings.map(({ message }) => message).sort()].join('\n')
+}
+
+function standInNote({ replaced }: Rendered, unseen: readonly string[]): string {
+  if (replaced.size === 0) return ''
+  const note = ` Stand-ins: ${counted(replaced.size, 'secret')}.`
+  return unseen.length === 0 ? note : `${note} Sealed, and so not checked: ${unseen.join(', ')}.`
+}
+
+interface Attempt {
+  readonly launch: Launch
+  readonly change: OpenedRevision
+  /** The variables that name the change to the command. */
+  readonly named: Readonly<Record<string, string>>
+  readonly rendered: Rendered
+  readonly values: Values
+}
+
+async function checkRendered(
+  { plan, variables, keyText, signal }: CheckContext,
+  { launch, change, named, rendered, values }: Attempt,
+): Promise<CheckOutcome> {
+  const { program, parameters } = plan.check
+  const texts = rendered.contents.map((content) => Buffer.from(content).toString())
+  const lacking = findNamedForeignFiles(plan.service, texts).filter((file) =>
+    isWithheld(plan, file),
+  )
+  const ran = await inFolder(
+    plan.check,
+    rendered.contents,
+    async (folder) => {
+      const given = { ...variablesFor(variables, folder), ...named }
+      const withheld = [...new Set([...findWithheldFiles(plan), ...lacking.map(realPathOf)])]
+      const run = await launch({ folder, variables: given, withheld, signal })
+      const results = readSarif(run.stdout ?? '', folder)
+      const total = run.ending === 'trouble' ? 0 : (results?.length ?? 0)
+      const chosen = rendered.hasSecrets
+        ? []
+        : chooseResults(results ?? [], plan, values, change.body)
+      const quoted = chosen.flatMap(({ file, message, rule }) => [file, message, rule])
+      const plain = plainText(total > 0 ? quoted.join('\n') : run.output)
+      return {
+        ...run,
+        chosen,
+        total,
+        isUnreadable: results === undefined && /^\s*\{[^]*"runs"/.test(run.stdout ?? ''),
+        output: run.output.replaceAll(folder + path.sep, ''),
+        hasKey: quotesKey(plain, [keyText, plan.identities ?? '']),
+        // Only findings and the output of a fail are signed.
+        hasFile:
+          (total > 0 || run.ending === 'failed') &&
+          (await namesOutsideFile(plain, folder, [program, ...parameters])),
+      }
+    },
+    (file) => {
+      const isLeftOut = isWithheld(plan, file)
+      if (isLeftOut) lacking.push(file)
+      return isLeftOut
+    },
+  )
+  const caveat = lacking.length === 0 ? '' : `${withheldText} `
+  const { ending, how, output, hasKey, hasFile, chosen, total, isUnreadable } = ran
+  const said = `${caveat}${path.basename(program)} ${how}${isUnreadable ? ', and its output is not SARIF 2.1.0 of at most 8 MiB' : ''}`
+  const isConfidential = rendered.hasSecrets || hasKey || hasFile
+  const passed = ending === 'passed'
+  if (passed && total === 0) return { passed, text: `${said}.`, output: [], isConfidential }
+  if (total > 0 && !isConfidential) {
+    const findings = chosen.map((result) => publishResult(result, values))
+    return { passed, text: `${said}.`, output: [], isConfidential, findings, findingsTotal: total }
+  }
+  const lines = cleanLines(output, values)
+  // Masking cannot make such output safe: a program may quote a secret in pieces, or encoded.
+  const why = rendered.hasSecrets
+    ? 'the files hold sealed values'
+    : "it may quote a file of the runner's machine"
+  const quote = isConfidential
+    ? `. Its output is withheld, because ${why}.`
+    : lines.length === 0
+      ? '.'
+      : `: ${lines.map((line) => line.trim()).join(' | ')}`
+  if (ending === 'trouble') throw badInput(said + quote, 'See check.run in the plan.')
+  return { passed, text: said + quote, output: lines, isConfidential }
+}

@@ -1,0 +1,67 @@
+/** Turns the results of a linter into the findings of a check's result. */
+import { limits, type ProposeBody } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import {
+  checkFindingsMax,
+  findingLevels,
+  writeFinding,
+  type FindingPlace,
+  type ReportedFinding,
+} from '../../review/index.js'
+import type { CheckPlan } from '../file-agent/read-plan.js'
+import type { Values } from '../file-agent/template-scope.js'
+import { cleanLines, shortened } from '../sandbox/output-text.js'
+import type { SarifResult } from './read-sarif.js'
+
+type Located = SarifResult & { readonly place: FindingPlace | undefined }
+
+/** Every word of a message is tested for secrets and file names. */
+const scannedLengthMax = 8192
+
+/** Returns the results to sign. Those about what the change writes come first, then the worst. */
+export function chooseResults(
+  results: readonly SarifResult[],
+  { files, check }: CheckPlan,
+  values: Values,
+  { ops }: ProposeBody,
+): readonly Located[] {
+  const written = new Set<string | undefined>(ops.map(({ path }) => path))
+  const rank = ({ place, level }: Located): number =>
+    (written.has(place?.path) ? 0 : findingLevels.length) + findingLevels.indexOf(level)
+  return [...groupedBy(results, ({ file }) => file)]
+    .flatMap(([file, its]) => {
+      const places = files[check.names.indexOf(file)]?.template.locateLines?.(values)
+      return its.map((result) => ({ ...result, place: places?.[(result.line ?? 0) - 1] }))
+    })
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, checkFindingsMax)
+    .map((result) =>
+      result.message.length > scannedLengthMax
+        ? { ...result, message: '(a long message)' }
+        : result,
+    )
+}
+
+const messageBytesMax = 240
+
+/** Masks before it shortens, because a part of a secret would not be recognised. */
+export function publishResult(result: Located, values: Values): ReportedFinding {
+  const { level, place, file, line, message, rule } = result
+  const where = place === undefined && file !== '' ? `${file}:${line ?? ''} ` : ''
+  const text = cleanLines(`${where}${message} ${rule && `(${rule})`}`, values).join(' ')
+  return { level, ...place, message: shortened(text.trim() || '(no message)', messageBytesMax) }
+}
+
+/** Appends the findings that fit into a result, and says how many of the `total` are left out. */
+export function appendFindings(
+  text: string,
+  findings: readonly ReportedFinding[],
+  total: number,
+): string {
+  const left = total - findings.length
+  const head = left === 0 ? text : `${text} Findings left out: ${left}.`
+  const whole = [head, ...findings.map(writeFinding)].join('\n')
+  return Buffer.byteLength(whole) <= limits.checkTextBytesMax || findings.length === 0
+    ? whole
+    : appendFindings(text, findings.slice(0, -1), total)
+}

@@ -1,0 +1,28 @@
+/** Recognises a command that works on the change itself, such as a script that deploys it to staging. */
+import { readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import type { Check } from '../file-agent/read-plan.js'
+
+const variable = /CHECK_(?:CHANGE|REVISION)/
+const scriptBytesMax = 1024 * 1024
+
+/** A run without a change shows nothing about such a command. Only the owner's words and files are searched. */
+export async function readsChange(
+  { program, parameters, copies }: Check,
+  { PATH = '' }: Readonly<NodeJS.ProcessEnv>,
+): Promise<boolean> {
+  const scripts = [
+    ...PATH.split(path.delimiter).map((folder) => path.resolve(folder, program)),
+    ...parameters.filter((word) => path.isAbsolute(word)),
+    ...copies,
+  ]
+  const texts = await Promise.all(
+    [...new Set(scripts)].map((file) => readScript(file).catch(() => '')),
+  )
+  return [...parameters, ...texts].some((text) => variable.test(text))
+}
+
+async function readScript(file: string): Promise<string> {
+  const found = await stat(file)
+  return found.isFile() && found.size <= scriptBytesMax ? readFile(file, 'utf8') : ''
+}
