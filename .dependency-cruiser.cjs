@@ -126,7 +126,9 @@ const inner = [
   'daemons/witness',
   'daemons/exec',
   'daemons/trial',
-  'daemons/trial/sandbox',
+  'daemons/check',
+  'daemons/runner',
+  'daemons/sandbox',
   'signing/ssh',
   'audit/receipt',
   'kubernetes/comparison',
@@ -274,6 +276,26 @@ const rulesForAll = [
     comment: 'This folder has an index.ts of its own. Export it there.',
     from: { path: '^src/([^/]+/[^/]+)', pathNot: core },
     to: { path: `^src/(${inner.join('|')})/`, pathNot: ['^src/$1/', ...innerDoors] },
+  },
+  {
+    name: 'sandbox-knows-no-caller',
+    comment:
+      'The sandbox runs commands, and knows no plan or change. Hand it what it needs as data.',
+    from: { path: '^src/daemons/sandbox/' },
+    to: { path: '^src/daemons/[^/]+/', pathNot: '^src/daemons/sandbox/' },
+  },
+  {
+    name: 'jobs-stand-apart',
+    comment: 'Only cli/ imports checks and trials. What both need belongs in runner/ or sandbox/.',
+    from: { path: '^src/daemons/([^/]+)' },
+    to: { path: '^src/daemons/(check|trial)/', pathNot: '^src/daemons/$1/' },
+  },
+  {
+    name: 'only-jobs-use-the-runner',
+    comment:
+      'The runner handles unapproved changes, which must not reach what installs live values.',
+    from: { path: '^src/daemons/', pathNot: '^src/daemons/(runner|check|trial)/' },
+    to: { path: '^src/daemons/runner/' },
   },
   {
     name: 'node-ports-only',

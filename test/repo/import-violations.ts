@@ -186,6 +186,21 @@ const rulesForAll: readonly Violation[] = [
     content: value('../edge/replica.js'),
   },
   {
+    rule: 'sandbox-knows-no-caller',
+    file: 'src/daemons/sandbox/plan.ts',
+    content: value('../file-agent/index.js'),
+  },
+  {
+    rule: 'jobs-stand-apart',
+    file: 'src/daemons/check/tried.ts',
+    content: value('../trial/index.js'),
+  },
+  {
+    rule: 'only-jobs-use-the-runner',
+    file: 'src/daemons/file-agent/open.ts',
+    content: value('../runner/index.js'),
+  },
+  {
     rule: 'generated-stays-inside',
     file: 'src/client/raw.ts',
     content: type('../wire/generated/code.js'),
@@ -248,6 +263,9 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
   'src/daemons/edge/replica.ts': 'export const used = 1\n',
+  'src/daemons/file-agent/index.ts': 'export const used = 1\n',
+  'src/daemons/runner/index.ts': 'export const used = 1\n',
+  'src/daemons/trial/index.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',
   'test/helper.ts': 'export const used = 1\n',
 }

@@ -5,13 +5,9 @@ import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../changes/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
-import {
-  readsChange,
-  Runner,
-  whyNotConfined,
-  type Plan,
-  type RunnerEvent,
-} from '../../daemons/file-agent/index.js'
+import { Checks, readsChange, type CheckEvent } from '../../daemons/check/index.js'
+import type { Plan } from '../../daemons/file-agent/index.js'
+import { whyNotConfined } from '../../daemons/sandbox/index.js'
 import { peekKeyFile } from '../local-files.js'
 import { failureJson } from '../output.js'
 import { defaultKeyFile } from '../people/own-key.js'
@@ -45,7 +41,7 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
     : await whyNotConfined(confinement, environment.variables)
   output.warn(why === undefined ? confinedWarning : unconfinedWarning(why))
   const { stop, done } = session.abortOnInterrupt()
-  const runner = new Runner({
+  const runner = new Checks({
     client,
     author,
     signer,
@@ -104,7 +100,7 @@ async function isRequired(
     .some((check) => check.name === name && check.by.includes(person))
 }
 
-function printEvent(session: Session, check: string, event: RunnerEvent, options: Options): void {
+function printEvent(session: Session, check: string, event: CheckEvent, options: Options): void {
   const { output, environment } = session
   if (event.kind === 'unconfined') {
     output.warn(unconfinedWarning('With the active values, it works only without bubblewrap.'))

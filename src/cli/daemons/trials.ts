@@ -6,13 +6,13 @@ import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
-import { coveringPaths } from '../../daemons/file-agent/index.js'
+import { coveringPaths } from '../../daemons/runner/index.js'
+import { findIsolation, runWorker } from '../../daemons/sandbox/index.js'
 import {
-  findIsolation,
   followTrials,
   listDueTrials,
   observerOf,
-  runWorker,
+  trialMsMax,
   tryChange,
   type TriedProgram,
 } from '../../daemons/trial/index.js'
@@ -123,6 +123,9 @@ function note({ output }: Session, safeText: string): void {
   output.note(`countersign: ${safeText}`)
 }
 
+/** The worker has a minute more than its trial, to read the change and sign the result. */
+const workerMsMax = trialMsMax + 60_000
+
 function follow(
   { session, program }: Trials,
   client: CountersignClient,
@@ -139,7 +142,14 @@ function follow(
       note(session, escapeLine(text))
     },
     tryChange: async (changeId, stopped) => {
-      print(await runWorker({ words: workerWords(changeId), variables, signal: stopped }))
+      print(
+        await runWorker({
+          words: workerWords(changeId),
+          variables,
+          timeoutMs: workerMsMax,
+          signal: stopped,
+        }),
+      )
     },
   })
 }

@@ -1,44 +1,39 @@
 /** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isAtOrBelow, type Op } from '../../approval/index.js'
 import { badInput, ignoring } from '../../base/failures.js'
+import { counted } from '../../base/wording.js'
 import type { OpenedRevision } from '../../client/index.js'
 import type { ReportedFinding } from '../../review/index.js'
-import type { Json } from '../../signing/index.js'
+import { triedChoicesMax } from '../../risk/index.js'
+import { readingOf, type CheckPlan } from '../file-agent/index.js'
 import { findNamedForeignFiles, withheldText } from '../file-marks.js'
 import { realPathOf } from '../host-files.js'
 import { hasMadeUpWord } from '../made-up/index.js'
-import type { CheckPlan, Plan } from '../file-agent/read-plan.js'
+import {
+  isRead,
+  laterAdvice,
+  tryVariants,
+  type Subject,
+  type TriedWrites,
+  type Values,
+  type Variant,
+} from '../runner/index.js'
+import {
+  cleanLines,
+  inFolder,
+  namesOutsideFile,
+  plainText,
+  quotesKey,
+  shortened,
+  variablesFor,
+} from '../sandbox/index.js'
 import { chooseResults, publishResult } from './findings.js'
-import { inFolder, variablesFor } from '../sandbox/folder.js'
 import { findWithheldFiles, isWithheld } from './foreign-files.js'
 import { noChange, type Launch, type Launcher } from './launcher.js'
-import { namesOutsideFile, quotesKey } from '../sandbox/local-files.js'
-import { written, writtenBy } from '../runner/open-change.js'
-import { cleanLines, plainText, shortened } from '../sandbox/output-text.js'
 import { readSarif } from './read-sarif.js'
-import { render, renderAfter, type Rendered } from './render.js'
-import { choiceName, choicesToTry, triedChoicesMax, type TriedChoices } from '../../risk/index.js'
-import { counted } from '../../base/wording.js'
-import {
-  findLaterFault,
-  lastingAmong,
-  laterAdvice,
-  type LaterValues,
-} from '../runner/later-values.js'
 import { readsChange } from './reads-change.js'
-
-type Values = ReadonlyMap<string, Json>
-
-interface CheckSubject {
-  readonly change: OpenedRevision
-  /** The open changes that it depends on, in the order in which they would take effect. */
-  readonly earlier: readonly OpenedRevision[]
-  /** The active values. */
-  readonly values: Values
-  readonly later: readonly LaterValues[]
-}
+import { render, renderAfter, type Rendered } from './render.js'
 
 export interface CheckOutcome {
   readonly passed: boolean
@@ -64,89 +59,57 @@ interface CheckContext {
 }
 
 /** Throws if the runner itself is in trouble, which says nothing about the change. */
-export async function checkFiles(
-  context: CheckContext,
-  subject: CheckSubject,
-): Promise<CheckOutcome> {
+export async function checkFiles(context: CheckContext, subject: Subject): Promise<CheckOutcome> {
   const { plan } = context
-  const { change, earlier, values } = subject
-  const { ops, rollback } = change.body
-  const choices = choicesToTry(ops)
-  if (choices !== undefined)
-    return checkChoices(context, { ...subject, later: lastingAmong(subject.later) }, choices)
-  const outcome = await checkWrites(context, subject, ops)
-  if (!outcome.passed) return outcome
-  if (rollback?.ops !== undefined) {
-    const after = written(writtenBy(earlier, values), change, ops)
-    const back = await checkValues(context, subject, written(after, change, rollback.ops), after)
-    if (!back.passed) return aboutOtherValues('After its rollback plan', back)
-    return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
+  const reading = readingOf(plan)
+  const unused = `The files of ${plan.service} use none of its paths.`
+  const tried = await tryVariants(subject, reading, async (variant): Promise<Checked> => {
+    const checking = checkValues(context, subject, variant)
+    // What cannot be told about a later time is only a warning.
+    const its = await (variant.when ? checking.catch(ignoring('INPUT_INVALID')) : checking)
+    if (its === undefined) return { ...withoutOutput(false, ''), outcome: 'inconclusive' }
+    return { ...its, outcome: its.passed ? 'pass' : 'fail' }
+  })
+  if (tried.kind === 'too-many-choices') {
+    const text = `Its choices have more than ${triedChoicesMax} combinations of values. Split it into several standing approvals.`
+    return withoutOutput(false, text)
   }
-  if (ops.some((op) => isRead(plan, op.path))) return outcome
-  return { ...outcome, text: `${outcome.text} The files of ${plan.service} use none of its paths.` }
+  if (tried.kind === 'writes') {
+    const { rollback } = tried
+    const own = outcomeOf(tried.own)
+    if (rollback?.passed === false) return aboutOtherValues('After its rollback plan', rollback)
+    if (rollback !== undefined) return { ...own, text: `${own.text} So did its rollback plan.` }
+    const isUsed = subject.opened.body.ops.some((op) => isRead(reading, op.path))
+    return isUsed || !own.passed ? own : { ...own, text: `${own.text} ${unused}` }
+  }
+  const outcomes = tried.choices.map((one) =>
+    aboutOtherValues(`With ${plainText(one.name)}`, outcomeOf(one)),
+  )
+  if (outcomes.length === 0) return withoutOutput(true, unused)
+  const failed = outcomes.find(({ passed }) => !passed)
+  if (failed !== undefined) return failed
+  const warned = outcomes.find(({ findingsTotal }) => findingsTotal !== undefined)
+  const text = `${path.basename(plan.check.program)} passed with ${counted(outcomes.length, 'choice')}.`
+  return warned ? { ...warned, text: `${text} ${warned.text}` } : withoutOutput(true, text)
 }
 
-async function checkWrites(
-  context: CheckContext,
-  subject: CheckSubject,
-  ops: readonly Op[],
-): Promise<CheckOutcome> {
-  const { change, earlier, later } = subject
-  const before = writtenBy(earlier, subject.values)
-  const write = (values: Values): Values => written(values, change, ops)
-  const after = write(before)
-  const now = await checkValues(context, subject, after, before)
-  if (!now.passed) return now
-  const fault = await findLaterFault({ before, later }, write, async (when, values) => {
-    const its = await checkValues(context, subject, values, after).catch(ignoring('INPUT_INVALID'))
-    const outcome = its === undefined ? 'inconclusive' : its.passed ? 'pass' : 'fail'
-    return { outcome, when, its } as const
-  })
+type Checked = CheckOutcome & { readonly outcome: 'pass' | 'fail' | 'inconclusive' }
+
+function withoutOutput(passed: boolean, text: string): CheckOutcome {
+  return { passed, text, output: [], isConfidential: false }
+}
+
+function outcomeOf({ now, fault }: TriedWrites<Checked>): CheckOutcome {
   if (fault === undefined) return now
-  const { when, its } = fault.result
-  if (fault.isBlamed && its !== undefined)
-    return aboutOtherValues(`It fails ${when}. ${laterAdvice} The result`, its)
-  const message = `${its === undefined ? 'The check cannot tell what happens' : 'The check fails'} ${when}.`
+  const { when, result, isBlamed } = fault
+  if (isBlamed) return aboutOtherValues(`It fails ${when}. ${laterAdvice} The result`, result)
+  const message = `The check ${result.outcome === 'fail' ? 'fails' : 'cannot tell what happens'} ${when}.`
   const { findings = [], findingsTotal = 0 } = now
   return {
     ...now,
     findings: [{ level: 'warning', message }, ...findings],
     findingsTotal: findingsTotal + 1,
   }
-}
-
-/** A use waits for no check, so each choice must pass now. */
-async function checkChoices(
-  context: CheckContext,
-  subject: CheckSubject,
-  { tried, untried }: TriedChoices,
-): Promise<CheckOutcome> {
-  const { plan } = context
-  const verdict = (passed: boolean, text: string): CheckOutcome => ({
-    passed,
-    text,
-    output: [],
-    isConfidential: false,
-  })
-  if (untried.some((at) => isRead(plan, at))) {
-    return verdict(
-      false,
-      `Its choices have more than ${triedChoicesMax} combinations of values. Split it into several standing approvals.`,
-    )
-  }
-  const read = tried.filter((ops) => ops.some((op) => isRead(plan, op.path)))
-  if (read.length === 0) return verdict(true, `The files of ${plan.service} use none of its paths.`)
-  let warned: CheckOutcome | undefined
-  for (const ops of read) {
-    const outcome = aboutOtherValues(
-      `With ${plainText(choiceName(ops))}`,
-      await checkWrites(context, subject, ops),
-    )
-    if (!outcome.passed) return outcome
-    if (outcome.findingsTotal !== undefined) warned ??= outcome
-  }
-  const text = `${path.basename(plan.check.program)} passed with ${counted(read.length, 'choice')}.`
-  return warned ? { ...warned, text: `${text} ${warned.text}` } : verdict(true, text)
 }
 
 /** Findings about other values than the diff shows get no place in it. */
@@ -158,22 +121,15 @@ function aboutOtherValues(lead: string, outcome: CheckOutcome): CheckOutcome {
   return { ...outcome, findings, text: `${lead}: ${outcome.text}` }
 }
 
-function isRead({ files }: Plan, at: string): boolean {
-  return files.some(({ template }) => template.reads.some((from) => isAtOrBelow(at, from)))
-}
-
 async function checkValues(
   context: CheckContext,
-  { change, values: active }: CheckSubject,
-  values: Values,
-  before: Values,
+  { opened: change, active }: Subject,
+  { values, before }: Variant,
 ): Promise<CheckOutcome> {
   const { plan, launcher } = context
   const rendered = await renderAfter(plan, values, before)
-  if (typeof rendered === 'string') {
-    const text = `The files cannot be rendered: ${rendered}`
-    return { passed: false, text, output: [], isConfidential: false }
-  }
+  if (typeof rendered === 'string')
+    return withoutOutput(false, `The files cannot be rendered: ${rendered}`)
   const unseen = [...rendered.replaced.keys()].filter(
     (at) => !isDeepStrictEqual(before.get(at), values.get(at)),
   )

@@ -1,16 +1,15 @@
 /** Turns the results of a linter into the findings of a check's result. */
-import { limits, type ProposeBody } from '../../approval/index.js'
+import type { ProposeBody } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import {
   checkFindingsMax,
   findingLevels,
-  writeFinding,
   type FindingPlace,
   type ReportedFinding,
 } from '../../review/index.js'
-import type { CheckPlan } from '../file-agent/read-plan.js'
-import type { Values } from '../file-agent/template-scope.js'
-import { cleanLines, shortened } from '../sandbox/output-text.js'
+import type { CheckPlan } from '../file-agent/index.js'
+import type { Values } from '../runner/index.js'
+import { cleanLines, shortened } from '../sandbox/index.js'
 import type { SarifResult } from './read-sarif.js'
 
 type Located = SarifResult & { readonly place: FindingPlace | undefined }
@@ -50,18 +49,4 @@ export function publishResult(result: Located, values: Values): ReportedFinding 
   const where = place === undefined && file !== '' ? `${file}:${line ?? ''} ` : ''
   const text = cleanLines(`${where}${message} ${rule && `(${rule})`}`, values).join(' ')
   return { level, ...place, message: shortened(text.trim() || '(no message)', messageBytesMax) }
-}
-
-/** Appends the findings that fit into a result, and says how many of the `total` are left out. */
-export function appendFindings(
-  text: string,
-  findings: readonly ReportedFinding[],
-  total: number,
-): string {
-  const left = total - findings.length
-  const head = left === 0 ? text : `${text} Findings left out: ${left}.`
-  const whole = [head, ...findings.map(writeFinding)].join('\n')
-  return Buffer.byteLength(whole) <= limits.checkTextBytesMax || findings.length === 0
-    ? whole
-    : appendFindings(text, findings.slice(0, -1), total)
 }

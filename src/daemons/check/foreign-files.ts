@@ -1,8 +1,8 @@
 /** Finds the files of other services that a check must not read. It sees the whole machine, which is too large to search. */
 import path from 'node:path'
+import type { CheckPlan } from '../file-agent/index.js'
 import { findForeignFiles, isForeign } from '../file-marks.js'
 import { realPathOf } from '../host-files.js'
-import type { CheckPlan } from '../file-agent/read-plan.js'
 
 const usualFolders = ['/etc', '/usr/local/etc', '/opt', '/srv']
 const depthMax = 4

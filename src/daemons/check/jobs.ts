@@ -1,30 +1,34 @@
 /**
- * Follows the open changes that require a check, runs it, and signs the results. The cluster says which results are
- * missing or outdated, so a runner keeps nothing across a restart, and several can share one check.
+ * Checks as jobs of the runner. The cluster says which results are missing or outdated, so nothing is kept across a
+ * restart, and several runners can share one check.
  */
-import { isOpen, limits, openStates, standingWrittenBy } from '../../approval/index.js'
-import { pause } from '../../base/backoff.js'
+import { isOpen, openStates } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { composeCheck, signAsync, type CountersignClient } from '../../client/index.js'
 import type { Author } from '../../changes/index.js'
-import { refuseUnrequired } from '../../review/index.js'
-import type { AsyncSigner, Json } from '../../signing/index.js'
+import { composeCheck, signAsync, type CountersignClient } from '../../client/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { refuseUnrequired } from '../../review/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
 import type { CheckResultView } from '../../state-machine/index.js'
-import { readingOf } from '../file-agent/layouts-above.js'
-import { linkFor, type CheckPlan } from '../file-agent/read-plan.js'
+import { linkFor, readingOf, type CheckPlan } from '../file-agent/index.js'
+import {
+  appendFindings,
+  coverageOf,
+  openWithAwaited,
+  readLaterValues,
+  readLatestValues,
+  runJobs,
+  type DueJobs,
+  type Job,
+  type JobKind,
+  type Values,
+} from '../runner/index.js'
+import { shortened, type Confinement } from '../sandbox/index.js'
 import { checkFiles, type CheckOutcome } from './check-files.js'
-import type { Confinement } from '../sandbox/confined-command.js'
-import { appendFindings } from './findings.js'
-import { readLaterValues } from '../runner/later-values.js'
 import { Launcher } from './launcher.js'
-import { openWithAwaited } from '../runner/open-change.js'
-import { shortened } from '../sandbox/output-text.js'
-import { coveringPaths, readLatestValues } from '../runner/read-values.js'
-import { nextInTurn } from '../runner/next-in-turn.js'
 
-export type RunnerEvent =
+export type CheckEvent =
   | { readonly kind: 'signed'; readonly change: ChangeView; readonly outcome: CheckOutcome }
   /** Nothing was signed. A runner that follows the changes tries again. */
   | { readonly kind: 'trouble'; readonly changeId: string; readonly error: CountersignError }
@@ -33,7 +37,7 @@ export type RunnerEvent =
   /** The command does not work under bubblewrap with the active values, and runs without it. */
   | { readonly kind: 'unconfined' }
 
-export interface RunnerOptions {
+interface CheckOptions {
   readonly client: CountersignClient
   readonly plan: CheckPlan
   readonly author: Author
@@ -45,25 +49,19 @@ export interface RunnerOptions {
   readonly variables: Readonly<NodeJS.ProcessEnv>
   /** Aborting kills the commands that run. Their results are not signed. */
   readonly signal: AbortSignal
-  readonly report: (event: RunnerEvent) => void
+  readonly report: (event: CheckEvent) => void
 }
 
-interface Job {
-  readonly changeId: string
+interface CheckJob extends Job {
   readonly contentDigest: string
-  readonly author: string
   /** The log index at which the result was seen to be missing. Older values would be outdated already. */
   readonly seenAt: number
-  troubles: number
-  notBeforeMs: number
-  /** Set while it runs. */
-  stop?: AbortController
 }
 
 interface Snapshot {
   readonly basedOn: number
   readonly readAtMs: number
-  readonly values: Promise<ReadonlyMap<string, Json>>
+  readonly values: Promise<Values>
 }
 
 /** No watch reports proposals, so the runner polls. */
@@ -72,26 +70,20 @@ const pollMs = 1000
 const rereadMs = 60_000
 /** Runs that start within this time share one reading of the values. */
 const snapshotMs = 5_000
-const retryMs = { first: 5_000, most: 300_000 }
 
-export class Runner {
-  readonly #options: RunnerOptions
+export class Checks {
+  readonly #options: CheckOptions
   readonly #launcher: Launcher
   /** By change id, oldest first. */
-  readonly #jobs = new Map<string, Job>()
-  /** Runs that have not ended. Some may belong to a job that was dropped. */
-  readonly #runs = new Set<Promise<void>>()
-  /** The authors of the jobs that were started, the most recent last. */
-  readonly #served = new Set<string>()
+  readonly #jobs = new Map<string, CheckJob>()
   /** For each open change that was read, its summary at that time. */
   #read = new Map<string, string>()
   #rereadAtMs = 0
   #index = 0
   #snapshot: Snapshot | undefined
-  #firstTrouble: CountersignError | undefined
-  #wake = new AbortController()
+  #pollAtMs = 0
 
-  constructor(options: RunnerOptions) {
+  constructor(options: CheckOptions) {
     const { plan, confinement, variables, signal, report } = options
     const onUnconfined = (): void => {
       report({ kind: 'unconfined' })
@@ -107,45 +99,30 @@ export class Runner {
   }
 
   /** Runs until the signal aborts, or an error occurs that waiting cannot mend. */
-  async follow(): Promise<void> {
-    const { signal, report } = this.#options
-    let isAway = false
-    let pollAtMs = 0
-    signal.addEventListener('abort', () => {
-      this.#wake.abort()
-    })
-    try {
-      while (!signal.aborted) {
-        const beganMs = performance.now()
-        this.#wake = new AbortController()
-        if (beganMs >= pollAtMs) {
-          const outage = await this.#poll().then(() => null, passingError)
-          if (outage !== null && !isAway) report({ kind: 'away', error: outage })
-          isAway = outage !== null
-          // A long list of open changes is read less often.
-          const tookMs = isAway ? 0 : performance.now() - beganMs
-          pollAtMs = performance.now() + Math.min(pollMs + 4 * tookMs, 10 * pollMs)
-        }
-        if (!isAway) this.#startDue()
-        await pause(Math.max(0, pollAtMs - performance.now()), this.#wake.signal)
-      }
-    } finally {
-      await this.#stopAll()
-    }
+  follow(): Promise<void> {
+    return runJobs(this.#kind(), this.#options.signal)
   }
 
   /** Checks each change that waits at this moment, and returns their number. Throws the first trouble at the end. */
   async once(): Promise<number> {
+    const { signal } = this.#options
     await this.#poll()
     const count = this.#jobs.size
-    this.#startDue()
-    while (this.#runs.size > 0) {
-      await Promise.race(this.#runs)
-      for (const job of this.#jobs.values()) if (job.troubles > 0) this.#jobs.delete(job.changeId)
-      this.#startDue()
+    const kind = this.#kind()
+    const errors: Error[] = []
+    const done = new AbortController()
+    const ask = (): Promise<DueJobs<CheckJob>> => {
+      if (this.#jobs.size === 0) done.abort()
+      return Promise.resolve(this.#due(pollMs))
     }
-    if (this.#options.signal.aborted) throw interrupted()
-    if (this.#firstTrouble !== undefined) throw this.#firstTrouble
+    const ended = (job: CheckJob, error: Error | undefined): void => {
+      kind.ended(job, error, false)
+      if (error !== undefined) errors.push(error)
+      this.#jobs.delete(job.changeId)
+    }
+    await runJobs({ ...kind, ask, ended }, AbortSignal.any([signal, done.signal]))
+    if (signal.aborted) throw interrupted()
+    if (errors.length > 0) throw CountersignError.from(errors[0])
     return count
   }
 
@@ -162,20 +139,45 @@ export class Runner {
     }
   }
 
+  #kind(): JobKind<CheckJob> {
+    const { plan, report } = this.#options
+    return {
+      pace: { parallel: plan.check.parallel, retryMs: 5000, isRationed: false },
+      ask: async () => {
+        if (performance.now() >= this.#pollAtMs) await this.#poll()
+        return this.#due(this.#pollAtMs - performance.now())
+      },
+      run: ({ changeId, seenAt }, signal) =>
+        this.#check(changeId, { seenAt, replaces: false, signal }),
+      ended: ({ changeId }, error) => {
+        if (error === undefined) this.#jobs.delete(changeId)
+        else report({ kind: 'trouble', changeId, error: CountersignError.from(error) })
+      },
+      unanswered: (error) => {
+        if (!errorTable[error.code].retryable) throw error
+        report({ kind: 'away', error })
+      },
+    }
+  }
+
+  #due(askAgainMs: number): DueJobs<CheckJob> {
+    const isObsolete = (job: CheckJob): boolean => this.#jobs.get(job.changeId) !== job
+    return { due: [...this.#jobs.values()], isObsolete, askAgainMs }
+  }
+
   async #poll(): Promise<void> {
+    const beganMs = performance.now()
     const { client } = this.#options
     const { value: open, revision } = await client.listChanges({ states: openStates })
     this.#index = revision
     const digests = new Map(open.map(({ changeId, contentDigest }) => [changeId, contentDigest]))
-    for (const job of this.#jobs.values()) {
-      if (digests.get(job.changeId) === job.contentDigest) continue
-      job.stop?.abort()
-      this.#jobs.delete(job.changeId)
-    }
+    for (const { changeId, contentDigest } of this.#jobs.values())
+      if (digests.get(changeId) !== contentDigest) this.#jobs.delete(changeId)
     const isDue = performance.now() >= this.#rereadAtMs
     if (isDue) this.#rereadAtMs = performance.now() + rereadMs
     this.#read = new Map([...this.#read].filter(([changeId]) => !isDue && digests.has(changeId)))
-    for (const { changeId, contentDigest, author, checks, updatedIndex } of open.toReversed()) {
+    for (const change of open.toReversed()) {
+      const { changeId, checks, updatedIndex } = change
       const summary = JSON.stringify([updatedIndex, checks])
       if (checks === undefined || this.#jobs.has(changeId)) continue
       if (this.#read.get(changeId) === summary) continue
@@ -184,56 +186,12 @@ export class Runner {
         if (errorTable[CountersignError.from(thrown).code].retryable) throw thrown
       })
       if (found === undefined || this.#isWaiting(found.value)) {
-        const job = { changeId, contentDigest, author, seenAt: revision }
-        this.#jobs.set(changeId, { ...job, troubles: 0, notBeforeMs: 0 })
+        this.#jobs.set(changeId, { ...change, seenAt: revision })
       } else this.#read.set(changeId, summary)
     }
-  }
-
-  #startDue(): void {
-    const { plan, signal } = this.#options
-    while (!signal.aborted) {
-      const jobs = [...this.#jobs.values()]
-      const job = nextInTurn({
-        due: jobs.filter(({ stop, notBeforeMs }) => !stop && notBeforeMs <= performance.now()),
-        running: jobs.filter(({ stop }) => stop !== undefined),
-        served: [...this.#served],
-        parallel: plan.check.parallel,
-      })
-      if (job === undefined || this.#runs.size >= plan.check.parallel) return
-      this.#served.delete(job.author)
-      this.#served.add(job.author)
-      const stop = new AbortController()
-      const ended = this.#run(job, AbortSignal.any([signal, stop.signal])).then(() => {
-        delete job.stop
-        this.#runs.delete(ended)
-        this.#wake.abort()
-      })
-      job.stop = stop
-      this.#runs.add(ended)
-    }
-  }
-
-  /** Never rejects, because one change must not stop the checks of the others. */
-  async #run(job: Job, signal: AbortSignal): Promise<void> {
-    const { changeId, seenAt } = job
-    try {
-      await this.#check(changeId, { seenAt, replaces: false, signal })
-      if (this.#jobs.get(changeId) === job) this.#jobs.delete(changeId)
-    } catch (thrown) {
-      if (signal.aborted) return
-      const error = CountersignError.from(thrown)
-      this.#firstTrouble ??= error
-      this.#options.report({ kind: 'trouble', changeId, error })
-      job.notBeforeMs =
-        performance.now() + Math.min(retryMs.first * 2 ** job.troubles, retryMs.most)
-      job.troubles += 1
-    }
-  }
-
-  async #stopAll(): Promise<void> {
-    for (const { stop } of this.#jobs.values()) stop?.abort()
-    await Promise.all(this.#runs)
+    // A long list of open changes is read less often.
+    const tookMs = performance.now() - beganMs
+    this.#pollAtMs = performance.now() + Math.min(pollMs + 4 * tookMs, 10 * pollMs)
   }
 
   async #check(
@@ -247,7 +205,7 @@ export class Runner {
     if (!replaces && !this.#isWaiting(before)) return
     const { basedOn, values } = this.#snapshotAfter(how.seenAt)
     const later = await readLaterValues(client, readingOf(plan), await values, { opened, earlier })
-    const subject = { values: await values, later, change: opened, earlier }
+    const subject = { active: await values, later, opened, earlier }
     const checked = await checkFiles(
       { plan, variables, keyText, launcher: this.#launcher, signal },
       subject,
@@ -256,7 +214,6 @@ export class Runner {
     const text = appendFindings(shortened(checked.text, textBytesMax), findings, findingsTotal)
     const outcome = { ...checked, text }
     const { contentDigest } = opened
-    const reads = coveringPaths(readingOf(plan).reads, limits.checkReadsMax)
     for (let tries = 1; ; tries += 1) {
       const { value: change } = await client.getChange(changeId, { signal })
       if (!isOpen(change) || change.contentDigest !== contentDigest) {
@@ -271,14 +228,11 @@ export class Runner {
         ...author,
         notAfter: await client.notAfter(),
         change,
-        contentDigest,
         basedOn,
         name: plan.check.name,
         outcome: outcome.passed ? 'pass' : 'fail',
         text: outcome.text,
-        rollbackPlanChecked: outcome.passed && opened.body.rollback?.ops !== undefined,
-        choicesChecked: outcome.passed && standingWrittenBy(opened.body.ops)?.choices !== undefined,
-        ...(reads.length > 0 && { reads }),
+        ...coverageOf(opened, readingOf(plan), outcome.passed),
         ...(plan.check.link !== undefined && { link: linkFor(plan.check.link, changeId) }),
       })
       try {
@@ -332,13 +286,6 @@ const raceCodes: ReadonlySet<string> = new Set([
   'WRONG_REVISION',
   'CONTENT_MISMATCH',
 ])
-
-/** Returns an error that waiting may mend, and throws any other. */
-function passingError(thrown: unknown): CountersignError {
-  const error = CountersignError.from(thrown)
-  if (errorTable[error.code].retryable) return error
-  throw thrown
-}
 
 function interrupted(): CountersignError {
   return new CountersignError('CANCELLED', 'Interrupted. Checks that were running are not signed.')

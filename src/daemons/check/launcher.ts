@@ -5,10 +5,16 @@
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 import { sha256Hex } from '../../signing/index.js'
-import type { Check } from '../file-agent/read-plan.js'
-import { runConfined, type Confinement } from '../sandbox/confined-command.js'
-import { inFolder, variablesFor } from '../sandbox/folder.js'
-import { runCommand, type CommandPlace, type CommandRun } from '../sandbox/run-command.js'
+import type { Check } from '../file-agent/index.js'
+import {
+  inFolder,
+  runCommand,
+  runConfined,
+  variablesFor,
+  type CommandPlace,
+  type CommandRun,
+  type Confinement,
+} from '../sandbox/index.js'
 
 export type Launch = (place: CommandPlace) => Promise<CommandRun>
 

@@ -1,7 +1,7 @@
 /** Recognises a command that works on the change itself, such as a script that deploys it to staging. */
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
-import type { Check } from '../file-agent/read-plan.js'
+import type { Check } from '../file-agent/index.js'
 
 const variable = /CHECK_(?:CHANGE|REVISION)/
 const scriptBytesMax = 1024 * 1024

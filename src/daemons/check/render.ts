@@ -1,18 +1,16 @@
 /** Renders the files that a check runs on, with stand-ins for the secrets that the runner cannot open. */
 import { isDeepStrictEqual } from 'node:util'
 import { CountersignError } from '../../base/errors.js'
-import type { Json } from '../../signing/index.js'
-import { withSecretStandIns } from '../made-up/index.js'
-import type { CheckPlan } from '../file-agent/read-plan.js'
 import {
   contentOf,
   emptyRefusal,
   isEmptyByMistake,
   openValues,
   renderFiles,
-} from '../file-agent/render-files.js'
-
-type Values = ReadonlyMap<string, Json>
+  type CheckPlan,
+} from '../file-agent/index.js'
+import { withSecretStandIns } from '../made-up/index.js'
+import type { Values } from '../runner/index.js'
 
 export interface Rendered {
   /** In the order of the plan's files. */

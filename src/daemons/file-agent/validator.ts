@@ -7,10 +7,15 @@ import path from 'node:path'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { sha256Hex } from '../../signing/index.js'
 import type { Fault } from '../../unit/index.js'
-import { inFolder, variablesFor } from '../sandbox/folder.js'
-import { quotesKey } from '../sandbox/local-files.js'
-import { cleanLines, shortened } from '../sandbox/output-text.js'
-import { runCommand, type CommandRun } from '../sandbox/run-command.js'
+import {
+  cleanLines,
+  inFolder,
+  quotesKey,
+  runCommand,
+  shortened,
+  variablesFor,
+  type CommandRun,
+} from '../sandbox/index.js'
 import type { InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
 import type { Check } from './read-plan.js'

@@ -1,21 +1,13 @@
-/** Tries a change with the values that a service will have after the ends that are pending. */
+/** Reads the values that a service will have after the ends that are pending. */
 import { isDeepStrictEqual } from 'node:util'
-import {
-  durationMs,
-  isAtOrBelow,
-  isLayoutPath,
-  listOfPart,
-  type CheckOutcome,
-} from '../../approval/index.js'
+import { durationMs, isAtOrBelow, isLayoutPath, listOfPart } from '../../approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { prefixesIn } from '../../base/prefixes.js'
 import { valueOf, type CountersignClient, type OpenedRevision } from '../../client/index.js'
 import { afterEndText, type PendingEnd } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
-import { rememberedRange, type Reading } from '../file-agent/layouts-above.js'
-import { written, writtenBy } from './open-change.js'
-
-type Values = ReadonlyMap<string, Json>
+import { rememberedRange, type Reading } from '../file-agent/index.js'
+import { written, writtenBy, type Values } from './open-change.js'
 
 export interface LaterValues {
   readonly when: string
@@ -117,35 +109,6 @@ async function readEnds(
     ends.set(end.changeId, { ...end, returning: [...elsewhere, ...returning] })
   }
   return [...ends.values()]
-}
-
-/** A standing approval has many choices and lasts for months, so it is tried only with the values that stay. */
-export const lastingAmong = (later: readonly LaterValues[]): readonly LaterValues[] =>
-  later.filter(({ isCertain }) => isCertain).slice(-1)
-
-export interface LaterFault<Result> {
-  readonly result: Result
-  /** True if it will fail, and would not without the change. Anything else is a warning, or no change could pass. */
-  readonly isBlamed: boolean
-}
-
-/** `write` adds the change to some values. It has passed with `before`. */
-export async function findLaterFault<Result extends { readonly outcome: CheckOutcome }>(
-  { before, later }: { readonly before: Values; readonly later: readonly LaterValues[] },
-  write: (values: Values) => Values,
-  attempt: (when: string, values: Values) => Promise<Result>,
-): Promise<LaterFault<Result> | undefined> {
-  let doubt: LaterFault<Result> | undefined
-  for (const [at, { when, isCertain, values, afterOwnEnd }] of later.entries()) {
-    const changed = afterOwnEnd ?? write(values)
-    if (isDeepStrictEqual(changed, write(later[at - 1]?.values ?? before))) continue
-    const result = await attempt(when, changed)
-    if (result.outcome === 'pass') continue
-    if (result.outcome === 'fail' && isCertain && (await attempt(when, values)).outcome === 'pass')
-      return { result, isBlamed: true }
-    doubt ??= { result, isBlamed: false }
-  }
-  return doubt
 }
 
 export const laterAdvice =

@@ -11,7 +11,7 @@ import {
 import { openChange } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
 
-type Values = ReadonlyMap<string, Json>
+export type Values = ReadonlyMap<string, Json>
 
 type ChangeWithAwaited = ReturnType<typeof openChange> & {
   /** The open changes that must take effect first, each after those that it waits for itself. */

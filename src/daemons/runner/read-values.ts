@@ -9,7 +9,7 @@ import {
 import { failure } from '../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
-import { rangeWithLayouts, type Reading } from '../file-agent/layouts-above.js'
+import { rangeWithLayouts, type Reading } from '../file-agent/index.js'
 
 /** Reads the latest writes, also those of a rollout in progress, because every unit will get them. */
 export async function readLatestValues(

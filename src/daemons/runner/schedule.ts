@@ -1,77 +1,95 @@
-/** Decides which of the due changes a unit tries next, and when. It shares its machine with the live service. */
+/** Decides which of the due jobs runs next, and when. */
 import { troubledTrialsMax, type DueTrial, type TriedRevision } from '../../wire/index.js'
-import { nextInTurn } from './next-in-turn.js'
 
 /** Time for which a unit tries one author's changes without a pause. Exceeded: they get a quarter of the time. See docs/reference/limits.md#trials. */
 export const busyMsMax = 120_000
 const restFactor = 4
-/** Even a trial that is cut short starts processes. */
+/** Even a job that is cut short starts processes. */
 const chargedMsMin = 1000
-const troubleMs = { first: 2000, most: 300_000 }
+const retryMsMax = 300_000
 const inconclusiveMs = { first: 15_000, most: 6 * 60 * 60 * 1000 }
 const rememberedMax = 2000
 
 interface Tried extends TriedRevision {
   readonly endedAtMs: number
-  /** Both count the latest trials in a row. */
+  /** Both count the latest jobs in a row. */
   readonly troubles: number
   readonly repeats: number
 }
 
-export type Next = { readonly trial: DueTrial } | { readonly waitMs: number }
+/** One revision of an open change that lacks a current result. */
+export type Job = Pick<DueTrial, 'changeId' | 'revision' | 'author'> & Partial<DueTrial>
+
+export interface Pace {
+  readonly parallel: number
+  /** The wait after a job has broken off. It doubles each time. */
+  readonly retryMs: number
+  /** True for jobs that may share their machine with a live service. They get a part of the time, so urgent ones go first. */
+  readonly isRationed: boolean
+}
 
 export class Schedule {
+  readonly #pace: Pace
   /** By change id, the most recent last. */
   readonly #tried = new Map<string, Tried>()
-  /** The authors of the trials so far, the most recent last. */
+  /** The authors of the jobs so far, the most recent last. */
   readonly #served = new Set<string>()
-  /** When each account will have rested for all of its trials. */
+  /** When each account will have rested for all of its jobs. */
   readonly #restedAtMs = new Map<string, number>()
 
-  /** Lists the latest changes whose trial broke off. */
+  constructor(pace: Pace) {
+    this.#pace = pace
+  }
+
+  /** Lists the latest changes whose job broke off. */
   get troubled(): readonly string[] {
     const troubled = [...this.#tried.values()].filter(({ troubles }) => troubles > 0)
     return troubled.slice(-troubledTrialsMax).map(({ changeId }) => changeId)
   }
 
-  next(due: readonly DueTrial[], nowMs: number): Next {
-    const revised = due.filter((one) => this.#tried.get(one.changeId)?.revision !== one.revision)
-    for (const { changeId } of revised) this.#tried.delete(changeId)
-    const ready = due.filter((one) => this.#notBeforeMs(one) <= nowMs)
-    const served = [...this.#served]
-    const untried = ready.filter(
-      ({ changeId, reason }) => reason === 'missing' && !this.#tried.has(changeId),
+  /** Returns the job to start now, or the time until one more is ready. */
+  next<Due extends Job>(
+    due: readonly Due[],
+    nowMs: number,
+    running: readonly Job[] = [],
+  ): { readonly job: Due } | { readonly waitMs: number } {
+    const { parallel, isRationed } = this.#pace
+    if (running.length >= parallel) return { waitMs: Infinity }
+    const waiting = due.filter((one) => running.every(({ changeId }) => changeId !== one.changeId))
+    for (const { changeId, revision } of waiting)
+      if (this.#tried.get(changeId)?.revision !== revision) this.#tried.delete(changeId)
+    // No author gets the last of several places while holding all the others.
+    const allowed = waiting.filter(
+      ({ author }) =>
+        running.filter((one) => one.author === author).length < Math.max(1, parallel - 1),
     )
-    const emergencies = untried.filter(({ isEmergency }) => isEmergency)
-    const ranks = [
-      // Anybody's emergency goes first, but not twice in a row while another author waits.
-      emergencies.filter(({ author }) => author !== served.at(-1)),
-      [...emergencies, ...untried],
-      ready.filter(({ isEmergency, isRequired }) => isEmergency || isRequired),
-      ready,
-    ]
-    const first = ranks.find(({ length }) => length > 0) ?? []
-    const trial = nextInTurn({ due: first, running: [], served, parallel: 1 })
-    if (trial !== undefined) return { trial }
-    return {
-      waitMs: due.reduce((least, one) => Math.min(least, this.#notBeforeMs(one)), Infinity) - nowMs,
+    const ready = allowed.filter((one) => this.#notBeforeMs(one) <= nowMs)
+    // The author who has waited longest goes first, so that the slow changes of one cannot starve the others.
+    const served = [...this.#served]
+    const [job] = (isRationed ? this.#mostUrgent(ready) : ready).sort(
+      (a, b) => served.indexOf(a.author) - served.indexOf(b.author),
+    )
+    if (job === undefined) {
+      const atMs = allowed.reduce((least, one) => Math.min(least, this.#notBeforeMs(one)), Infinity)
+      return { waitMs: atMs - nowMs }
     }
+    this.#served.delete(job.author)
+    this.#served.add(job.author)
+    return { job }
   }
 
   ended(
-    trial: DueTrial,
+    job: Job,
     run: { readonly beganAtMs: number; readonly endedAtMs: number; readonly isTrouble: boolean },
   ): void {
-    const { changeId, revision, author, reason } = trial
+    const { changeId, revision, reason } = job
     const { beganAtMs, endedAtMs, isTrouble } = run
-    const account = this.#accountOf(trial)
+    const account = this.#accountOf(job)
     const fromMs = Math.max(this.#restedAtMs.get(account) ?? 0, beganAtMs)
     this.#restedAtMs.set(
       account,
       fromMs + restFactor * Math.max(endedAtMs - beganAtMs, chargedMsMin),
     )
-    this.#served.delete(author)
-    this.#served.add(author)
     const { troubles = 0, repeats = 0 } = this.#tried.get(changeId) ?? {}
     this.#tried.delete(changeId)
     this.#tried.set(changeId, {
@@ -85,27 +103,43 @@ export class Schedule {
     if (this.#tried.size > rememberedMax) this.#tried.delete(oldest)
   }
 
-  #notBeforeMs(trial: DueTrial): number {
-    const restedAtMs = this.#restedAtMs.get(this.#accountOf(trial)) ?? 0
-    const allowedAtMs = restedAtMs - (restFactor - 1) * busyMsMax
-    const tried = this.#tried.get(trial.changeId)
+  #mostUrgent<Due extends Job>(ready: Due[]): Due[] {
+    const untried = ready.filter(
+      ({ changeId, reason }) => reason === 'missing' && !this.#tried.has(changeId),
+    )
+    const emergencies = untried.filter(({ isEmergency }) => isEmergency)
+    const lastAuthor = [...this.#served].at(-1)
+    const ranks = [
+      // Anybody's emergency goes first, but not twice in a row while another author waits.
+      emergencies.filter(({ author }) => author !== lastAuthor),
+      [...emergencies, ...untried],
+      ready.filter(({ isEmergency = false, isRequired }) => isEmergency || isRequired),
+    ]
+    return ranks.find(({ length }) => length > 0) ?? ready
+  }
+
+  #notBeforeMs(job: Job): number {
+    const restedAtMs = this.#restedAtMs.get(this.#accountOf(job)) ?? 0
+    const allowedAtMs = this.#pace.isRationed ? restedAtMs - (restFactor - 1) * busyMsMax : 0
+    const troubleMs = { first: this.#pace.retryMs, most: retryMsMax }
+    const tried = this.#tried.get(job.changeId)
     if (tried === undefined) return allowedAtMs
     const { endedAtMs, troubles, repeats } = tried
     return Math.max(
       allowedAtMs,
       troubles > 0 ? endedAtMs + doubled(troubleMs, troubles - 1) : 0,
-      trial.reason === 'inconclusive' ? endedAtMs + doubled(inconclusiveMs, repeats) : 0,
+      job.reason === 'inconclusive' ? endedAtMs + doubled(inconclusiveMs, repeats) : 0,
     )
   }
 
   /** Repeats have accounts of their own, so that a busy prefix does not use up the time for new proposals. */
-  #accountOf({ changeId, author, reason, isEmergency, isRequired }: DueTrial): string {
+  #accountOf({ changeId, author, reason, isEmergency, isRequired }: Job): string {
     if (reason !== 'missing' || this.#tried.has(changeId))
       return isRequired ? 'required repeats' : 'other repeats'
     return isEmergency ? `emergencies of ${author}` : author
   }
 }
 
-function doubled({ first, most }: typeof troubleMs, times: number): number {
+function doubled({ first, most }: typeof inconclusiveMs, times: number): number {
   return Math.min(first * 2 ** times, most)
 }

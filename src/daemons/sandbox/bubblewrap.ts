@@ -3,10 +3,11 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, writeFileSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
 import { toolPath } from '../own-tools.js'
-import { descriptors, outerPaths, type Tools } from './command-line.js'
+import type { Tools } from './command-line.js'
 import { listFolder, readText } from '../host-files.js'
 import { isRoot } from './files/names.js'
 import { buildFilter } from './system-calls.js'
+import { descriptors, outerPaths } from './profiles.js'
 
 const complaintLengthMax = 500
 const closeOnExec = 0o2000000

@@ -4,11 +4,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import type { Check } from '../file-agent/read-plan.js'
 
 /** Only our user can enter the folder, and it is gone afterwards. All names in it come from the plan. */
 export async function inFolder<Result>(
-  check: Check,
+  check: { readonly copies: readonly string[]; readonly names: readonly string[] },
   contents: readonly Uint8Array[],
   use: (folder: string) => Promise<Result>,
   isWithheld: (file: string) => boolean = () => false,

@@ -1,3 +1,4 @@
+/** Runs the commands of checks and trials, and bounds what they can reach, use and print (docs/reference/trial-isolation.md). */
 export type {
   Answer,
   Command,
@@ -10,6 +11,18 @@ export type {
   SandboxSpec,
 } from './types.js'
 export { isVisible } from './files/file-plan.js'
-export { findIsolation, type Isolation } from './isolation.js'
+export { findIsolation, whyNotConfined, type Isolation } from './isolation.js'
 export { findSettings } from './files/settings.js'
 export { openSandbox, type ReadyIsolation } from './sandbox.js'
+export { runConfined, type Confinement } from './confined-command.js'
+export { inFolder, variablesFor } from './folder.js'
+export { namesOutsideFile, quotesKey } from './local-files.js'
+export { cleanLines, plainText, shortened } from './output-text.js'
+export {
+  killGroup,
+  runCommand,
+  troubleCodes,
+  type CommandPlace,
+  type CommandRun,
+} from './run-command.js'
+export { runWorker } from './worker.js'

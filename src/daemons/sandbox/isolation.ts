@@ -1,4 +1,4 @@
-/** Finds out whether this machine can isolate a trial, by starting a sandbox. */
+/** Finds out whether this machine can isolate a trial or a check, by starting a sandbox with that profile. */
 import path from 'node:path'
 import { messageOf } from '../../base/errors.js'
 import { ownFolders, toolPath } from '../own-tools.js'
@@ -7,6 +7,8 @@ import { isWithin, readText, realPathOf } from '../host-files.js'
 import { findProgram, searchFoldersOf, systemFolders } from './files/installations.js'
 import { openWithFiles, type ReadyIsolation } from './sandbox.js'
 import type { Variables } from './types.js'
+import { runConfined, type Confinement } from './confined-command.js'
+import { variablesFor } from './folder.js'
 
 export type Isolation = ReadyIsolation | { readonly kind: 'missing'; readonly why: string }
 
@@ -52,6 +54,24 @@ export async function findIsolation(variables: Variables): Promise<Isolation> {
     const complaint = messageOf(thrown).replace(/\s+/g, ' ').replace(/\.$/, '')
     return missing(`bubblewrap cannot isolate here: ${complaint}.${adviceOn(complaint)}`)
   }
+}
+
+/** Returns undefined if a harmless command works with the profile of checks. */
+export async function whyNotConfined(
+  confinement: Confinement,
+  own: Variables,
+): Promise<string | undefined> {
+  if (process.platform !== 'linux') return 'bubblewrap needs Linux.'
+  const folder = path.dirname(process.execPath)
+  const { ending, how, output } = await runConfined(
+    confinement,
+    { program: process.execPath, parameters: ['--version'], timeoutMs: 60_000 },
+    { folder, variables: variablesFor(own, folder), signal: new AbortController().signal },
+  )
+  if (ending === 'passed') return undefined
+  // A trial needs more than a check does, so its test serves only to explain the failure.
+  const isolation = await findIsolation(own)
+  return isolation.kind === 'missing' ? isolation.why : `bubblewrap ${how}: ${output.trim()}.`
 }
 
 function adviceOn(complaint: string): string {

@@ -1,6 +1,6 @@
-/** Runs a check's command on content that nobody has approved yet. */
+/** Runs the command of a check or a validator to its end, and bounds its time and its output. */
 import { spawn } from 'node:child_process'
-import type { Check } from '../file-agent/read-plan.js'
+import type { TimedCommand } from '../run-command.js'
 
 export interface CommandRun {
   /** `trouble` says nothing about the content: the command could not do its work. */
@@ -15,7 +15,7 @@ export interface CommandRun {
   readonly code?: number
 }
 
-export type CheckCommand = Pick<Check, 'program' | 'parameters' | 'timeoutMs'>
+export type CheckCommand = Omit<TimedCommand, 'folder'>
 
 export interface CommandPlace {
   readonly folder: string
@@ -27,7 +27,7 @@ export interface CommandPlace {
 }
 
 /** EX_TEMPFAIL of sysexits.h, and the codes with which shells and `env` say that they could not start a program. */
-const troubleCodes: ReadonlySet<number> = new Set([75, 126, 127])
+export const troubleCodes: ReadonlySet<number> = new Set([75, 126, 127])
 /** These signals come from an operator, a supervisor or the kernel, not from a crash on the content. */
 const troubleSignals: ReadonlySet<string> = new Set(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGKILL'])
 /** How long to read on after the command has ended. A process that left its group can hold the pipes for ever. */

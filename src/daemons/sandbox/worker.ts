@@ -6,7 +6,6 @@ import { constants, setPriority } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { CountersignError } from '../../base/errors.js'
 import { beforeOwnStart, toolPath } from '../own-tools.js'
-import { trialMsMax } from '../trial/try-change.js'
 
 const heapMiB = 512
 const stopMs = 2000
@@ -16,11 +15,12 @@ interface Worker {
   /** The script and its arguments. */
   readonly words: readonly string[]
   readonly variables: Readonly<NodeJS.ProcessEnv>
+  readonly timeoutMs: number
   readonly signal: AbortSignal
 }
 
 /** Resolves with what the worker has printed. Rejects with its last words if it fails. */
-export async function runWorker({ words, variables, signal }: Worker): Promise<string> {
+export async function runWorker({ words, variables, timeoutMs, signal }: Worker): Promise<string> {
   signal.throwIfAborted()
   // `exec` knows its program's processes by their limit of file locks. A restart must not wait for a trial.
   const [program, ...unmarked] = [
@@ -35,7 +35,7 @@ export async function runWorker({ words, variables, signal }: Worker): Promise<s
     {
       env: variables,
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: trialMsMax + 60_000,
+      timeout: timeoutMs,
       killSignal: 'SIGKILL',
     },
   )

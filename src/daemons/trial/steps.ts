@@ -3,9 +3,9 @@ import path from 'node:path'
 import { pause } from '../../base/backoff.js'
 import { checkMsMax, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
+import { troubleCodes, type Ending, type Sandbox } from '../sandbox/index.js'
 import type { Failure, Observation, Reply, Step, StepName } from './observation.js'
 import type { Rendering, TriedProgram } from './program.js'
-import type { Ending, Sandbox } from '../sandbox/index.js'
 
 const lookEveryMs = 100
 /** Without a health check, a program has started when it has run this long. */
@@ -14,8 +14,6 @@ export const survivalMs = 2000
 const settleMs = 300
 /** A proposal can name thousands of logs, and what is read of them takes memory outside the sandbox. */
 const logsMax = 32
-/** EX_TEMPFAIL, and the codes with which a shell says that it could not start a program. */
-const troubleCodes: ReadonlySet<number> = new Set([75, 126, 127])
 
 interface StepsOptions {
   readonly program: TriedProgram

@@ -3,15 +3,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { isAtOrBelow, isLayoutPath, listOfPart } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedSetting } from '../../client/held-sealed.js'
-import type { Json } from '../../signing/index.js'
+import type { Values } from '../runner/index.js'
 import { failedStep, type StepName } from './observation.js'
 import type { Observe, Run } from './observe.js'
 import type { Rendering, TriedProgram } from './program.js'
 import { withSecretStandIns } from './stand-ins/index.js'
 import { triedLines } from './tried-lines.js'
 import { cannotTell, verdictOn, type Comparison, type Verdict } from './verdict.js'
-
-export type Values = ReadonlyMap<string, Json>
 
 export interface TrialResult extends Verdict {
   /** Sentences on what was tried, and what was not. */

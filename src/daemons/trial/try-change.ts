@@ -1,5 +1,5 @@
 /** Reads an open change and the active values, tries them, and signs the result. */
-import { isOpen, limits, standingWrittenBy, trialName } from '../../approval/index.js'
+import { isOpen, trialName } from '../../approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, ignoring } from '../../base/failures.js'
@@ -12,18 +12,17 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/index.js'
-import { checkFindingsMax } from '../../review/index.js'
 import type { ChangeView, TrialView } from '../../queries/index.js'
+import { checkFindingsMax } from '../../review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import {
   appendFindings,
-  coveringPaths,
+  coverageOf,
   openWithAwaited,
-  plainText,
   readLaterValues,
   readLatestValues,
-  shortened,
-} from '../file-agent/index.js'
+} from '../runner/index.js'
+import { plainText, shortened } from '../sandbox/index.js'
 import type { Observe } from './observe.js'
 import type { TriedProgram } from './program.js'
 import type { TrialOptions, TrialResult } from './trial.js'
@@ -79,9 +78,7 @@ export async function tryChange(options: TryOptions, changeId: string): Promise<
   const signal = AbortSignal.any([options.signal, timeUp])
   const result = await tryRevision(
     { program, observe, signal, isRequired, progress },
-    opened,
-    { active, later },
-    earlier,
+    { opened, earlier, active, later },
   )
     .catch((thrown: unknown): TrialResult => {
       if (options.signal.aborted)
@@ -119,14 +116,11 @@ function requireTrial(change: ChangeView, service: string): TrialView {
 
 async function signResult(
   { client, program, author, signer, signal }: TryOptions,
-  {
-    opened: { body, contentDigest },
-    basedOn,
-  }: { readonly opened: OpenedRevision; readonly basedOn: number },
+  { opened, basedOn }: { readonly opened: OpenedRevision; readonly basedOn: number },
   result: TrialResult,
   interim: boolean,
 ): Promise<SignedTrial> {
-  const { changeId, revision, ops, rollback } = body
+  const { changeId, revision } = opened.body
   const { outcome } = result
   const text = textOf(result)
   const { value: change } = await client.getChange(changeId, { signal })
@@ -136,7 +130,6 @@ async function signResult(
     ...author,
     notAfter,
     change,
-    contentDigest,
     basedOn,
     name: trialName,
     program: program.id,
@@ -144,9 +137,7 @@ async function signResult(
     interim,
     outcome,
     text,
-    reads: coveringPaths(program.reading.reads, limits.checkReadsMax),
-    rollbackPlanChecked: outcome === 'pass' && rollback?.ops !== undefined,
-    choicesChecked: outcome === 'pass' && standingWrittenBy(ops) !== undefined,
+    ...coverageOf(opened, program.reading, outcome === 'pass'),
   }
   const signed = await signAsync(composeCheck(check), signer)
   if ((await client.reportCheck(signed, { signal }).catch(ignoring('KEY_PENDING'))) === undefined) {

@@ -7,7 +7,6 @@ import t from 'tap'
 import { cleanLines, shortened } from '../../../src/daemons/sandbox/output-text.js'
 import { coveringPaths } from '../../../src/daemons/runner/read-values.js'
 import { runCommand } from '../../../src/daemons/sandbox/run-command.js'
-import { nextInTurn } from '../../../src/daemons/runner/next-in-turn.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -66,18 +65,6 @@ await t.test('output loses escapes and secrets', (t) => {
     t.strictSame(cleanLines(output, values), expected)
   }
   t.equal(shortened('é'.repeat(100), 20), 'éééé ... ééé')
-  t.end()
-})
-
-await t.test('authors take turns, and one cannot take every place', (t) => {
-  const jobs = (...authors: string[]) => authors.map((author) => ({ author }))
-  const next = (due: string[], running: string[], served: string[], parallel: number) =>
-    nextInTurn({ due: jobs(...due), running: jobs(...running), served, parallel })?.author
-  t.equal(next(['a', 'a', 'b'], [], [], 1), 'a')
-  t.equal(next(['a', 'b'], [], ['a'], 1), 'b')
-  t.equal(next(['b', 'a'], [], ['a', 'b'], 1), 'a')
-  t.equal(next(['a'], ['a', 'a'], ['a'], 4), 'a')
-  t.equal(next(['a'], ['a', 'a', 'a'], ['a'], 4), undefined)
   t.end()
 })
 

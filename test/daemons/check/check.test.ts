@@ -6,7 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { CountersignClient } from '../../../src/client/index.js'
-import { Runner, readPlan, type RunnerEvent } from '../../../src/daemons/file-agent/index.js'
+import { Checks, type CheckEvent } from '../../../src/daemons/check/index.js'
+import { readPlan } from '../../../src/daemons/file-agent/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
 import { approvalOf, listed, range } from '../../support/choices.js'
@@ -301,7 +302,7 @@ await t.test('it follows through an outage, past a slow change, to a new revisio
   const { check, ...rest } = await readPlan(at('shop.yaml'))
   const signer = await readKeyFile(at('c/people/linter.key.pem'))
   const { clusterId } = client.machine.status()
-  const events: RunnerEvent[] = []
+  const events: CheckEvent[] = []
   const stop = new AbortController()
   const listChanges: CountersignClient['listChanges'] = (query) =>
     events.length === 0
@@ -309,7 +310,7 @@ await t.test('it follows through an outage, past a slow change, to a new revisio
       : client.listChanges(query)
   const slow = await propose('--set', '/prod/shop/a=slow')
   const quick = await signed('propose', '--title', 't', '--as', 'bob', '--set', '/prod/shop/a=13')
-  const following = new Runner({
+  const following = new Checks({
     signer,
     variables: environment,
     signal: stop.signal,

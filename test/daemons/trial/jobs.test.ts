@@ -1,8 +1,7 @@
 import { EventEmitter, once } from 'node:events'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { FollowOptions } from '../../../src/daemons/trial/jobs.js'
-import { followTrials, listDueTrials } from '../../../src/daemons/trial/dispatch/index.js'
+import { followTrials, listDueTrials, type FollowOptions } from '../../../src/daemons/trial/jobs.js'
 import { dispatcherOn, newScene } from '../../server/trials/lone-dispatcher.js'
 import { ManualClock } from '../../support/manual-clock.js'
 

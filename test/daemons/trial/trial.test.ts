@@ -234,6 +234,10 @@ await t.test('a change fails after a pending end only if it is to blame', async 
   ] as const) {
     const later = [{ when: 'after it ends', isCertain, values: valuesOf({ SOFT: 10, HARD }) }]
     const active = valuesOf({ SOFT: 10, HARD: 90 })
-    t.match(await tryRevision(options, revision, { active, later }), expected, what)
+    t.match(
+      await tryRevision(options, { opened: revision, earlier: [], active, later }),
+      expected,
+      what,
+    )
   }
 })

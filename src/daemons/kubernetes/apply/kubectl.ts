@@ -7,7 +7,8 @@ import path from 'node:path'
 import { messageOf } from '../../../base/errors.js'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../signing/index.js'
-import { killGroup, type Reload } from '../../file-agent/index.js'
+import type { Reload } from '../../file-agent/index.js'
+import { killGroup } from '../../sandbox/index.js'
 
 /** Output of one run of kubectl. Exceeded: the run counts as failed. See docs/reference/limits.md#applying-releases. Unlisted. */
 const kubectlOutputBytesMax = 128 * 1024 * 1024

@@ -1,1 +1,0 @@
-export { followTrials, listDueTrials } from '../jobs.js'
