@@ -126,7 +126,7 @@ export async function askHealth(
   variables: Readonly<NodeJS.ProcessEnv>,
   output?: 'ignore' | TakeOutput,
 ): Promise<string | null> {
-  if (!(check instanceof URL)) return runCommand(check, variables, output)
+  if (!(check instanceof URL)) return (await runCommand(check, variables, output))?.how ?? null
   const { get } = await (check.protocol === 'https:' ? import('node:https') : import('node:http'))
   const signal = AbortSignal.timeout(checkMsMax)
   return new Promise((resolve) => {

@@ -13,16 +13,20 @@ export interface TimedCommand {
 /** Gets the standard output of a command, or the body of an answer, piece by piece. */
 export type TakeOutput = (text: string) => void
 
-export const isTimeout = (failure: string): boolean => failure.startsWith('timed out')
+export interface CommandFailure {
+  /** A phrase to follow the name of the command. */
+  readonly how: string
+  readonly isTimeout?: true
+}
 
-/** Runs without a shell, by default with output to stderr. Returns null on success, or a description of the failure. */
+/** Runs without a shell, by default with output to stderr. Returns null on success. */
 export function runCommand(
   { program, parameters, folder, timeoutMs }: TimedCommand,
   env: Readonly<NodeJS.ProcessEnv>,
   output: 2 | 'ignore' | TakeOutput = 2,
-): Promise<string | null> {
+): Promise<CommandFailure | null> {
   const { words, variables } = exactCommand({ words: [program, ...parameters], variables: env })
-  return new Promise<string | null>((resolve, reject) => {
+  return new Promise<CommandFailure | null>((resolve, reject) => {
     // In its own process group, the command does not get the agent's Ctrl-C, and a timeout kills its children too.
     const child = spawn(words[0] ?? program, words.slice(1), {
       cwd: folder,
@@ -33,7 +37,7 @@ export function runCommand(
     })
     if (typeof output === 'function') child.stdout?.setEncoding('utf8').on('data', output)
     const timer = setTimeout(() => {
-      resolve(`timed out after ${timeoutMs / 1000} s`)
+      resolve({ how: `timed out after ${timeoutMs / 1000} s`, isTimeout: true })
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
     }, timeoutMs)
     child.once('error', (error) => {
@@ -45,11 +49,11 @@ export function runCommand(
       clearTimeout(timer)
       const finish = (): void => {
         child.stdout?.destroy()
-        resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
+        resolve(code === 0 ? null : { how: `failed with ${signal ?? `exit code ${String(code)}`}` })
       }
       // One more turn of the event loop reads what is left in the pipe.
       if (child.stdout === null) finish()
       else setImmediate(() => setImmediate(finish))
     })
-  }).catch((thrown: unknown) => `could not be started: ${messageOf(thrown)}`)
+  }).catch((thrown: unknown) => ({ how: `could not be started: ${messageOf(thrown)}` }))
 }

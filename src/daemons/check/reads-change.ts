@@ -1,4 +1,7 @@
-/** Recognises a command that works on the change itself, such as a script that deploys it to staging. */
+/**
+ * Applies a rule of the manual: a command that mentions CHECK_CHANGE or CHECK_REVISION runs only for real changes, and is
+ * not confined. No test run can stand in for this rule, because such a script may deploy to staging whenever it runs.
+ */
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import type { Check } from '../file-agent/index.js'

@@ -31,7 +31,7 @@ import { LoadProof } from './load-proof.js'
 import { markPlan } from './mark-plan.js'
 import { configurationOf } from './memory.js'
 import { putInPlace, recover, Rejected, restoreMissing, type Unloaded } from './put-in-place.js'
-import { readModeOf, type Plan, type Reload } from './read-plan.js'
+import { readModeOf, type Plan } from './read-plan.js'
 import { contentOf, openValues, renderFiles, type OpenedValues } from './render-files.js'
 import { ServiceWatch } from './service-watch.js'
 import { readingOf } from './layouts-above.js'
@@ -311,7 +311,7 @@ export class FileInstaller implements Installer, Program {
     const { values, wasRejected = false, isMakeshift = false } = step
     const { revision } = values
     const { plan, memory, isOnce, onInterrupt, report, warn } = this.#options
-    const run = (reload: Reload): Promise<string | null> => this.#proof.reload(reload)
+    const run = this.#proof.reload.bind(this.#proof)
     const open = (some: Values): Promise<OpenedValues> => openValues(plan, configurationOf(some))
     const done = onInterrupt(() => {
       done()

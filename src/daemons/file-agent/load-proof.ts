@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pause } from '../../base/backoff.js'
 import { askHealth, type HealthCheck } from '../health.js'
-import { runCommand } from '../run-command.js'
+import { runCommand, type CommandFailure } from '../run-command.js'
 import type { InstallerOptions } from './installer.js'
 import type { Reload, StampQuery } from './read-plan.js'
 import { findStamp } from './stamp.js'
@@ -44,7 +44,7 @@ export class LoadProof {
   }
 
   /** Runs the command, and waits for the stamp of the files in place. Returns null, or a description of the failure. */
-  async reload(command: Reload): Promise<string | null> {
+  async reload(command: Reload): Promise<CommandFailure | null> {
     const { plan, variables } = this.#options
     this.#shown = undefined
     const failure = await runCommand(command, variables)
@@ -57,8 +57,9 @@ export class LoadProof {
     for (let ms = pauseMs.first; ; ms = Math.min(2 * ms, pauseMs.last)) {
       const lack = await askForStamp(query, stamp, variables)
       if (lack === null) break
-      // This must not read as a timeout of the command, after which a service that is down would not get its new files.
-      if (performance.now() >= dueMs) return `was not confirmed in ${withinMs / 1000} s (${lack})`
+      // This is no timeout of the command, after which a service that is down would not get its new files.
+      if (performance.now() >= dueMs)
+        return { how: `was not confirmed in ${withinMs / 1000} s (${lack})` }
       await delay(ms)
     }
     this.#shown = stamp

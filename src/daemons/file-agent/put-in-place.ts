@@ -4,7 +4,7 @@ import path from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
 import { followLinks, removeDrafts } from '../../base/replace-file.js'
-import { isTimeout } from '../run-command.js'
+import type { CommandFailure } from '../run-command.js'
 import type { FormerFile, Memory } from './memory.js'
 import { placeFile, statFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
@@ -21,7 +21,7 @@ export interface InstallOptions {
   readonly plan: Plan
   readonly memory: Memory
   /** Runs the reload command. Returns null on success, and otherwise a description of the failure. */
-  readonly run: (reload: Reload) => Promise<string | null>
+  readonly run: (reload: Reload) => Promise<CommandFailure | null>
   /** Called before the first file is replaced. */
   readonly beforeWrite?: () => void
   /** Resolves to true only if a health check passes. */
@@ -74,9 +74,9 @@ export async function putInPlace(
     await putBack(memory)
     const second = await run(reload)
     if (second === null) memory.learnReloadDue(false)
-    const error = reloadFailed(plan, failure, restoredText(plan, second))
+    const error = reloadFailed(plan, failure.how, restoredText(plan, second?.how ?? null))
     if (second === null || wasHealthy || wasRejected) throw new Rejected(error)
-    if (isTimeout(failure)) throw error
+    if (failure.isTimeout === true) throw error
     // The service is down, maybe because of the previous files. It must find the new ones when it starts.
     await write(memory, changed)
   }
@@ -88,7 +88,10 @@ export async function putInPlace(
   const next = `Start ${plan.service} if it is down. Otherwise read the output of the command above.`
   return {
     files,
-    unloaded: { error: reloadFailed(plan, failure, now, next), isTimeout: isTimeout(failure) },
+    unloaded: {
+      error: reloadFailed(plan, failure.how, now, next),
+      isTimeout: failure.isTimeout === true,
+    },
   }
 }
 

@@ -21,6 +21,8 @@ export interface Reply {
   readonly request: string
   /** A phrase to follow the name, such as "answers 502". */
   readonly status: string
+  /** Absent for a command, and if nothing has answered. */
+  readonly httpStatus?: number
   /** 0 is a success, 1 a refusal such as 404, and 2 a fault or no answer. */
   readonly severity: 0 | 1 | 2
   readonly body: string

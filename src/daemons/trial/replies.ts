@@ -3,14 +3,18 @@ import type { ReportedFinding } from '../../review/index.js'
 import { withoutTimes } from './messages.js'
 import type { Reply } from './observation.js'
 
+export interface Difference extends ReportedFinding {
+  readonly reply: Reply
+}
+
 /** `active` has the replies of each run with the active values. What differs among those is no effect of the change. */
 export function compareReplies(
   proposed: readonly Reply[],
   active: readonly (readonly Reply[])[],
   linesOf: (text: string) => readonly string[],
-): readonly ReportedFinding[] {
+): readonly Difference[] {
   const bodyOf = ({ body }: Reply): string => withoutTimes(linesOf(body).join(' ')).trim()
-  return proposed.flatMap((reply, at): readonly ReportedFinding[] => {
+  return proposed.flatMap((reply, at): readonly Difference[] => {
     const [usual, ...others] = active.flatMap((replies) => replies[at] ?? [])
     if (usual === undefined || others.some(({ status }) => status !== usual.status)) return []
     const { request, status, severity } = reply
@@ -21,7 +25,7 @@ export function compareReplies(
       const message = `${request} ${status}${quote}. With the active values it ${usual.status}.`
       const level =
         severity > usual.severity ? 'error' : severity < usual.severity ? 'note' : 'warning'
-      return [{ level, message }]
+      return [{ level, message, reply }]
     }
     // An error page that both get comes from the missing network, and no user sees it.
     if (severity === 2 || now === before || others.some((other) => bodyOf(other) !== before))
@@ -29,7 +33,7 @@ export function compareReplies(
     let same = 0
     while (now[same] === before[same]) same += 1
     const message = `${request} gives ${excerpt(now, same)}, and with the active values ${excerpt(before, same)}.`
-    return [{ level: 'warning', message }]
+    return [{ level: 'warning', message, reply }]
   })
 }
 

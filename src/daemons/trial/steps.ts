@@ -118,6 +118,7 @@ export class Steps {
     return {
       request,
       status: `answers ${status}`,
+      httpStatus: status,
       severity: status < 400 ? 0 : status < 500 ? 1 : 2,
       body: location === undefined ? body : `Location: ${location}\n${body}`,
     }

@@ -10,7 +10,7 @@ import { explainingLines, isWarning, newLines, withoutPreamble } from './message
 import { failedStep, type Failure, type Observation, type Step } from './observation.js'
 import type { Run } from './observe.js'
 import type { Rendering, TriedProgram } from './program.js'
-import { compareReplies } from './replies.js'
+import { compareReplies, type Difference } from './replies.js'
 import { mentionsStandIn } from './stand-ins/index.js'
 
 export interface Verdict {
@@ -66,7 +66,7 @@ function verdictOnStart(comparison: Comparison): Verdict {
   const warnings = (canCompare ? newOutput(comparison, proposed.steps) : [])
     .filter((line) => isWarning(line) && !isAboutStandIn(comparison, line))
     .map((line) => findingOf(comparison, 'warning', [line]))
-  const findings = [...changed, ...warnings]
+  const findings = [...changed.map(({ level, message }) => ({ level, message })), ...warnings]
   const passed =
     program.start === undefined
       ? `The validator of ${program.service} accepts ${subject}`
@@ -74,8 +74,8 @@ function verdictOnStart(comparison: Comparison): Verdict {
   const broken = changed.filter(({ level }) => level === 'error')
   if (broken.length === 0) return { outcome: 'pass', sentence: `${passed}.`, findings }
   // A gateway's error means that the request now needs another server, which no trial has.
-  const needsMore = ({ message }: ReportedFinding): boolean =>
-    /^GET \S+ answers 50[24]/.test(message) || isAboutStandIn(comparison, message)
+  const needsMore = ({ message, reply: { httpStatus } }: Difference): boolean =>
+    httpStatus === 502 || httpStatus === 504 || isAboutStandIn(comparison, message)
   return broken.every(needsMore)
     ? cannotTell(`${passed}, but a request needs something that the trial lacks`, findings)
     : { outcome: 'fail', sentence: `${passed}, but a request fails.`, findings }

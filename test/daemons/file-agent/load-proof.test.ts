@@ -77,7 +77,7 @@ await t.test('files count as loaded only when the command prints their stamp', a
       timeoutMs: 30_000,
     })
     await proof.afterInstall()
-    return [failure, reports.at(-1)]
+    return [failure?.how ?? null, reports.at(-1)]
   }
   t.same(await install('older than the tag', 'true'), [null, true])
   const amidMuch = '(seq 50000; cat conf; seq 50000) >running'

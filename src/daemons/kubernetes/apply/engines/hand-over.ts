@@ -141,7 +141,8 @@ export class HandOver {
       },
     }
     if (this.#helm !== undefined) return this.#helm.run(how)
-    return mayRunHelm(this.#plan) ? runEngine(reload, how) : runCommand(reload, variables)
+    if (mayRunHelm(this.#plan)) return runEngine(reload, how)
+    return (await runCommand(reload, variables))?.how ?? null
   }
 
   /** Only a hook of this release can be what the command waits for. */
