@@ -29,9 +29,8 @@ async function agentOf(t: Test, files: string) {
     ) => {
       const warnings: string[] = []
       const values = new Map(Object.entries(given))
-      const failures = [failure]
-      const left = failures.map((how) => ({ how }))
-      const options = { plan, memory, run: () => Promise.resolve(left.pop() ?? null) }
+      const failures = failure === null ? [] : [{ how: failure }]
+      const options = { plan, memory, run: () => Promise.resolve(failures.pop() ?? null) }
       const secrets = new Map(opened.map((path) => [path, { kind: 'opened' } as const]))
       await putInPlace(options, { values, secrets }, (text) => warnings.push(text))
       return warnings.join('\n')
