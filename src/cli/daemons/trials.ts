@@ -7,7 +7,12 @@ import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { coveringPaths } from '../../daemons/runner/index.js'
-import { findIsolation, runWorker } from '../../daemons/sandbox/index.js'
+import {
+  findIsolation,
+  runWorker,
+  whyNotBesideService,
+  type Isolation,
+} from '../../daemons/sandbox/index.js'
 import {
   followTrials,
   listDueTrials,
@@ -40,7 +45,7 @@ export async function tryBeside<Result>(
   const stop = new AbortController()
   const following = (async () => {
     const client = await connectToNodes(session, { nodeFile, ...(await session.readAs()) })
-    await follow(trials, client, stop.signal, (said) => {
+    await follow({ ...trials, isBesideService: true }, client, stop.signal, (said) => {
       if (session.output.json) session.environment.stdout.write(said)
       else note(session, said.split('\n', 1).join())
     }).finally(() => {
@@ -127,7 +132,7 @@ function note({ output }: Session, safeText: string): void {
 const workerMsMax = trialMsMax + 60_000
 
 function follow(
-  { session, program }: Trials,
+  { session, program, isBesideService = false }: Trials & { readonly isBesideService?: boolean },
   client: CountersignClient,
   signal: AbortSignal,
   print: (said: string) => void,
@@ -137,7 +142,7 @@ function follow(
     client,
     signal,
     ...leaseOf(program),
-    obstacle: obstacleFinder(session, program.service),
+    obstacle: obstacleFinder(session, program.service, isBesideService),
     note: (text) => {
       note(session, escapeLine(text))
     },
@@ -167,6 +172,7 @@ const isolationRetryMs = 60_000
 function obstacleFinder(
   session: Session,
   service: string,
+  isBesideService: boolean,
 ): () => Promise<'no-isolation' | 'no-key' | undefined> {
   const noted = new Set<string>()
   const noteOnce = (text: string): void => {
@@ -181,7 +187,11 @@ function obstacleFinder(
       return 'no-key'
     }
     if (!isIsolated && performance.now() >= lookAtMs) {
-      const isolation = await findIsolation(session.environment.variables)
+      const why = isBesideService ? whyNotBesideService() : undefined
+      const isolation: Isolation =
+        why === undefined
+          ? await findIsolation(session.environment.variables)
+          : { kind: 'missing', why }
       lookAtMs = performance.now() + isolationRetryMs
       if (isolation.kind === 'missing') noteOnce(escapeLine(isolation.why))
       else isIsolated = true

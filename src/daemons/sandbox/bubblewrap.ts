@@ -16,7 +16,7 @@ export class Bubblewrap {
   /** Resolves with what it wrote to stderr, when its processes are gone. */
   readonly ended: Promise<string>
   readonly #child: ChildProcess
-  #id: string | undefined
+  #id = 'none'
 
   constructor(tools: Tools, commandLine: readonly string[]) {
     const nothing = openSync('/dev/null', 'r')
@@ -53,6 +53,11 @@ export class Bubblewrap {
     return this.#outer(outerPaths.files)
   }
 
+  /** The host's id of the sandbox's first process. */
+  get pid(): string {
+    return this.#id
+  }
+
   get proc(): string {
     return this.#outer('/proc')
   }
@@ -77,18 +82,13 @@ export class Bubblewrap {
     this.stream(descriptors.control).write('\n')
   }
 
-  /** The ids are those of `proc`, so none can name a process of the host. */
-  signal(name: 'STOP' | 'CONT', ids: readonly string[]): void {
-    this.stream(descriptors.control).write(`${name} ${ids.join(' ')}\n`)
-  }
-
   end(): void {
     for (const descriptor of [0, 1, descriptors.control, descriptors.usersMapped])
       this.stream(descriptor).destroy()
   }
 
   #outer(file: string): string {
-    return `/proc/${this.#id ?? 'none'}/root${file}`
+    return `/proc/${this.#id}/root${file}`
   }
 
   #expect(descriptor: number, pattern: RegExp): Promise<string> {

@@ -74,7 +74,7 @@ function outerScriptOf(addresses: readonly string[], { diskBytes }: Allowance): 
     read -r filled <&${control}
     trap exit TERM
     { echo 1000 > /proc/self/oom_score_adj && "$@" <&${filter} ${filter}<${outerPaths.filter} || true; kill $$; } ${control}>&- &
-    while read -r signal ids <&${control}; do kill -s $signal $ids 2>/dev/null || true; done`
+    read -r closed <&${control}`
 }
 
 function restraintsOf({ cores, threads, isIdle }: Allowance): string[] {

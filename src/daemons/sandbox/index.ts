@@ -26,3 +26,4 @@ export {
   type CommandRun,
 } from './run-command.js'
 export { runWorker } from './worker.js'
+export { whyNotBesideService } from './limits/cgroups.js'

@@ -1,17 +1,16 @@
 /** Opens a sandbox, and runs commands in it. */
 import { definedFields } from '../../base/defined-fields.js'
-import { allowanceOf } from './limits/allowance.js'
 import { Bubblewrap } from './bubblewrap.js'
 import { commandLineOf, type Tools } from './command-line.js'
 import { boundedTextOf, DriverLink, type Result } from './driver-link.js'
 import type { Order } from './driver.js'
 import { planFiles } from './files/file-plan.js'
 import type { FileTree } from './files/file-tree.js'
-import { Headroom } from './limits/headroom.js'
 import { layoutOf, writeLayout } from './files/layout.js'
+import { allowanceOf, type Allowance } from './limits/allowance.js'
 import { listProcesses } from './limits/processes.js'
+import { watch, type Watcher } from './limits/watcher.js'
 import type { Answer, Command, Ending, Limit, Running, Sandbox, SandboxSpec } from './types.js'
-import { Watcher } from './limits/watcher.js'
 
 export interface ReadyIsolation {
   readonly kind: 'ready'
@@ -35,8 +34,7 @@ export async function openWithFiles(
   { addresses, memoryBytes, signal }: Pick<SandboxSpec, 'addresses' | 'memoryBytes' | 'signal'>,
 ): Promise<Sandbox> {
   signal.throwIfAborted()
-  const headroom = new Headroom()
-  const allowance = allowanceOf(memoryBytes, headroom)
+  const allowance = allowanceOf(memoryBytes)
   const layout = layoutOf(tree, allowance.diskBytes)
   const box = new Bubblewrap(tools, commandLineOf(tools, layout.mounts, addresses, allowance))
   const sandbox = new OpenSandbox(box, signal)
@@ -47,7 +45,7 @@ export async function openWithFiles(
   try {
     await box.prepare()
     await writeLayout(layout, box.files, signal)
-    await sandbox.begin((onExceeded) => new Watcher(box, allowance, headroom, onExceeded))
+    await sandbox.begin(allowance)
     return sandbox
   } catch (thrown) {
     await sandbox.close()
@@ -74,17 +72,19 @@ class OpenSandbox implements Sandbox {
     signal.addEventListener('abort', close)
     void box.ended.then((complaint) => {
       signal.removeEventListener('abort', close)
+      // The kernel may have ended the driver for lack of memory.
+      if (!this.#hasEnded) this.#watcher?.check()
       this.end(complaint || 'the sandbox has ended')
     })
   }
 
-  async begin(watch: (onExceeded: (limit: Limit) => void) => Watcher): Promise<void> {
+  async begin(allowance: Allowance): Promise<void> {
     if (!this.#hasEnded) {
-      this.#box.startDriver()
-      this.#watcher = watch((limit) => {
+      this.#watcher = watch(this.#box, allowance, (limit) => {
         this.#exceeded = limit
         this.end(`the trial exceeded its limit of ${limit}`)
       })
+      this.#box.startDriver()
     }
     const { error } = await this.#link.call({ kind: 'ping' }).result
     if (error !== undefined) throw new Error(boundedTextOf(error))
@@ -131,7 +131,7 @@ class OpenSandbox implements Sandbox {
   }
 
   starvedMs(): number {
-    return Math.round(this.#watcher?.starvedMs ?? 0)
+    return Math.round(this.#watcher?.starvedMs() ?? 0)
   }
 
   exceeded(): Limit | undefined {

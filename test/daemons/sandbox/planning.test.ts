@@ -1,11 +1,17 @@
 // @integration
-import { readdirSync, symlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { replaceWithDraft } from '../../../src/base/replace-file.js'
-import { allowanceOf, CpuBudget } from '../../../src/daemons/sandbox/limits/allowance.js'
+import { allowanceOf } from '../../../src/daemons/sandbox/limits/allowance.js'
 import { DriverLink } from '../../../src/daemons/sandbox/driver-link.js'
-import { Headroom } from '../../../src/daemons/sandbox/limits/headroom.js'
+import {
+  delegatedCgroup,
+  enterCgroup,
+  hasRunOutOfMemory,
+  whyNotBesideService,
+} from '../../../src/daemons/sandbox/limits/cgroups.js'
+import { repositoryRoot } from '../../support/repository.js'
 import { findIsolation, isVisible } from '../../../src/daemons/sandbox/index.js'
 import { folderWith, mebibyte, specOf } from './harness.js'
 
@@ -56,11 +62,13 @@ await t.test('a copied folder comes without the draft of a live file', { skip },
   })
 })
 
-function headroomOf(
+/** Returns a folder with a made-up /proc and /sys. */
+function machineOf(
+  t: Test,
   cgroups: string,
   inGroups: Record<string, string | number>,
   load = 0,
-): Headroom {
+): string {
   const files: Record<string, string> = {
     '/proc/self/cgroup': cgroups,
     '/proc/self/status': 'Cpus_allowed_list:\t0-3',
@@ -68,13 +76,13 @@ function headroomOf(
     '/proc/meminfo': 'MemAvailable: 8388608 kB',
     '/proc/loadavg': `${load} 0 0 1/100 1`,
   }
-  return new Headroom(
-    (file) => files[file] ?? String(inGroups[file.replace('/sys/fs/cgroup/', '')] ?? ''),
-  )
+  for (const [name, text] of Object.entries(inGroups))
+    files[`/sys/fs/cgroup/${name}`] = String(text)
+  return folderWith(t, files)
 }
 
 await t.test('a trial gets half of what its cgroups have left', async (t) => {
-  const second = headroomOf('0::/a/b', {
+  const second = machineOf(t, '0::/a/b', {
     'a/b/memory.max': 'max',
     'a/memory.max': 500 * mebibyte,
     'a/memory.current': 400 * mebibyte,
@@ -83,47 +91,58 @@ await t.test('a trial gets half of what its cgroups have left', async (t) => {
     'a/b/pids.current': 100,
     'a/cpu.max': '50000 100000',
   })
-  const first = headroomOf('1:memory:/a\n2:pids:/a\n3:cpu,cpuacct:/a', {
+  const first = machineOf(t, '1:memory:/a\n2:pids:/a\n3:cpu,cpuacct:/a', {
     'memory/memory.limit_in_bytes': 500 * mebibyte,
     'memory/memory.usage_in_bytes': 300 * mebibyte,
     'pids/pids.max': 200,
     'cpu/cpu.cfs_quota_us': 50000,
     'cpu/cpu.cfs_period_us': 100000,
   })
-  for (const headroom of [first, second]) {
-    const { memoryBytes, threads, cores } = allowanceOf(1024 * mebibyte, headroom)
-    t.same(
-      [memoryBytes, threads, cores.length, headroom.cpuPools[1]?.cores],
-      [100 * mebibyte, 100, 1, 0.5],
-    )
+  for (const machine of [first, second]) {
+    const { memoryBytes, threads, cores, cpuShare } = allowanceOf(1024 * mebibyte, machine)
+    t.same([memoryBytes, threads, cores.length, cpuShare], [100 * mebibyte, 100, 1, 0.25])
   }
-  t.throws(() => allowanceOf(mebibyte, headroomOf('0::/', { 'memory.max': 10 * mebibyte })), {
+  t.throws(() => allowanceOf(mebibyte, machineOf(t, '0::/', { 'memory.max': 10 * mebibyte })), {
     code: 'CANCELLED',
     message: /too near its limit/,
   })
 })
 
 await t.test('priority is idle unless the trial would starve', async (t) => {
-  t.ok(allowanceOf(mebibyte, headroomOf('', {})).isIdle)
-  t.notOk(allowanceOf(mebibyte, headroomOf('', {}, 4)).isIdle)
+  t.ok(allowanceOf(mebibyte, machineOf(t, '', {})).isIdle)
+  t.notOk(allowanceOf(mebibyte, machineOf(t, '', {}, 4)).isIdle)
 })
 
-await t.test('a busy trial gets half of the spare quota, and at least a tenth', async (t) => {
-  for (const [liveShare, percent] of [
-    [0, 50],
-    [0.6, 20],
-    [1, 10],
-  ] as const) {
-    let usedMs = 0
-    let runs = 0
-    const budget = new CpuBudget([{ cores: 1, isQuota: true, usedMs: () => usedMs }])
-    for (let look = 0; look < 1000; look++) {
-      const trialMs = budget.creditMs < 0 ? 0 : 40
-      if (trialMs > 0) runs += 1
-      usedMs += 40 * liveShare + trialMs
-      budget.charge(40, trialMs)
-    }
-    t.equal(Math.round(runs / 10), percent)
+await t.test('a delegated cgroup of version 2 gets the limits', async (t) => {
+  const files = { 'shop/cgroup.subtree_control': '' }
+  t.equal(delegatedCgroup(machineOf(t, '0::/shop', files)), undefined, 'writable is not enough')
+  const machine = machineOf(t, '0::/shop/countersign-live', files)
+  const group = enterCgroup(delegatedCgroup(machine)!, '7', { memoryBytes: 4096, cpuShare: 0.25 })
+  t.equal(group, `${machine}/sys/fs/cgroup/shop/trial-7`)
+  t.same(
+    ['memory.max', 'cpu.max', 'cgroup.procs'].map((name) =>
+      readFileSync(`${group}/${name}`, 'utf8'),
+    ),
+    ['4096', '25000 100000', '7'],
+  )
+  for (const kills of [0, 1]) {
+    writeFileSync(`${group}/memory.events`, `max 9\noom 1\noom_kill ${kills}\n`)
+    t.equal(hasRunOutOfMemory(group), kills > 0)
+  }
+})
+
+await t.test('no trial runs beside a service that the kernel would end with it', async (t) => {
+  const why = (own: string, endsAll: number): string | undefined =>
+    whyNotBesideService(machineOf(t, `0::${own}`, { 'memory.oom.group': `${endsAll}\n` }))
+  for (const own of ['/', '/inner']) t.match(why(own, 1), /separate pod/)
+  t.equal(why('/', 0), undefined)
+  t.equal(why('/countersign-live', 1), undefined)
+})
+
+await t.test('systemd keeps the shipped units when the kernel ends a trial', async (t) => {
+  for (const name of ['exec', 'agent@']) {
+    const unit = `${repositoryRoot}/cluster/systemd/countersign-${name}.service`
+    t.match(readFileSync(unit, 'utf8'), /^OOMPolicy=continue$/m)
   }
 })
 

@@ -1,18 +1,13 @@
-/** How much of the machine one sandbox gets. */
+/** A trial gets at most half of what the machine and this process's cgroups have to spare. */
 import { randomInt } from 'node:crypto'
 import { CountersignError } from '../../../base/errors.js'
-import type { CpuPool, Headroom } from './headroom.js'
+import { numberAt, readText } from '../../host-files.js'
+import { cgroupsOf } from './cgroups.js'
 
 const threadsMax = 1024
 const coresMax = 2
 /** With less than this, hardly more than the driver would fit. */
 const smallest = { memoryBytes: 32 * 2 ** 20, threads: 24 }
-/** A trial gets this share of one core however busy the machine is, so that it ends. */
-export const guaranteedShare = 0.1
-/** Most programs start within this processor time, and so are never paused. */
-const burstMs = 1000
-/** A quota is refilled every 100 ms, and a longer burst would get the live service throttled. */
-const burstMsPerQuotaCore = 20
 
 export interface Allowance {
   /** Processes and files share this. */
@@ -22,59 +17,80 @@ export interface Allowance {
   readonly reserveBytes: number
   readonly threads: number
   readonly cores: readonly number[]
+  /** Processor time, in cores. Only a cgroup can hold a trial to a part of one. */
+  readonly cpuShare: number
   /** Only root can leave idle priority again, so on a busy machine a trial gets a low one instead. */
   readonly isIdle: boolean
 }
 
-export function allowanceOf(wantedBytes: number, headroom: Headroom): Allowance {
-  const freeBytes = headroom.memoryBytes()
-  const threads = Math.floor(Math.min(threadsMax, headroom.threads() / 2))
+/** `root` is the folder that holds /proc and /sys. */
+export function allowanceOf(wantedBytes: number, root = ''): Allowance {
+  const freeBytes = freeMemoryBytes(root)
+  const threads = Math.floor(Math.min(threadsMax, freeThreads(root) / 2))
   if (freeBytes / 2 < smallest.memoryBytes || threads < smallest.threads)
     throw new CountersignError(
       'CANCELLED',
       'This unit is too near its limit of memory or processes for a trial. Raise the limit.',
     )
   const memoryBytes = Math.floor(Math.min(wantedBytes, freeBytes / 2))
-  const usable = headroom.cpuPools.reduce((most, { cores }) => Math.min(most, cores / 2), coresMax)
-  const count = Math.max(1, Math.floor(usable))
-  const first = randomInt(headroom.cores.length - count + 1)
+  const cores = allowedCores(root)
+  const cpuShare = Math.min(coresMax, cores.length / 2, cpuQuota(root) / 2)
+  const count = Math.max(1, Math.floor(cpuShare))
+  const first = randomInt(cores.length - count + 1)
+  const [load = 0, , , runnable = 0] = readText(`${root}/proc/loadavg`).split(' ').map(parseFloat)
   return {
     memoryBytes,
     diskBytes: Math.ceil(memoryBytes / 2),
     reserveBytes: freeBytes / 4,
     threads,
-    cores: headroom.cores.slice(first, first + count),
-    isIdle: !headroom.isBusy(),
+    cores: cores.slice(first, first + count),
+    cpuShare,
+    isIdle: Math.max(load, runnable - 1) < 0.75 * cores.length,
   }
 }
 
-/** A token bucket that fills with half of the processor time that others leave. Priorities do not hold across cgroups or under a quota. */
-export class CpuBudget {
-  /** The trial is paused while this is negative. */
-  creditMs: number
-  readonly #creditMsMax: number
-  readonly #pools: { readonly pool: CpuPool; usedMs: number }[]
+const least = (names: readonly string[], amountOf: (name: string) => number): number =>
+  names.reduce((most, name) => Math.min(most, amountOf(name)), Infinity)
 
-  constructor(pools: readonly CpuPool[]) {
-    this.#pools = pools.map((pool) => ({ pool, usedMs: pool.usedMs() }))
-    this.#creditMsMax = pools
-      .filter(({ isQuota }) => isQuota)
-      .reduce((most, { cores }) => Math.min(most, cores * burstMsPerQuotaCore), burstMs)
-    this.creditMs = this.#creditMsMax
-  }
+/** Without a limit, the file is missing or holds "max", -1 or a huge number. */
+function limitIn(file: string): number {
+  const limit = parseInt(readText(file))
+  return limit >= 0 && Number.isSafeInteger(limit) ? limit : Infinity
+}
 
-  charge(elapsedMs: number, trialMs: number): void {
-    let earnedMs = Infinity
-    for (const last of this.#pools) {
-      const { cores } = last.pool
-      const usedMs = last.pool.usedMs()
-      const spareMs = cores * elapsedMs - Math.max(0, usedMs - last.usedMs - trialMs)
-      earnedMs = Math.min(
-        earnedMs,
-        Math.max(spareMs / 2, guaranteedShare * Math.min(1, cores) * elapsedMs),
-      )
-      last.usedMs = usedMs
-    }
-    this.creditMs = Math.min(this.#creditMsMax, this.creditMs + earnedMs - trialMs)
-  }
+/** The page cache counts as free, because the kernel gives it up. */
+export function freeMemoryBytes(root = ''): number {
+  const inGroups = least(cgroupsOf('memory', root), (group) => {
+    const limit = least(['max', 'high', 'limit_in_bytes'], (name) =>
+      limitIn(`${group}/memory.${name}`),
+    )
+    if (limit === Infinity) return limit
+    const used = readText(`${group}/memory.current`) || readText(`${group}/memory.usage_in_bytes`)
+    const table = readText(`${group}/memory.stat`)
+    const cache = (row: string): number => numberAt(table, `total_${row}`) || numberAt(table, row)
+    return limit - Number(used) + cache('inactive_file') + cache('active_file')
+  })
+  return Math.min(1024 * numberAt(readText(`${root}/proc/meminfo`), 'MemAvailable'), inGroups)
+}
+
+const freeThreads = (root: string): number =>
+  least(
+    cgroupsOf('pids', root),
+    (group) => limitIn(`${group}/pids.max`) - Number(readText(`${group}/pids.current`)),
+  )
+
+const cpuQuota = (root: string): number =>
+  least(cgroupsOf('cpu', root), (group) => {
+    const period =
+      readText(`${group}/cpu.max`).split(' ')[1] ?? readText(`${group}/cpu.cfs_period_us`)
+    return least([`${group}/cpu.max`, `${group}/cpu.cfs_quota_us`], limitIn) / Number(period)
+  })
+
+function allowedCores(root: string): number[] {
+  const list = /^Cpus_allowed_list:\s*(.+)/m.exec(readText(`${root}/proc/self/status`))?.[1] ?? '0'
+  const ranges = list.split(',').map((range) => range.split('-').map(Number))
+  const online = readText(`${root}/proc/stat`).match(/(?<=^cpu)\d+/gm) ?? []
+  return online
+    .map(Number)
+    .filter((core) => ranges.some(([first = 0, last = first]) => first <= core && core <= last))
 }

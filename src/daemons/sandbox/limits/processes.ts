@@ -1,9 +1,7 @@
 /** Reads a sandbox's processes from the /proc of its outer namespace, which they cannot reach. */
-import { msPerClockTick } from './headroom.js'
 import { listFolder, numberAt, readText } from '../../host-files.js'
 
 export interface TrialProcess {
-  readonly id: string
   readonly folder: string
   readonly session: number
   readonly threads: number
@@ -16,6 +14,8 @@ export interface TrialProcess {
 }
 
 const driverId = 2
+/** /proc counts processor time in hundredths of a second. */
+const msPerClockTick = 10
 
 /** The fields of a `stat` file from the state on. The name before it may hold any character. */
 function fieldsOf(folder: string): string[] {
@@ -43,7 +43,6 @@ export function listProcesses(proc: string): TrialProcess[] {
         )
       : status
     return {
-      id,
       folder,
       session: Number(fields[3]),
       threads,

@@ -1,125 +1,90 @@
-/** Holds all processes of a sandbox together to its allowance. The kernel does that only for a cgroup, which few units may create. */
+/** Tells at which limit a sandbox must be ended, and for how long it has waited for a core. */
 import { statfsSync, writeFileSync } from 'node:fs'
-import { CpuBudget, guaranteedShare, type Allowance } from './allowance.js'
-import type { Bubblewrap } from '../bubblewrap.js'
-import type { Headroom } from './headroom.js'
 import { attempt } from '../../host-files.js'
-import { listProcesses, proportionalBytesOf, wantsToRun, type TrialProcess } from './processes.js'
+import type { Bubblewrap } from '../bubblewrap.js'
 import type { Limit } from '../types.js'
+import { freeMemoryBytes, type Allowance } from './allowance.js'
+import { delegatedCgroup, enterCgroup, hasRunOutOfMemory, removeEndedCgroups } from './cgroups.js'
+import { listProcesses, proportionalBytesOf, wantsToRun, type TrialProcess } from './processes.js'
 
 const intervalMs = 40
 /** A look at many processes is costly, so it is taken less often. */
 const intervalMsPerThread = 0.3
-/** Processes that use this much processor time while they are paused keep waking each other. */
-const evadedMsMax = 3000
-/** With autogroups each session has a priority of its own. It is raised only while a starving trial has had less than its share. */
-const sessionNice = { idle: 19, starved: 5 }
-const patienceMs = 300
-/** This processor time is enough to start the driver and a small program. */
-const startMs = 300
 
-export class Watcher {
-  starvedMs = 0
-  readonly #box: Bubblewrap
-  readonly #allowance: Allowance
-  readonly #headroom: Headroom
-  readonly #budget: CpuBudget
-  readonly #onExceeded: (limit: Limit) => void
-  #niceOfSession = new Map<number, number>()
-  #timer: NodeJS.Timeout
-  readonly #openedAt = performance.now()
-  #lookedAt = this.#openedAt
-  #cpuMs = 0
-  #evadedMs = 0
-  #isPaused = false
+export interface Watcher {
+  readonly starvedMs: () => number
+  readonly check: () => void
+  readonly stop: () => void
+}
 
-  constructor(
-    box: Bubblewrap,
-    allowance: Allowance,
-    headroom: Headroom,
-    onExceeded: (limit: Limit) => void,
-  ) {
-    this.#box = box
-    this.#allowance = allowance
-    this.#headroom = headroom
-    this.#budget = new CpuBudget(headroom.cpuPools)
-    this.#onExceeded = onExceeded
-    this.#timer = setTimeout(() => this.#look(), intervalMs)
+/** It must be called after the files are written, and before the driver starts. */
+export function watch(
+  box: Bubblewrap,
+  allowance: Allowance,
+  onExceeded: (limit: Limit) => void,
+): Watcher {
+  const parent = delegatedCgroup()
+  const cgroup = parent && enterCgroup(parent, box.pid, { ...allowance, memoryBytes: roomBytes() })
+  const lowered = new Set<number>()
+  let last = { atMs: performance.now(), cpuMs: 0 }
+  let starvedMs = 0
+  let timer = setTimeout(look, intervalMs)
+
+  /** The memory that the files leave to the processes. */
+  function roomBytes(disk = statfsSync(box.files)): number {
+    return allowance.memoryBytes - (disk.blocks - disk.bfree) * disk.bsize
   }
 
-  stop(): void {
-    clearTimeout(this.#timer)
-  }
-
-  check(processes = listProcesses(this.#box.proc)): void {
-    const limit = this.#exceededBy(processes)
-    if (limit !== undefined) this.#onExceeded(limit)
-  }
-
-  #look(): void {
-    const processes = listProcesses(this.#box.proc)
-    this.#timer = setTimeout(
-      () => this.#look(),
-      Math.max(intervalMs, intervalMsPerThread * sum(processes, (one) => one.threads)),
-    )
-    this.#pace(processes)
-    this.#reniceSessions(processes)
-    this.check(processes)
-  }
-
-  #exceededBy(processes: readonly TrialProcess[]): Limit | undefined {
-    const { memoryBytes, reserveBytes, threads } = this.#allowance
-    if (sum(processes, (one) => one.threads) > threads || this.#evadedMs > evadedMsMax)
-      return 'processes'
-    const disk = attempt(() => statfsSync(this.#box.files))
+  function exceededBy(processes: readonly TrialProcess[]): Limit | undefined {
+    if (cgroup !== undefined && hasRunOutOfMemory(cgroup)) return 'memory'
+    if (sum(processes, (one) => one.threads) > allowance.threads) return 'processes'
+    const disk = attempt(() => statfsSync(box.files))
     if (disk === undefined) return undefined
     if (disk.bfree === 0 || disk.ffree === 0) return 'disk'
-    const room = memoryBytes - (disk.blocks - disk.bfree) * disk.bsize
+    // Without a cgroup, the kernel can limit only what each process reserves. Java, Node and Go reserve far more than they use.
     const isOver =
-      sum(processes, (one) => one.bytes) > room && sum(processes, proportionalBytesOf) > room
-    return isOver || this.#headroom.memoryBytes() < reserveBytes ? 'memory' : undefined
+      cgroup === undefined &&
+      sum(processes, (one) => one.bytes) > roomBytes(disk) &&
+      sum(processes, proportionalBytesOf) > roomBytes(disk)
+    return isOver || freeMemoryBytes() < allowance.reserveBytes ? 'memory' : undefined
   }
 
-  #pace(processes: readonly TrialProcess[]): void {
-    const elapsedMs = performance.now() - this.#lookedAt
-    const cpuMs = sum(processes, (one) => one.cpuMs)
-    const usedMs = Math.min(
-      Math.max(0, cpuMs - this.#cpuMs),
-      2 * elapsedMs * this.#allowance.cores.length,
-    )
-    this.#lookedAt += elapsedMs
-    this.#cpuMs = cpuMs
-    if (this.#isPaused || processes.some(wantsToRun))
-      this.starvedMs += Math.max(0, elapsedMs - usedMs)
-    this.#evadedMs = this.#isPaused ? this.#evadedMs + usedMs : 0
-
-    this.#budget.charge(elapsedMs, usedMs)
-    const pauses = this.#budget.creditMs < 0
-    if (pauses || this.#isPaused)
-      this.#box.signal(
-        pauses ? 'STOP' : 'CONT',
-        processes.map(({ id }) => id),
-      )
-    this.#isPaused = pauses
+  function check(processes = listProcesses(box.proc)): void {
+    const limit = exceededBy(processes)
+    if (limit !== undefined) onExceeded(limit)
   }
 
-  #reniceSessions(processes: readonly TrialProcess[]): void {
-    const isPatient = this.#allowance.isIdle && this.starvedMs < patienceMs
-    const owedMs = startMs + guaranteedShare * (this.#lookedAt - this.#openedAt)
-    const nice = isPatient || this.#cpuMs > owedMs ? sessionNice.idle : sessionNice.starved
-    const done = new Map<number, number>()
-    for (const { session, folder } of processes) {
-      // Session 0 began outside, and holds the shell that pauses the others.
-      if (session === 0 || done.has(session)) continue
-      // An ordinary user may do this ten times a second. A refused session is tried again at the next look.
-      attempt(() => {
-        if (this.#niceOfSession.get(session) !== nice)
-          writeFileSync(`${folder}/autogroup`, String(nice))
-        done.set(session, nice)
+  /** With autogroups, `nice` holds only within a session. The kernel allows ten of these writes a second. */
+  function lowerSession({ session, folder }: TrialProcess): void {
+    // Session 0 began outside, and holds the shell that ends the others.
+    if (session === 0 || lowered.has(session)) return
+    attempt(() => {
+      writeFileSync(`${folder}/autogroup`, allowance.isIdle ? '10' : '5')
+      lowered.add(session)
+    })
+  }
+
+  function look(): void {
+    const processes = listProcesses(box.proc)
+    const threads = sum(processes, (one) => one.threads)
+    timer = setTimeout(look, Math.max(intervalMs, intervalMsPerThread * threads))
+    check(processes)
+    processes.forEach(lowerSession)
+    const now = { atMs: performance.now(), cpuMs: sum(processes, (one) => one.cpuMs) }
+    const usedMs = Math.max(0, now.cpuMs - last.cpuMs)
+    if (processes.some(wantsToRun)) starvedMs += Math.max(0, now.atMs - last.atMs - usedMs)
+    last = now
+  }
+
+  function stop(): void {
+    clearTimeout(timer)
+    if (parent !== undefined)
+      void box.ended.then(() => {
+        removeEndedCgroups(parent)
       })
-    }
-    this.#niceOfSession = done
   }
+
+  return { starvedMs: () => starvedMs, check, stop }
 }
 
 const sum = (processes: readonly TrialProcess[], amountOf: (one: TrialProcess) => number): number =>
