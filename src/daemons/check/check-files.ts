@@ -19,15 +19,8 @@ import {
   type Values,
   type Variant,
 } from '../runner/index.js'
-import {
-  cleanLines,
-  inFolder,
-  namesOutsideFile,
-  plainText,
-  quotesKey,
-  shortened,
-  variablesFor,
-} from '../sandbox/index.js'
+import { cleanLines, plainText, shortened } from '../output-text.js'
+import { inFolder, namesOutsideFile, quotesKey, variablesFor } from '../sandbox/index.js'
 import { chooseResults, publishResult } from './findings.js'
 import { findWithheldFiles, isWithheld } from './foreign-files.js'
 import { noChange, type Launch, type Launcher } from './launcher.js'

@@ -9,7 +9,7 @@ import {
 } from '../../review/index.js'
 import type { CheckPlan } from '../file-agent/index.js'
 import type { Values } from '../runner/index.js'
-import { cleanLines, shortened } from '../sandbox/index.js'
+import { cleanLines, shortened } from '../output-text.js'
 import type { SarifResult } from './read-sarif.js'
 
 type Located = SarifResult & { readonly place: FindingPlace | undefined }

@@ -24,7 +24,8 @@ import {
   type JobKind,
   type Values,
 } from '../runner/index.js'
-import { shortened, type Confinement } from '../sandbox/index.js'
+import { shortened } from '../output-text.js'
+import { type Confinement } from '../sandbox/index.js'
 import { checkFiles, type CheckOutcome } from './check-files.js'
 import { Launcher } from './launcher.js'
 

@@ -7,15 +7,8 @@ import path from 'node:path'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { sha256Hex } from '../../signing/index.js'
 import type { Fault } from '../../unit/index.js'
-import {
-  cleanLines,
-  inFolder,
-  quotesKey,
-  runCommand,
-  shortened,
-  variablesFor,
-  type CommandRun,
-} from '../sandbox/index.js'
+import { cleanLines, shortened } from '../output-text.js'
+import { inFolder, quotesKey, runCommand, variablesFor, type CommandRun } from '../sandbox/index.js'
 import type { InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
 import type { Check } from './read-plan.js'

@@ -17,7 +17,6 @@ export { openSandbox, type ReadyIsolation } from './sandbox.js'
 export { runConfined, type Confinement } from './confined-command.js'
 export { inFolder, variablesFor } from './folder.js'
 export { namesOutsideFile, quotesKey } from './local-files.js'
-export { cleanLines, plainText, shortened } from './output-text.js'
 export {
   killGroup,
   runCommand,

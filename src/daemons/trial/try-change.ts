@@ -22,7 +22,7 @@ import {
   readLaterValues,
   readLatestValues,
 } from '../runner/index.js'
-import { plainText, shortened } from '../sandbox/index.js'
+import { plainText, shortened } from '../output-text.js'
 import type { Observe } from './observe.js'
 import type { TriedProgram } from './program.js'
 import type { TrialOptions, TrialResult } from './trial.js'
