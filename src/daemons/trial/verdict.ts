@@ -3,14 +3,14 @@ import path from 'node:path'
 import type { CheckOutcome } from '../../approval/index.js'
 import type { ReportedFinding } from '../../review/index.js'
 import type { Json } from '../../signing/index.js'
-import { cleanLines, shortened } from '../file-agent/index.js'
 import { withheldText } from '../file-marks.js'
+import { cleanLines, shortened } from '../output-text.js'
 import { locate } from './locate.js'
 import { explainingLines, isWarning, newLines, withoutPreamble } from './messages.js'
 import { failedStep, type Failure, type Observation, type Step } from './observation.js'
 import type { Run } from './observe.js'
 import type { Rendering, TriedProgram } from './program.js'
-import { compareReplies } from './replies.js'
+import { compareReplies, type Difference } from './replies.js'
 import { mentionsStandIn } from './stand-ins/index.js'
 
 export interface Verdict {
@@ -66,7 +66,7 @@ function verdictOnStart(comparison: Comparison): Verdict {
   const warnings = (canCompare ? newOutput(comparison, proposed.steps) : [])
     .filter((line) => isWarning(line) && !isAboutStandIn(comparison, line))
     .map((line) => findingOf(comparison, 'warning', [line]))
-  const findings = [...changed, ...warnings]
+  const findings = [...changed.map(({ level, message }) => ({ level, message })), ...warnings]
   const passed =
     program.start === undefined
       ? `The validator of ${program.service} accepts ${subject}`
@@ -74,8 +74,8 @@ function verdictOnStart(comparison: Comparison): Verdict {
   const broken = changed.filter(({ level }) => level === 'error')
   if (broken.length === 0) return { outcome: 'pass', sentence: `${passed}.`, findings }
   // A gateway's error means that the request now needs another server, which no trial has.
-  const needsMore = ({ message }: ReportedFinding): boolean =>
-    /^GET \S+ answers 50[24]/.test(message) || isAboutStandIn(comparison, message)
+  const needsMore = ({ message, reply: { httpStatus } }: Difference): boolean =>
+    httpStatus === 502 || httpStatus === 504 || isAboutStandIn(comparison, message)
   return broken.every(needsMore)
     ? cannotTell(`${passed}, but a request needs something that the trial lacks`, findings)
     : { outcome: 'fail', sentence: `${passed}, but a request fails.`, findings }

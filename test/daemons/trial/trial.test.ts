@@ -5,7 +5,7 @@ import type { OpenedRevision } from '../../../src/client/index.js'
 import { writeFinding } from '../../../src/review/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
 import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
-import type { Sandbox } from '../../../src/daemons/trial/sandbox/index.js'
+import type { Sandbox } from '../../../src/daemons/sandbox/index.js'
 import { Steps } from '../../../src/daemons/trial/steps.js'
 import { Trial, type TrialOptions, type TrialResult } from '../../../src/daemons/trial/trial.js'
 import { tryRevision } from '../../../src/daemons/trial/try-revision.js'
@@ -48,7 +48,7 @@ const modes = {
   slow: () => starts({ tookMs: 25_000 }),
   large: () => starts({ failure: { kind: 'limited', clause: 'it needs more memory' } }),
   faulty: () => starts({}, { status: 'answers 500', severity: 2 }),
-  proxies: () => starts({}, { status: 'answers 502', severity: 2 }),
+  proxies: () => starts({}, { status: 'answers 502', httpStatus: 502, severity: 2 }),
   full: () => starts({}, { body: 'full' }),
   random: (run: number) => starts({}, { body: `instance ${run}` }),
   random2: (run: number) => starts({}, { body: `instance ${run}` }),
@@ -234,6 +234,10 @@ await t.test('a change fails after a pending end only if it is to blame', async 
   ] as const) {
     const later = [{ when: 'after it ends', isCertain, values: valuesOf({ SOFT: 10, HARD }) }]
     const active = valuesOf({ SOFT: 10, HARD: 90 })
-    t.match(await tryRevision(options, revision, { active, later }), expected, what)
+    t.match(
+      await tryRevision(options, { opened: revision, earlier: [], active, later }),
+      expected,
+      what,
+    )
   }
 })
