@@ -42,7 +42,7 @@ export async function readGovernance(
     ),
   )
   const entries = [...(people?.value ?? []), ...others.flatMap(({ value }) => value)]
-  const governed = governedAfter(genesis, documentsIn(entries))
+  const governed = governedAfter(genesis, decodeEntries(entries))
   return {
     people: [...governed.people()],
     keys: [...governed.keys()],
@@ -53,7 +53,7 @@ export async function readGovernance(
   }
 }
 
-export function documentsIn(entries: readonly EntryView[]): readonly GovernedDocument[] {
+export function decodeEntries(entries: readonly EntryView[]): readonly GovernedDocument[] {
   return unlessRefused(decodeDocuments(entries.flatMap(putOf))).documents
 }
 
@@ -108,7 +108,7 @@ export async function readNodes(
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<readonly GenesisNode[]> {
   const { value: entries } = await client.list('/sys/nodes/', options)
-  return documentsIn(entries).flatMap((document) =>
+  return decodeEntries(entries).flatMap((document) =>
     document.kind === 'node' && document.value !== 'deleted' ? [document.value] : [],
   )
 }

@@ -1,7 +1,7 @@
 /** A preview is signed too, so `onTouch` is told before a hardware key waits for its owner. */
 import type { ProposeBody } from '../approval/index.js'
 import type { Preview, Composed } from '../client/index.js'
-import { canonicalText, type Json } from '../signing/index.js'
+import { asJson, canonicalText } from '../signing/index.js'
 import type { AuthorAccess } from './author-access.js'
 import type { Author } from './change-request.js'
 import { previewMessage, tierIn } from './preview.js'
@@ -19,7 +19,7 @@ export async function previewingAuthor(
     purpose: string,
   ): Promise<Preview | undefined> {
     const { base, standing = '', stages = [] } = message.body
-    const key = canonicalText([purpose, base, standing, stages] as unknown as Json)
+    const key = canonicalText(asJson([purpose, base, standing, stages]))
     if (previews.has(key)) return previews.get(key)
     if (signer.description !== undefined) onTouch(purpose)
     previews.set(key, await previewMessage(await access.client(), message, signer))

@@ -73,8 +73,9 @@ async function proveStateAt(
     throw usage('--state needs --index and cannot be used with --size.')
   }
   const index = parseNumber(indexText, '--index')
-  const { origin, size: held } = mirror.checkpoint
-  if (index >= held) throw badInput(`The tree of ${held} entries has no entry ${index}.`)
+  const { origin, size: storedSize } = mirror.checkpoint
+  if (index >= storedSize)
+    throw badInput(`The tree of ${storedSize} entries has no entry ${index}.`)
   const { record, text } = await proveState(mirror, mirroredLog(mirror), {
     path,
     index,

@@ -69,6 +69,7 @@ export async function splitFor(
 export function withLastsAdvice(error: CountersignError): CountersignError {
   const message = renameField(error, { lasts: '--for' })
   if (message === undefined) return error
-  const next = 'For a change without an end, leave it out. See docs/guides/temporary-changes.md.'
+  const next =
+    'For a change without an end, leave it out. See docs/guides/standing-approvals.md#make-a-temporary-change.'
   return withAdvice(error, next, message)
 }

@@ -76,6 +76,6 @@ async function findOrMakeIdentity(
   const added = identity ?? (earlier === '' ? (await generateIdentity()).secret : '')
   const text = earlier.includes(added) ? earlier : `${earlier}${added}\n`
   await replaceFile(file, text, 0o600)
-  const held = await recipientsIn(text)
-  return held.find((one) => one === recipient) ?? held[0] ?? ''
+  const own = await recipientsIn(text)
+  return own.find((one) => one === recipient) ?? own[0] ?? ''
 }

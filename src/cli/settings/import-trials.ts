@@ -1,9 +1,9 @@
 /** Shows an importer the trials of the changes that were just proposed. */
-import { reachOf, type Person } from '../../approval/index.js'
+import { documentsIn, reachOf } from '../../approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import { awaitTrials } from '../../changes/index.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/index.js'
 import { trialAdvice } from '../../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { PreparedChange, ProposedChange } from '../../sync/index.js'
@@ -54,7 +54,7 @@ async function readReaching(
   prepared: readonly PreparedChange[],
 ): Promise<readonly ChangeView[]> {
   const { value: entries } = await client.list('/sys/people/', briefly)
-  const people = entries.map(({ content }) => valueOf(content) as unknown as Person)
+  const people = documentsIn('person', entries)
   const bodies = prepared
     .map(({ message }) => message.body)
     .filter(({ ops }) => people.some(reachOf(ops)))

@@ -56,5 +56,5 @@ function nextStep(cause: CountersignError): string {
   const { next } = cause.details
   if (typeof next === 'string') return next
   if (isReceiptRestricted(cause)) return beNamed
-  return nextSteps[cause.code] ?? 'See docs/reference/following.md#when-a-reader-is-stale.'
+  return nextSteps[cause.code] ?? 'See docs/reference/delivery.md#when-a-reader-is-stale.'
 }

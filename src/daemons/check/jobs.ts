@@ -250,10 +250,10 @@ export class Checks {
   /** `basedOn` is an index from before the reading, so a write that the values lack outdates the result. */
   #snapshotAfter(index: number): Snapshot {
     const { client, plan, author } = this.#options
-    const held = this.#snapshot
+    const kept = this.#snapshot
     const nowMs = performance.now()
-    if (held !== undefined && held.basedOn >= index && nowMs - held.readAtMs < snapshotMs) {
-      return held
+    if (kept !== undefined && kept.basedOn >= index && nowMs - kept.readAtMs < snapshotMs) {
+      return kept
     }
     const values = readLatestValues(client, readingOf(plan), author.person)
     return (this.#snapshot = { basedOn: this.#index, readAtMs: nowMs, values })

@@ -207,10 +207,10 @@ export class FileInstaller implements Installer, Program {
     const { isOnce, report, warn } = this.#options
     const { code, message, details, cause } = error
     // Programs that read these events know a change that is held back by the code of its fault.
-    const isHeld = cause instanceof CountersignError && 'changeId' in details
-    const shown = isHeld ? new CountersignError(cause.code, message, { details }) : error
+    const isHeldBack = cause instanceof CountersignError && 'changeId' in details
+    const shown = isHeldBack ? new CountersignError(cause.code, message, { details }) : error
     if (!isOnce) report({ event: code === 'VALUES_REVERTED' ? 'reverted' : 'kept', error: shown })
-    else if (isHeld) warn(shown)
+    else if (isHeldBack) warn(shown)
   }
 
   warn(text: string): void {

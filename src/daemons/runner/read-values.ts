@@ -1,10 +1,10 @@
 /** Reads the verified values on which a runner tries the changes. */
 import {
+  documentIn,
+  documentsIn,
   overlapsSome,
   restrictionsAgainst,
   type Group,
-  type Person,
-  type Readers,
 } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
@@ -34,15 +34,11 @@ async function refuseHidden(
   const globs = reads.map((from) => (from.endsWith('/') ? `${from}**` : from))
   const { value: restrictions } = await client.list('/sys/readers/')
   if (restrictions.length === 0) return
-  const own = valueOf(
-    (await client.get(`/sys/people/${person}`)).value.content,
-  ) as unknown as Person
-  const groups = (await client.list('/sys/groups/')).value.map(
-    ({ content }) => valueOf(content) as unknown as Group,
-  )
+  const own = documentIn('person', (await client.get(`/sys/people/${person}`)).value)
+  const groups = documentsIn('group', (await client.list('/sys/groups/')).value)
   const group = (name: string): Group | undefined => groups.find((one) => one.name === name)
   for (const { path, content } of restrictions) {
-    const readers = [valueOf(content) as unknown as Readers]
+    const readers = documentsIn('readers', [{ path, content }])
     const against = restrictionsAgainst({ readers, group, person: () => own }, person)
     if (!globs.some((glob) => overlapsSome(against, glob))) continue
     throw failure(

@@ -60,7 +60,7 @@ function drive(lengthMax: number): void {
       })
       enders.set(id, () => child.pid !== undefined && process.kill(-child.pid, 'SIGKILL'))
       child.once('error', reject)
-      // A daemon keeps the pipes open. One more turn of the event loop reads what is in them.
+      // A daemon keeps the pipes open. One more iteration of the event loop reads what is in them.
       child.once('exit', (code, signal) =>
         setImmediate(() => setImmediate(resolve, signal === null ? { code } : { signal })),
       )

@@ -87,6 +87,6 @@ function trialJobs(options: FollowOptions): JobKind<DueTrial> {
 function explain(thrown: unknown): never {
   const error = CountersignError.from(thrown)
   if (error.code !== 'MALFORMED_REQUEST' && error.code !== 'FEATURE_LEVEL') throw error
-  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating/install.md#upgrade).`
+  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating/upgrading.md#upgrade-a-cluster).`
   throw new CountersignError('FEATURE_LEVEL', message, { cause: error })
 }

@@ -163,7 +163,7 @@ export class TrialDispatcher {
     )
     const asker = unit === undefined ? { program, reads } : leased
     const isEarly =
-      leased !== undefined && this.#options.clock.monotonicMs() < waiting.sinceMs + gatherProgramsMs
+      leased !== undefined && this.#options.clock.monotonicMs() < leased.sinceMs + gatherProgramsMs
     const content = {
       holds: leased !== undefined,
       due: asker === undefined ? [] : dueTrials(trials.values(), asker, isEarly ? null : programs),

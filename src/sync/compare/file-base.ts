@@ -37,7 +37,7 @@ interface BaseRecord {
 const edited = 'edited'
 
 /** An author who overrules the cluster may have said that the file is not to have the setting. */
-const isHeld = (pair: Pair | null): boolean =>
+const isInFile = (pair: Pair | null): boolean =>
   pair !== null && pair.cluster !== '' && pair.file !== '' && pair.file !== edited
 
 export class FileBase {
@@ -163,12 +163,12 @@ export class FileBase {
     const paths = new Set<string>()
     for (const copy of await this.#readCopies()) {
       const other = await FileBase.read(this.#state, this.#below, copy)
-      const held = [
+      const present = [
         ...other.#pairs,
         ...other.#proposals.flatMap(({ pairs }) => Object.entries(pairs)),
-      ].flatMap(([path, pair]) => (isHeld(pair) ? path : []))
-      if (copy !== this.#copy && !held.some((path) => own.has(path)))
-        for (const path of held) paths.add(path)
+      ].flatMap(([path, pair]) => (isInFile(pair) ? path : []))
+      if (copy !== this.#copy && !present.some((path) => own.has(path)))
+        for (const path of present) paths.add(path)
     }
     return paths
   }

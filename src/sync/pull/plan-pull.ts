@@ -82,9 +82,9 @@ export async function planPull(
     else pulled.push({ ...choice, value, file: fileOf(path) ?? '', setBy: setBy.get(path) })
   }
   // A list stays as it is, or its items could get the secrets of others.
-  const held = new Set(closed.map(({ item }) => listOfPart(item.path)))
+  const closedLists = new Set(closed.map(({ item }) => listOfPart(item.path)))
   return {
-    pulled: pulled.filter(({ item: { path } }) => !held.has(listOfPart(path) ?? path)),
+    pulled: pulled.filter(({ item: { path } }) => !closedLists.has(listOfPart(path) ?? path)),
     edited: choices.flatMap(({ item, side }) => (side === 'file' ? item.path : [])),
     closed: closed.map(({ item }) => item.path),
     unplaced: all.flatMap(({ item }) => (fileOf(item.path) === undefined ? item.path : [])),

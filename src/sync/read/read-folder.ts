@@ -62,7 +62,7 @@ export async function filesInFolder(
       if (isMounted && name.startsWith('..')) continue
       const shown = path.join(folder, name)
       const file = path.join(root, shown)
-      const holds = heldBy(name, prefix)
+      const holds = coveredBy(name, prefix)
       const leave = (why: string): void => {
         leftOut.push({ file: shown, why, holds })
       }
@@ -125,7 +125,7 @@ const isNoSetting = /(~|\.(md|bak|orig|old|swp|example|sample|template|dist))$/i
  * Guesses which configuration paths a skipped file would set: `.env.production` may set those of `.env`, and
  * `pay.v2.yaml.gpg` those of `pay.v2.yaml` or `pay`.
  */
-function heldBy(name: string, prefix: string): readonly string[] {
+function coveredBy(name: string, prefix: string): readonly string[] {
   if (isNoSetting.test(name)) return [pathOfName(prefix, name)]
   if (name.startsWith('.env')) return [prefix]
   const parts = name.split('.')
@@ -136,9 +136,9 @@ function heldBy(name: string, prefix: string): readonly string[] {
 }
 
 export function mayHold({ holds }: LeftOut, at: string): boolean {
-  return holds.some((held) => {
-    if (!held.endsWith('/')) return at === held || at.startsWith(`${held}/`)
-    return at.startsWith(held) && !at.slice(held.length).includes('/')
+  return holds.some((covered) => {
+    if (!covered.endsWith('/')) return at === covered || at.startsWith(`${covered}/`)
+    return at.startsWith(covered) && !at.slice(covered.length).includes('/')
   })
 }
 

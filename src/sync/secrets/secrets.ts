@@ -13,7 +13,7 @@ import {
   type PlainWrite,
 } from '../../risk/index.js'
 import { findSecurityFaults } from '../../risk/rules.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import { asJson, type Json, type JsonObject } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
 import { editNeighbours, type Neighbour, type ShownDiff } from '../../review/index.js'
 import { listOfPart } from '../../formats/index.js'
@@ -143,7 +143,7 @@ function withMaskedMarks(item: ShownDiff, secrets: ReadonlySet<string>): ShownDi
     ...(before && { before: masked(before, mask) }),
     ...(after && { after: masked(after, mask) }),
     ...(delivery && {
-      delivery: mapped(delivery as unknown as Json, mask) as unknown as typeof delivery,
+      delivery: mapped(asJson(delivery), mask) as unknown as typeof delivery,
     }),
   }
 }

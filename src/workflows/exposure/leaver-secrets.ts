@@ -12,7 +12,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shellWord } from '../../base/shell-word.js'
 import type { AuthorAccess } from '../../changes/index.js'
 import type { SealedContent } from '../../client/index.js'
-import { documentsIn, governedAfter, valuesOf } from '../../changes/governed-documents.js'
+import { decodeEntries, governedAfter, valuesOf } from '../../changes/governed-documents.js'
 import { whoHasSeen, type Exposure } from './who-has-seen.js'
 
 type LeaverAccess = Pick<AuthorAccess, 'client' | 'cluster' | 'author'>
@@ -95,7 +95,7 @@ async function search(
   const signal = AbortSignal.timeout(searchMs)
   const [client, { clusterId, genesis }] = [await access.client(), await access.cluster()]
   const { value: entries } = await client.list('/', { reader: 'tree', signal })
-  const documents = documentsIn(
+  const documents = decodeEntries(
     entries.filter(({ path }) => /^\/sys\/(people|groups|services|readers)\//.test(path)),
   )
   const governed = governedAfter(genesis, documents)

@@ -2,6 +2,7 @@
 import {
   defaultPrefixesIn,
   deploymentsPrefix,
+  documentsIn,
   features,
   globsOverlap,
   hasFeature,
@@ -11,18 +12,17 @@ import {
   pathOf,
   restrictionsAgainst,
   serviceRecordsOf,
-  type GovernedDocument,
-  type Governed,
   type Glob,
+  type Governed,
+  type GovernedDocument,
   type Id,
-  type Service,
   type ServiceRecord,
 } from '../../approval/index.js'
 import { badInput, failure, ignoring } from '../../base/failures.js'
 import type { AuthorAccess } from '../../changes/index.js'
-import { readLevel, valueOf, type CountersignClient } from '../../client/index.js'
+import { readLevel, type CountersignClient } from '../../client/index.js'
 import type { EntryView, ServiceCell } from '../../queries/index.js'
-import { documentsIn, governedAfter, valuesOf } from '../../changes/governed-documents.js'
+import { decodeEntries, governedAfter, valuesOf } from '../../changes/governed-documents.js'
 
 export interface Holdings {
   /** As the user gave it. */
@@ -125,7 +125,7 @@ async function readSystem(access: AuthorAccess): Promise<System> {
   const [client, { genesis }] = [await access.client(), await access.cluster()]
   const { value: listing } = await client.list('/sys/')
   const sources = listing.filter(({ path }) => ![null, 'node'].includes(kindOfPath(path)))
-  const documents = documentsIn(sources).filter(
+  const documents = decodeEntries(sources).filter(
     ({ kind, value }) =>
       kind !== 'freeze' || (value !== 'deleted' && value.until > access.wallMs()),
   )
@@ -143,8 +143,7 @@ async function readDefaultPrefixes(
   name: Id,
 ): Promise<readonly string[]> {
   const { value: writes } = await client.history(pathOf({ kind: 'service', name }), { limit: 2 })
-  const [last] = writes.flatMap(({ content }) => (content.kind === 'deleted' ? [] : content))
-  return defaultPrefixesIn(last && (valueOf(last) as unknown as Service))
+  return defaultPrefixesIn(documentsIn('service', writes)[0])
 }
 
 async function readPlaces(

@@ -1,6 +1,8 @@
 /** Finds the renames that have begun. The part that adds a new name asserts the old one. */
 import {
   differInOneName,
+  documentPutBy,
+  documentsIn,
   partOf,
   serviceScopeOf,
   type Id,
@@ -8,7 +10,7 @@ import {
   type ProposeBody,
 } from '../../approval/index.js'
 import type { ClusterAccess } from '../../changes/index.js'
-import { openRevision, valueOf } from '../../client/index.js'
+import { openRevision } from '../../client/index.js'
 
 export interface Move {
   /** The old name. */
@@ -28,9 +30,7 @@ export function asserted({ asserts = [] }: ProposeBody, folder = people): readon
 }
 
 export function peopleIn({ ops }: ProposeBody): readonly Person[] {
-  return ops.flatMap((op) =>
-    'value' in op && op.path.startsWith(people) ? (op.value as unknown as Person) : [],
-  )
+  return ops.flatMap((op) => documentPutBy('person', op) ?? [])
 }
 
 /** Returns the folders that this change renames, if it adds the new name of a service with these prefixes. */
@@ -53,9 +53,7 @@ export async function findMoves(access: ClusterAccess): Promise<readonly Move[]>
   const { value: changes } = await client.listChanges({ prefix: people, states: ['ACTIVE'] })
   const firsts = changes.filter(({ changeId }) => partOf(changeId)?.number === 1)
   if (firsts.length === 0) return []
-  const all = (await client.list(people)).value.map(
-    ({ content }) => valueOf(content) as unknown as Person,
-  )
+  const all = documentsIn('person', (await client.list(people)).value)
   const isRead = (folder: string): boolean =>
     all.some((one) => one.status !== 'removed' && serviceScopeOf(one)?.includes(folder))
   const moves: Move[] = []

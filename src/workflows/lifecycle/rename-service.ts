@@ -217,9 +217,9 @@ async function byOwner(
 ): Promise<ReadonlyMap<Id, string>> {
   const found = new Map<Id, string>()
   for (const line of texts.flatMap((text) => text.split('\n'))) {
-    const [held] = await recipientsIn(line)
+    const [own] = await recipientsIn(line)
     for (const { name, recipient } of records)
-      if (held !== undefined && held === recipient) found.set(name, line.trim())
+      if (own !== undefined && own === recipient) found.set(name, line.trim())
   }
   return found
 }

@@ -1,6 +1,6 @@
 /** Decides which files a sandbox has. */
 import path from 'node:path'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { badInput } from '../../../base/failures.js'
 import { findForeignFiles, isMark } from '../../file-marks.js'
 import { emptyFolder, FileTree, type Entry, type Folder } from './file-tree.js'
@@ -35,7 +35,7 @@ const shownByView = new WeakMap<HostView, Shown>()
 
 /** Whether the host's content of a path is readable inside. */
 export async function isVisible(view: HostView, file: string): Promise<boolean> {
-  await nextTurn()
+  await nextIteration()
   let shown = shownByView.get(view)
   if (shown === undefined) {
     shown = showHost(view, process.env['PATH'])
@@ -225,7 +225,7 @@ async function leaveOutPrivate(
         `${top} holds too many files to search for keys. Run the service in a folder of its own.`,
       )
     }
-    if (++folders % 200 === 0) await nextTurn(undefined, { signal })
+    if (++folders % 200 === 0) await nextIteration(undefined, { signal })
   }
 }
 

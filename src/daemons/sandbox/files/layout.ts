@@ -12,7 +12,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextIteration } from 'node:timers/promises'
 import { badInput } from '../../../base/failures.js'
 import type { Entry, FileTree, Folder, HostFile } from './file-tree.js'
 import { statsOf } from '../../host-files.js'
@@ -88,7 +88,7 @@ export async function writeLayout(
           : 'Check that this user can read it.'
       throw badInput(`${at} could not be put into the trial (${String(code)}). ${advice}`)
     }
-    if (count % 200 === 199) await nextTurn(undefined, { signal })
+    if (count % 200 === 199) await nextIteration(undefined, { signal })
   }
 }
 
