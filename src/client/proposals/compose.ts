@@ -8,8 +8,8 @@ import {
   type Tier,
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'
 import { plainWritesOf } from '../../risk/index.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
@@ -274,8 +274,4 @@ async function personDocument(
   if (content?.kind !== 'value') return undefined
   const { value } = content
   return isObject(value) ? value : undefined
-}
-
-function failure(code: ErrorCode, message: string, next: string): CountersignError {
-  return new CountersignError(code, message, { details: { next } })
 }

@@ -121,16 +121,16 @@ class SourceReader {
   /** An import that is split by size or by readers links its changes only by their titles. A part that is not found is undefined. */
   async partsOf(changeId: Hex16): Promise<readonly (ChangeView | undefined)[]> {
     const change = await this.#change(changeId)
-    const part = readPartTitle(change?.title ?? '')
-    if (change === undefined || part === undefined) return [change]
+    const own = readPartTitle(change?.title ?? '')
+    if (change === undefined || own === undefined) return [change]
     const { author } = change
     const { value: newestFirst } = await this.#client.listChanges({ author, ...this.#read })
     const at = newestFirst.findIndex((one) => one.changeId === changeId)
     const parts: (ChangeView | undefined)[] = [change]
-    for (let number = 1; number <= part.count; number++) {
-      if (number === part.number) continue
-      const near = number < part.number ? newestFirst.slice(at) : newestFirst.slice(0, at).reverse()
-      const title = part.whole + partMark(number, part.count)
+    for (let number = 1; number <= own.count; number++) {
+      if (number === own.number) continue
+      const near = number < own.number ? newestFirst.slice(at) : newestFirst.slice(0, at).reverse()
+      const title = own.whole + partMark(number, own.count)
       const part = near.find((one) => one.author === author && one.title === title)
       parts.push(part && at >= 0 ? await this.#change(part.changeId) : undefined)
     }
