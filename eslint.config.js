@@ -1,5 +1,6 @@
 import { defineConfig } from 'eslint/config'
 import tseslint from 'typescript-eslint'
+import { noSentenceMatching } from './scripts/test/no-sentence-matching.js'
 import { noUnboundedSpread } from './scripts/test/no-unbounded-spread.js'
 
 /** Folders whose code must be deterministic: the same input gives the same output on every node and version. */
@@ -30,6 +31,18 @@ const signingWithIo = [
   'src/signing/key-file-access.ts',
   // This stands in for node:crypto in a browser, so it also provides randomness.
   'src/signing/in-browser/crypto.ts',
+]
+
+/** Files whose job is to read sentences. */
+const sentenceReaders = [
+  // Our own, which are frozen because logs hold them.
+  'src/base/refusals/read-texts.ts',
+  'src/base/stored-marks.ts',
+  'src/review/plain-reason.ts',
+  // Those of grpc-js and OpenSSL.
+  'src/client/attempt.ts',
+  // Those of Helm.
+  'src/daemons/kubernetes/apply/engines/helm.ts',
 ]
 
 const handedIn = 'Time, randomness and effects are handed to a pure folder as data or as a port.'
@@ -184,8 +197,20 @@ export default defineConfig(
   },
   {
     files: ['src/**/*.ts', 'src/**/*.tsx'],
-    plugins: { local: { rules: { 'no-unbounded-spread': noUnboundedSpread } } },
+    plugins: {
+      local: {
+        rules: {
+          'no-unbounded-spread': noUnboundedSpread,
+          'no-sentence-matching': noSentenceMatching,
+        },
+      },
+    },
     rules: { 'local/no-unbounded-spread': 'error' },
+  },
+  {
+    files: ['src/**/*.ts', 'src/**/*.tsx'],
+    ignores: sentenceReaders,
+    rules: { 'local/no-sentence-matching': 'error' },
   },
   {
     files: pureFiles,

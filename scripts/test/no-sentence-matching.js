@@ -93,12 +93,16 @@ export const noSentenceMatching = {
     },
   },
   create(context) {
-    /** Follows a name to the value of its constant, if that is in this file. */
-    function resolve(node) {
-      if (node.type !== 'Identifier') return node
+    function definitionOf(node) {
+      if (node.type !== 'Identifier') return undefined
       let scope = context.sourceCode.getScope(node)
       while (scope !== null && !scope.set.has(node.name)) scope = scope.upper
-      const [definition] = scope?.set.get(node.name).defs ?? []
+      return scope?.set.get(node.name).defs[0]
+    }
+
+    /** Follows a name to the value of its constant, if that is in this file. */
+    function resolve(node) {
+      const definition = definitionOf(node)
       const isConstant =
         definition?.parent?.kind === 'const' && definition.node.id.type === 'Identifier'
       return (isConstant && definition.node.init) || node
@@ -108,9 +112,13 @@ export const noSentenceMatching = {
       const sought = resolve(given)
       const words = wordsOf(sought)
       if (isRecordedText(sought)) return true
-      if (isSentence(subject)) return words === undefined ? isSearch : word.test(words)
+      // A search for a value that is known only at run time, as to avoid saying it twice, survives any rewording.
+      if (words === undefined) {
+        return isSentence(subject) && definitionOf(sought)?.type === 'ImportBinding'
+      }
+      if (isSentence(subject)) return word.test(words)
       // Many patterns have several words because they read users' files.
-      return (isSearch ? twoWords : sentenceStart).test(words ?? '')
+      return (isSearch ? twoWords : sentenceStart).test(words)
     }
 
     /** One word is a code, as in `why === 'rollback'`. */

@@ -196,10 +196,12 @@ function asFailure(thrown: unknown, command: string): CountersignError {
     const isComplete = error.code !== 'USAGE' || 'next' in error.details
     return isComplete ? error : usage(error.message, seeHelp)
   }
+  // eslint-disable-next-line local/no-sentence-matching -- Commander wrote it.
   const message = thrown.message
     .replace(/^error: /, '')
     .replace(/\n/g, ' ')
     .replace(/\.$/, '')
+  // eslint-disable-next-line local/no-sentence-matching -- Commander wrote it.
   if (command === 'changes' && message.startsWith("unknown option '--since")) {
     return usage(
       "Unknown option '--since'.",

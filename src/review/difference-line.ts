@@ -97,6 +97,7 @@ function nameOf(path: Path, writes: readonly LineWrite[]): string {
 function sentenceParts(write: Parameters<typeof sentencesOf>[0][number]): readonly Part[] {
   const sentences = sentencesOf([write], { timeText }).get(write.path) ?? []
   // A sign says in less room what the first sentence about a new document may say.
+  // eslint-disable-next-line local/no-sentence-matching -- Evidence holds this line, so every build must derive it in the same way.
   const isNew = sentences.length > 1 && sentences[0]?.text.endsWith(': is new.') === true
   const told = sentences.slice(isNew ? 1 : 0)
   return told.map(({ text, before, after }, at) => () => {

@@ -5,6 +5,7 @@ import type { Rule, Stage } from '../../src/approval/index.js'
 import { checkReceiptFile, decodeReceiptFile } from '../../src/audit/receipt/index.js'
 import { Proofs } from '../../src/client/proofs.js'
 import { ProvenCursor } from '../../src/client/proven-cursor.js'
+import { isDependedOn } from '../../src/review/index.js'
 import { encodeCanonical, verifyStrict, type Json } from '../../src/signing/index.js'
 import { quorum, ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { activeEmergency, withEmergencies } from '../support/state-machine/emergencies.js'
@@ -68,7 +69,10 @@ await t.test('a restore ends the grant, and a proposed rollback takes its place'
     const harness = harnessOf(level)
     const changeId = harness.activated({ '/prod/new': 2 })
     harness.restore()
-    t.match(harness.change(changeId).wayBack, { state: 'closed', why: /restore/ })
+    const { code, ...ofOlderNode } = harness.change(changeId).wayBack!
+    t.match(ofOlderNode, { state: 'closed', why: /restore/ })
+    t.equal(code, 'NO_GRANT')
+    t.notOk(isDependedOn(ofOlderNode), 'although its advice is the same')
     t.match(
       harness.machine.check(harness.actionCommand('rollback', 'alice', changeId), verifyStrict),
       {

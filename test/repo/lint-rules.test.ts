@@ -1,4 +1,4 @@
-/** The bans of eslint.config.js on the pure folders report what they forbid, and only there. */
+/** The bans of eslint.config.js report what they forbid, and only there. */
 import path from 'node:path'
 import { ESLint } from 'eslint'
 import t from 'tap'
@@ -128,4 +128,49 @@ await t.test('what a pure folder must not do is reported', async (t) => {
     [],
     'what is banned everywhere is reported',
   )
+})
+
+await t.test('looking for words in a sentence is reported', async (t) => {
+  const matching = [
+    "why.endsWith(' --propose')",
+    "error?.message.startsWith('lasts ')",
+    "(refusal.message ?? '').trim().includes('frozen')",
+    "String(details['next']).includes('--title')",
+    "messageOf(thrown).replace('lasts', '--for')",
+    'lastReason.match(/change (.+)/)',
+    'void /names the group (.+)/.exec(message)',
+    'void /^Replaced by (.+)/.test(comment)',
+    'new RegExp(`${name} is frozen`).test(title)',
+    'message.endsWith(`${field} is unknown`)',
+    "text.includes('still waiting')",
+    "const lead = 'The node finds'; text.startsWith(lead)",
+    "import { mark } from './marks.js'; reason.includes(mark)",
+    "message === 'must be an object'",
+    "'It has ended.' !== text",
+    'why === machineText.frozen',
+    'text === machineText.oneWay({ list })',
+    "switch (why) { case 'is missing': }",
+  ]
+  const harmless = [
+    "why === 'rollback'",
+    "kind === 'no key'",
+    "message.kind.startsWith('append')",
+    "path.startsWith('/sys/')",
+    "message.replace(/[.:]$/, '')",
+    "reason.split('\\n')",
+    'message.includes(value)',
+    'message !== lastMessage',
+    'void /drop table/.test(value)',
+  ]
+  const lines = [...matching, ...harmless]
+  const source = lines.join(';\n')
+  const directory = t.testdir({
+    'tsconfig.json': tsconfig,
+    src: { cli: { 'any.ts': source }, base: { refusals: { 'read-texts.ts': source } } },
+  })
+  const files = ['src/cli/any.ts', 'src/base/refusals/read-texts.ts']
+  const found = await reported(directory, files)
+  const reportedIn = (file: string): readonly string[] =>
+    lines.filter((_, n) => found.get(`${file}:${n + 1}`)?.has('local/no-sentence-matching'))
+  t.same(files.map(reportedIn), [matching, []])
 })

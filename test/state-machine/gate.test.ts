@@ -5,6 +5,7 @@ import type { Op } from '../../src/approval/index.js'
 import { limits } from '../../src/approval/limits.js'
 import { checkReceipt } from '../../src/audit/receipt/index.js'
 import { generateIdentity, sealValue } from '../../src/client/index.js'
+import { isDependedOn } from '../../src/review/index.js'
 import { authorityHarness, Scene } from '../support/state-machine/authority-stories.js'
 import {
   asserting,
@@ -176,6 +177,10 @@ await t.test('many dependent changes cannot crowd one out', (t) => {
   t.equal(scene.harness.change(first).wayBack?.state, 'open')
   cycle()
   t.equal(scene.rollBack(first), 'DEPENDED_ON')
+  const view = scene.harness.change(first).wayBack!
+  const { code: _code, ...ofOlderNode } = view
+  t.ok(isDependedOn({ ...view, why: 'In other words.' }), 'the code decides')
+  t.ok(isDependedOn(ofOlderNode), 'without a code, the recorded text does')
   t.end()
 })
 

@@ -48,6 +48,7 @@ export function staleError(cause: CountersignError, revision: number): Countersi
   const held = revision === 0 ? '' : ` Using the values of index ${revision}.`
   // Where a step above applies, the further sentences are advice for another kind of caller.
   const [said = ''] = cause.code in nextSteps ? cause.message.split('. ') : [cause.message]
+  // eslint-disable-next-line local/no-sentence-matching -- Nothing is decided: any other wording is shown as it is.
   const reason = said.replace(/^This node/, 'A node').replace(/\.{0,2}$/, '.')
   return withAdvice(cause, next, `Cannot follow the cluster.${held} ${reason} ${next}`)
 }

@@ -114,6 +114,7 @@ export function findStartBytesMax(
   words: Command['words'],
   variables: Command['variables'],
 ): number | undefined {
+  // eslint-disable-next-line local/no-sentence-matching -- Linux wrote it.
   const [, stack] = /^Max stack size\s+(\w+)/m.exec(readProc('self/limits')) ?? []
   if (stack === undefined) return undefined
   const quarter = stack === 'unlimited' ? Infinity : Math.floor(Number(stack) / 4)

@@ -87,10 +87,12 @@ function yamlDocument(text: string, linesBefore: number, budget: Budget): Manife
   })
   if (document === undefined) return { value: null, line: linesBefore + 1 }
   // kubectl takes a comment that follows a quote without a space.
+  // eslint-disable-next-line local/no-sentence-matching -- The YAML parser wrote it.
   const problem = document.errors.find(({ message }) => !message.startsWith('Comments must be'))
   if (problem !== undefined) {
     const message = inPlainWords(problem).replace(/(?<=^[^":]*): .*| \\.*/s, '')
     // kubectl forgives missing indentation there, but this parser cannot go on after it.
+    // eslint-disable-next-line local/no-sentence-matching -- The YAML parser wrote it.
     const isOpen = /^(Missing closing|Flow \w+ in block collection)/.test(message)
     const unclosed = 'a quote or a bracket is not closed, or its further lines are not indented'
     throw new ParseError(isOpen ? unclosed : message, lineOf(problem.pos[0]))

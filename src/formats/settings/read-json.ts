@@ -58,6 +58,7 @@ export function parseErrorOf(error: unknown): ParseError {
   if (error instanceof ParseError) return error
   if (!(error instanceof Error)) throw error
   const line = 'line' in error && typeof error.line === 'number' ? error.line : undefined
+  // eslint-disable-next-line local/no-sentence-matching -- The JSON parser wrote it.
   const said = error.message
     .replace(/ \(\d+:\d+\)$/, '')
     .replace(/\.$/, '')

@@ -101,6 +101,7 @@ interface Problem {
 
 /** Replaces a parser message about an obscure YAML rule with advice. */
 export function inPlainWords({ code, message }: Problem): string {
+  // eslint-disable-next-line local/no-sentence-matching -- The YAML parser wrote it.
   if (message.startsWith('Implicit')) return advice['MULTILINE_IMPLICIT_KEY'] ?? message
   return (
     advice[code] ?? message.split('\n')[0]?.replace(/ at line \d+, column \d+:?$/, '') ?? message

@@ -81,6 +81,7 @@ export function* explainWait(
   // A waiver is for evidence that is missing, not for evidence of harm, unless that is the word of one service.
   const isDisputed = doubts.some(({ kind }) => kind === 'outweighed')
   const isHarmful =
+    // eslint-disable-next-line local/no-sentence-matching -- It is a member of a union, so the compiler checks it.
     signals.some(({ problem }) => problem === 'is bad') ||
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',

@@ -134,6 +134,7 @@ export function tlsFailure(
     }
     let timer = setTimeout(end, waitMs, null)
     socket.once('error', ({ message }: Error) => {
+      // eslint-disable-next-line local/no-sentence-matching -- OpenSSL wrote it.
       if (message.includes('certificate has expired')) {
         end(`${expiredText(peer.id, ca)} This node refuses it.`)
         return

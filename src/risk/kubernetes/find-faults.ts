@@ -120,6 +120,7 @@ export function withReleaseFaults(
 
 /** The general rule compares each list of a role alone, and takes regrouped rights for new ones. */
 function isAboutRole({ ruleId, path = '', message }: Finding): boolean {
+  // eslint-disable-next-line local/no-sentence-matching -- This is the object's name. A finding is signed, and has no field for it.
   const isRole = /^(Cluster)?Role\.rbac\.authorization\.k8s\.io\//.test(message)
   return ruleId === 'security.wider-access' && isRole && releaseTargetAt(path) !== null
 }

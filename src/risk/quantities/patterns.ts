@@ -85,6 +85,7 @@ function faultOf(text: string, budget: Budget): Wording | undefined {
     if (error instanceof TooLarge || error instanceof RangeError) return unchecked
     if (!(error instanceof RegExpSyntaxError)) throw error
     // Other errors may be the syntax of another engine.
+    // eslint-disable-next-line local/no-sentence-matching -- The parser of patterns wrote it.
     return /Unterminated|Unmatched|out of order|at end of|Nothing to repeat/.test(error.message)
       ? invalid
       : undefined

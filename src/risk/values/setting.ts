@@ -40,6 +40,7 @@ export function dependsOn(note: string, name: string): boolean {
     note.includes(name) &&
     note
       .split(/(?<=\.)\s/)
+      // eslint-disable-next-line local/no-sentence-matching -- The author of the file wrote it.
       .some((sentence) => mentionsName(sentence, name) && dependence.test(sentence))
   )
 }

@@ -154,6 +154,7 @@ function isReportOpen(report: RiskReportView, reads: ConfigReads, filter: ReadFi
   if (documents.every(({ modRevision }) => modRevision < report.index)) return true
   const text = new TextDecoder().decode(report.detached[0])
   const named = [...text.matchAll(changeInText)].flatMap(([, idPrefix = '', title = '']) =>
+    // eslint-disable-next-line local/no-sentence-matching -- A stored report has only this mark in place of a hidden title.
     title.includes(restrictedText) ? [] : reads.changes({ idPrefix, limit: 8 }),
   )
   return !filter.isHiddenNamedIn(text) && named.every(({ changeId }) => filter.seesChange(changeId))

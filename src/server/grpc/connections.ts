@@ -324,6 +324,7 @@ const connectionsMin = 16
 export function openFilesMax(): number | null {
   try {
     const [, soft] =
+      // eslint-disable-next-line local/no-sentence-matching -- Linux wrote it.
       /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? []
     return soft === undefined ? null : Number(soft)
   } catch {

@@ -36,6 +36,7 @@ export async function findLeftovers(
   const { found, failure } = await kubectl.get(earlier.filter((one) => !keys.has(keyOf(one))))
   if (failure !== null) {
     // A release may have been refused for a kind that is unknown or forbidden. That must not fail all later ones.
+    // eslint-disable-next-line local/no-sentence-matching -- kubectl wrote it.
     if (!/no matches for kind|\(Forbidden\)/.test(failure)) return failure
     warn(`Some objects of earlier releases cannot be read, so they are not removed: ${failure}`)
   }

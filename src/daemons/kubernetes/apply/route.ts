@@ -28,6 +28,7 @@ export async function findOccasion(
   const { found, failure } = await kubectl.get(telling.map(referenceTo))
   if (found.length > 0) return { occasion: 'upgrade', failure: null }
   // The release may bring the definitions of its own kinds.
+  // eslint-disable-next-line local/no-sentence-matching -- kubectl wrote it.
   return { occasion: 'install', failure: failure?.includes('no matches for kind') ? null : failure }
 }
 

@@ -52,6 +52,7 @@ export function gitLabForge(api: ForgeApi, job: GitLabJob): Forge {
       await api.call('POST', `${route}/statuses/${isOwn ? job.commit : head}`, body)
     } catch (thrown) {
       // GitLab refuses to set a pending status to pending again.
+      // eslint-disable-next-line local/no-sentence-matching -- GitLab wrote it.
       const isSame = hasStatus(thrown, 400) && thrown.message.includes(':enqueue from :pending')
       if (!isSame) throw thrown
     }

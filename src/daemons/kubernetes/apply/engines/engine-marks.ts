@@ -32,6 +32,7 @@ export async function endangeredSecret(
 ): Promise<string | null> {
   const { found, failure } = await kubectl.get(secrets.map(referenceTo))
   if (failure !== null) {
+    // eslint-disable-next-line local/no-sentence-matching -- kubectl wrote it.
     if (!failure.includes('(Forbidden)')) return failure
     warn(`The file lacks ${secrets.map(keyOf).join(', ')}. Keep your engine from deleting Secrets.`)
   }

@@ -105,6 +105,7 @@ export class HandOver {
     const { found, failure } = await kubectl.get(objects.map(referenceTo))
     // Without hooks that could be harmed, a failed read must not hold up the engine.
     if (!objects.some(matters)) return found
+    // eslint-disable-next-line local/no-sentence-matching -- kubectl wrote it.
     return failure === null || neverReadable.test(failure) ? found : failure
   }
 

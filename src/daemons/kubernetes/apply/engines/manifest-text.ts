@@ -21,6 +21,7 @@ export function manifestText(objects: readonly JsonObject[]): string {
 
 /** The inverse of `manifestText`. It leaves out the documents that it cannot read. */
 export function objectsInText(text: string): readonly JsonObject[] {
+  // eslint-disable-next-line local/no-sentence-matching -- The heading is part of the file's format.
   return text
     .split(heading)
     .map((one) => tryParseJson(one))
