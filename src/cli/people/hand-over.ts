@@ -4,7 +4,6 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { Handover } from '../../node/health/elections.js'
 import { planHandover, type Handover } from '../../workflows/people/index.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
