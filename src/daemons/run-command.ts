@@ -13,8 +13,11 @@ export interface TimedCommand {
 /** Gets the standard output of a command, or the body of an answer, piece by piece. */
 export type TakeOutput = (text: string) => void
 
-// eslint-disable-next-line local/no-sentence-matching -- Every runner of a command returns its failure as a text, and begins a timeout so.
-export const isTimeout = (failure: string): boolean => failure.startsWith('timed out')
+export interface CommandFailure {
+  /** A phrase to follow the name of the command. */
+  readonly how: string
+  readonly isTimeout?: true
+}
 
 /** Runs without a shell, by default with output to stderr. Returns null on success. */
 export function runCommand(
