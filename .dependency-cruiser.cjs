@@ -116,6 +116,7 @@ const inner = [
   'workflows/exposure',
   'workflows/federation',
   'workflows/lifecycle',
+  'workflows/people',
   'workflows/pull-requests',
   'workflows/pull-requests/forge',
   'provisioning/launcher',

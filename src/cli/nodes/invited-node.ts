@@ -16,10 +16,10 @@ import {
   type NodeRequest,
 } from '../../provisioning/index.js'
 import type { Json } from '../../signing/index.js'
+import { withMember } from '../../workflows/people/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { readGovernance, putKey, putPerson } from '../../changes/governed-documents.js'
 import { findInvited, type RequestChoice } from '../people/invited.js'
-import { withMember } from '../people/propose-identity.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { askEach } from './ask-every-node.js'

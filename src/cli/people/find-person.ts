@@ -8,6 +8,7 @@ import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import type { KeyRequest } from '../../provisioning/index.js'
 import { shortId } from '../../base/short-id.js'
+import { activeKeysOf } from '../../workflows/people/index.js'
 import { missingGroupAdvice } from './missing-group.js'
 
 export function findPerson({ people, governed }: Governance, text: string): Person {
@@ -49,10 +50,6 @@ export function nameOf({ id, displayName }: Person): string {
 
 export function shortKeyId({ keyId }: Pick<PersonKey, 'keyId'>): string {
   return shortId(keyId)
-}
-
-export function activeKeysOf({ keys }: Governance, { id }: Person): readonly PersonKey[] {
-  return keys.filter(({ person, status }) => person === id && status === 'active')
 }
 
 /** A service's trial keys and its other keys cannot stand in for each other. */

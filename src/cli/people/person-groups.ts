@@ -1,11 +1,12 @@
 import type { Command } from 'commander'
 import { isId, type Group } from '../../approval/index.js'
+import { putMembers } from '../../workflows/people/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { nearest } from '../../base/nearest.js'
 import { titleOf } from '../../client/index.js'
 import type { Governance } from '../../changes/governed-documents.js'
-import { proposeIdentity, putMembers, type IdentityPlan } from './propose-identity.js'
+import { proposeIdentity, type IdentityPlan } from './propose-identity.js'
 import { findPerson, groupNamed } from './find-person.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 

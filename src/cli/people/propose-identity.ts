@@ -4,31 +4,23 @@
  */
 import {
   checkRulesSatisfiable,
-  decodeDocuments,
   durationMs,
-  effectiveRules,
   featureLevelMax,
-  findWidenings,
   hasFeature,
-  isWeakening,
-  passedRestrictionsOf,
-  registerAfter,
   openStates,
   overlay,
-  pathOf,
   whoLosesRights,
   type Op,
-  type Duration,
   type Genesis,
   type GovernedDocument,
-  type Group,
 } from '../../approval/index.js'
-import { failure, unlessRefused } from '../../base/failures.js'
-import { readLevel, type ProposedOp } from '../../client/index.js'
+import { failure } from '../../base/failures.js'
+import { readLevel } from '../../client/index.js'
 import { plainWords } from '../../review/index.js'
 import { findApprovalGaps } from '../../describe/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
+import { documentsOf, delayOf, type IdentityChange } from '../../workflows/people/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { readGovernance, type Governance } from '../../changes/governed-documents.js'
 import type { Output } from '../output.js'
@@ -44,11 +36,7 @@ import { approveAllLine, renewalsJson } from '../standing/renew.js'
 import { keepStandingApprovals } from './keep-standing.js'
 import { findLeftBehind, leftBehindLines } from './left-behind.js'
 
-export interface IdentityPlan {
-  readonly ops: readonly ProposedOp[]
-  readonly title: string
-  /** Notes to show before signing. */
-  readonly remarks?: readonly string[]
+export interface IdentityPlan extends IdentityChange {
   /** Next steps to show after proposing. */
   readonly next?: readonly string[]
   readonly json?: object
@@ -180,33 +168,6 @@ function approvalsAfter(
   return findingsOfGaps({ approvals: { gaps, coolOff }, now })
 }
 
-/** Returns how long the change waits after approval because it loosens the rules. Undefined if it is not delayed. */
-export function delayOf(
-  { governed }: Governance,
-  documents: readonly GovernedDocument[],
-  genesis: Genesis,
-  readers: readonly GovernedDocument[] = [],
-): Duration | undefined {
-  if (!isWeakening({ before: governed, documents, defaults: genesis.defaults })) return undefined
-  const before = registerAfter({ ...governed, readers: new Map(), services: new Map() }, readers)
-  const passed = passedRestrictionsOf(
-    findWidenings(before, registerAfter(before, documents), documents),
-  )
-  const paths = [...documents.map(pathOf), ...[...passed.values()].flatMap((some) => [...some])]
-  const delays = effectiveRules(governed, { kind: 'identity', paths }).flatMap(
-    ({ rule }) => rule.weakeningDelay ?? [],
-  )
-  const [longest] = delays.sort((a, b) => durationMs(b) - durationMs(a))
-  return longest === undefined || durationMs(longest) === 0 ? undefined : longest
-}
-
-export function documentsOf(ops: readonly ProposedOp[]): readonly GovernedDocument[] {
-  const decoded = unlessRefused(
-    decodeDocuments(ops as Parameters<typeof decodeDocuments>[0], featureLevelMax),
-  )
-  return decoded.documents
-}
-
 /** Refuses a change that would leave too few approvers. The nodes refuse it too, but cannot suggest an alternative. */
 function refuseTooFewApprovers(
   { governed }: Governance,
@@ -253,19 +214,3 @@ function snapshotAfter(
 }
 
 const openMax = 100
-
-export function withMember(group: Group, id: string): ProposedOp {
-  return putMembers(group, [...new Set([...group.members, id])])
-}
-
-export function withoutMember(group: Group, id: string): ProposedOp {
-  return putMembers(
-    group,
-    group.members.filter((member) => member !== id),
-  )
-}
-
-export function putMembers(group: Group, members: readonly string[]): ProposedOp {
-  const value = { ...group, members: [...members].sort() }
-  return { action: 'put', path: `/sys/groups/${group.name}`, value }
-}
