@@ -41,6 +41,8 @@ const sentenceReaders = [
   'src/review/plain-reason.ts',
   // Those of grpc-js and OpenSSL.
   'src/client/attempt.ts',
+  // Those of a program in a trial.
+  'src/daemons/trial/messages.ts',
   // Those of Helm.
   'src/daemons/kubernetes/apply/engines/helm.ts',
 ]

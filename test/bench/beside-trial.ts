@@ -1,4 +1,4 @@
-/** Measures a live server alone, beside a busy trial, and beside the same load without a sandbox (docs/reference/trial-isolation.md). */
+/** Measures a live server alone, beside a busy trial, and beside the same load without a sandbox (docs/reference/trials.md#isolation). */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'

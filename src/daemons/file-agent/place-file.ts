@@ -136,6 +136,7 @@ export function writeFailure(
 ): CountersignError {
   const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(thrown) ?? '')
   // The random name of a draft would make each attempt look like a new problem.
+  // eslint-disable-next-line local/no-sentence-matching -- Node wrote it.
   const why = messageOf(thrown).replace(/, \w+ '.*\.countersign-.*/, '')
   return badInput(
     `${file} ${what}: ${why}`,

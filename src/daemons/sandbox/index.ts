@@ -1,4 +1,4 @@
-/** Runs the commands of checks and trials, and bounds what they can reach, use and print (docs/reference/trial-isolation.md). */
+/** Runs the commands of checks and trials, and bounds what they can reach, use and print (docs/reference/trials.md#isolation). */
 export type {
   Answer,
   Command,

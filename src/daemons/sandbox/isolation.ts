@@ -17,7 +17,7 @@ const probeBytes = 128 * 2 ** 20
 
 const missing = (why: string): Isolation => ({
   kind: 'missing',
-  why: `${why} See docs/reference/trial-isolation.md.`,
+  why: `${why} See docs/reference/trials.md#isolation.`,
 })
 
 export async function findIsolation(variables: Variables): Promise<Isolation> {

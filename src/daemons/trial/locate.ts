@@ -43,6 +43,7 @@ function namedLine(message: string, files: readonly TriedFile[]): FileLine | und
     const line = rests.map((rest) => /^\d+/.exec(rest)?.[0]).find((one) => one !== undefined)
     if (line !== undefined) return { file, line: Number(line) }
   }
+  // eslint-disable-next-line local/no-sentence-matching -- The tried program wrote it.
   const line = /\bline:? (\d+)/i.exec(message)?.[1]
   const namesOtherFile = /\/\w[\w-]*\.[a-z]{2,}\b/.test(message)
   const [file, ...others] = named.length > 0 || namesOtherFile ? named : files

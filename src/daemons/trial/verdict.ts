@@ -106,6 +106,7 @@ function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failur
       message === ''
         ? []
         : [{ level: 'note', message: `With the active values: ${message}` } as const]
+    // eslint-disable-next-line local/no-sentence-matching -- The tried program wrote it.
     const lacksFile = missingFile.test(message) || comparison.proposed.standIns.unseen.length > 0
     const advice = lacksFile ? [missingFileNote] : []
     return cannotTell(isSame ? why : `${happened}, but ${why}`, [...findings, ...notes, ...advice])

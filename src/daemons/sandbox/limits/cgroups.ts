@@ -27,7 +27,7 @@ export function delegatedCgroup(root = ''): string | undefined {
 export function whyNotBesideService(root = ''): string | undefined {
   const endsAll = (group: string): boolean => readText(`${group}/memory.oom.group`).trim() === '1'
   return delegatedCgroup(root) === undefined && cgroupsOf('memory', root).some(endsAll)
-    ? 'If a trial ran out of memory, the kernel would end this whole unit (memory.oom.group). Run trials in a separate pod or unit, with --check. See docs/reference/trial-isolation.md.'
+    ? 'If a trial ran out of memory, the kernel would end this whole unit (memory.oom.group). Run trials in a separate pod or unit, with --check. See docs/reference/trials.md#isolation.'
     : undefined
 }
 
