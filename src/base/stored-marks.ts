@@ -45,9 +45,14 @@ export function gateRequestIn(reason: string): 'again' | 'renewal' | undefined {
   return reason.startsWith(askedToRenew) ? 'renewal' : undefined
 }
 
+export const importTitle = (place: string): string => `Import ${place}`
+
 /** Returns the file or folder that the default title of an import names. */
 export const importedPlaceIn = (title: string): string | undefined =>
   /^Import (\S+)/.exec(title)?.[1]
+
+export const pullRequestMark = (number: number, author: string, url: string): string =>
+  `Pull request ${number} by ${author}: ${url}`
 
 export function pullNumberIn(reason: string): number | undefined {
   const digits = /^Pull request (\d{1,15}) by /m.exec(reason)?.[1]

@@ -1,6 +1,7 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
 import { hasFeature, limits, listOfPart } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { importTitle } from '../../base/stored-marks.js'
 import {
   earlierChanges,
   findCarriedMarks,
@@ -123,7 +124,7 @@ const titleBytesMax = limits.titleBytesMax - 20
 
 /** A long place loses its start, because its end says most. */
 function titleOf(place: string): string {
-  const whole = `Import ${place}`
+  const whole = importTitle(place)
   if (Buffer.byteLength(whole) <= titleBytesMax) return whole
   const kept = Array.from(place).slice(-titleBytesMax)
   while (Buffer.byteLength(`Import ...${kept.join('')}`) > titleBytesMax) kept.shift()

@@ -1,6 +1,7 @@
 /** Turns the differences of an import into changes that the nodes have previewed, ready to sign. */
 import { isLayoutPath, type ProposeBody } from '../../approval/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
+import { partMark } from '../../base/stored-marks.js'
 import {
   requestOf,
   type Composed,
@@ -94,7 +95,7 @@ export async function prepareChanges(
   const prepared: PreparedChange[] = []
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
-    const place = batches.length === 1 ? '' : ` (${index + 1} of ${batches.length})`
+    const place = batches.length === 1 ? '' : partMark(index + 1, batches.length)
     reporter.onProgress(`checking${place}`)
     const paths = new Set(written.map(({ path }) => path))
     const retried = rolledBack

@@ -2,6 +2,7 @@
 import { hasFeature, isOpen, isTicket, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
+import { pullRequestMark } from '../../base/stored-marks.js'
 import { isDrillFolder, refuseProductionChange, type AuthorAccess } from '../../changes/index.js'
 import { namesOf } from '../../changes/path-names.js'
 import {
@@ -49,7 +50,7 @@ export const isMadeFrom = ({ opened }: EarlierChange, pull: PullRequest): boolea
 
 export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: string): ImportTask {
   const reason = [
-    `Pull request ${pull.number} by ${pull.author}: ${pull.url}`,
+    pullRequestMark(pull.number, pull.author, pull.url),
     headLine(pull),
     task.terms.reason ?? [],
     'The change has every difference between the files and the active values, also those that the pull request did not make.',
