@@ -61,6 +61,8 @@ export interface Entry {
   problem: KnownUnit['problem']
   /** The death of an earlier run, which shows until this one has lasted for a while. */
   death: { readonly problem: Problem; readonly untilTick: number } | null
+  /** When any run was first heard with this name and these prefixes. */
+  readonly knownSince: Ms
   aliveSince: Ms
   changedAt: Ms
   revisionSince: Ms

@@ -14,6 +14,7 @@ import {
   type Run,
   type StandsIn,
 } from './entries.js'
+import { entriesPerUnitMax } from './limits.js'
 import type { KnownUnit } from './types.js'
 
 export interface Contents {
@@ -29,6 +30,7 @@ export interface Contents {
 interface Row {
   readonly unit: KnownUnit
   readonly service: Run['service']
+  readonly knownSince: Ms
   /** Null unless the unit is silent. */
   readonly lastSeen: Ms | null
 }
@@ -91,6 +93,7 @@ function rowOf(entry: Entry, entries: readonly Entry[]): Row {
   return {
     unit: processes > 1 ? withFields(unit, { processes }) : unit,
     service: entry.run.service,
+    knownSince: entry.knownSince,
     lastSeen: entry.state === 'silent' ? lastSeenOf(entry) : null,
   }
 }
@@ -102,6 +105,11 @@ function* findReplaced(rows: readonly Row[]): Steps<ReadonlySet<Row>> {
   const allSilent = yield* filterInSteps(rows, ({ lastSeen }) => lastSeen !== null)
   // Mostly no unit is silent, and then none has to be sorted.
   if (allSilent.length === 0) return replaced
+  const namesakes = yield* groupInSteps(rows, nameOf)
+  yield* eachInSteps(allSilent, (row) => {
+    const latest = namesakes.get(nameOf(row))?.slice(-entriesPerUnitMax) ?? []
+    if (latest.some((next) => isRestartOf(row, next))) replaced.add(row)
+  })
   const services = yield* groupInSteps(rows, serviceOf)
   const endOf = ({ lastSeen }: Row): Ms => lastSeen ?? 0
   for (const [service, silent] of yield* groupInSteps(allSilent, serviceOf)) {
@@ -111,6 +119,7 @@ function* findReplaced(rows: readonly Row[]): Steps<ReadonlySet<Row>> {
     yield* eachInSteps(
       silent.toSorted((a, b) => endOf(a) - endOf(b)),
       (row) => {
+        if (replaced.has(row)) return
         while ((starts[next] ?? Infinity) <= endOf(row)) next += 1
         if (next++ < starts.length) replaced.add(row)
       },
@@ -118,6 +127,18 @@ function* findReplaced(rows: readonly Row[]): Steps<ReadonlySet<Row>> {
     yield 0
   }
   return replaced
+}
+
+const nameOf = ({ unit: { signer, person, unit } }: Row): string => `${signer} ${person} ${unit}`
+
+/** True if the unit has come back with more prefixes, or fewer. A namesake that was known beside it is another program. */
+function isRestartOf(silent: Row, next: Row): boolean {
+  const readsAllOf = (one: Row, other: Row): boolean =>
+    other.unit.reads.every((read) => one.unit.reads.includes(read))
+  return (
+    next.knownSince > (silent.lastSeen ?? Infinity) &&
+    (readsAllOf(next, silent) || readsAllOf(silent, next))
+  )
 }
 
 function lastSeenOf({ aliveSince, heardAt, problem, everyMs }: Entry): Ms {

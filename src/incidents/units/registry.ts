@@ -229,7 +229,8 @@ export class UnitRegistry {
     const tick = now - this.#pausedMs
     const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
-    const entry = heard(known, report, { run, ...arrival }, { now, tick })
+    const knownSince = this.#units.get(key)?.[0]?.knownSince ?? now
+    const entry = heard(known, report, { run, knownSince, ...arrival }, { now, tick })
     // A relay passes new labels on at once. They leave `changedAt` alone, which decides between the reports of a unit.
     const isNews = known !== undefined && !areSameLabels(known.report.labels, report.labels)
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
@@ -367,7 +368,7 @@ function relayedState(entry: Entry, relay: Source, tick: number): Entry['state']
 function heard(
   known: Entry | undefined,
   report: UnitReport,
-  { signer, relay, everyMs, through, run }: Arrival & Pick<Entry, 'run'>,
+  { signer, relay, everyMs, through, run, knownSince }: Arrival & Pick<Entry, 'run' | 'knownSince'>,
   { now, tick }: { readonly now: Ms; readonly tick: number },
 ): Entry {
   const state = stateOf(report, relay)
@@ -392,6 +393,7 @@ function heard(
     state,
     problem,
     death: known?.death ?? null,
+    knownSince,
     aliveSince: known === undefined || isBack ? now : known.aliveSince,
     changedAt: isSame ? known.changedAt : now,
     revisionSince: isSameRevision && !isBack ? known.revisionSince : now,

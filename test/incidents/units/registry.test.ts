@@ -149,3 +149,21 @@ await t.test('the view is complete when every relay is known, or after a while a
   t.ok(registry.isComplete(6000))
   t.end()
 })
+
+await t.test('a killed unit that returns with more or fewer prefixes takes its own place', (t) => {
+  const [one, both] = [['/prod/shop/'], ['/prod/shared/', '/prod/shop/']]
+  function isReplaced(reads: string[], next: Partial<UnitReport>, ranBeside = false): boolean {
+    const { registry, own, statesAt } = setup()
+    own(0, { run: 'a', reads })
+    if (ranBeside) own(0, { run: 'b', ...next })
+    own(2000, { run: 'c', ...next })
+    t.equal(statesAt(5000)[0], 'silent')
+    return atOnce(registry.units())[0]?.isReplaced === true
+  }
+  t.ok(isReplaced(one, { reads: both }))
+  t.ok(isReplaced(both, { reads: one }))
+  t.notOk(isReplaced(one, { reads: both }, true), 'another program has restarted')
+  t.notOk(isReplaced(both, { reads: ['/prod/jobs/', '/prod/shared/'] }), 'it reads other paths')
+  t.notOk(isReplaced(one, { reads: both, unit: 'jobs-1' }), 'it has another name')
+  t.end()
+})
