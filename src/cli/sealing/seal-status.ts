@@ -13,16 +13,18 @@ interface SealedValues {
   readonly revision: number
   /** The globs that the caller may not read. A warning has named them. */
   readonly unreadable: readonly string[]
+  readonly retired: readonly string[]
 }
 
+/** Returns the latest version of each, also if that is still in its stages. */
 export async function readSealedValues(
   session: Session,
   prefix: string,
-  { service, ...read }: { readonly service: string | undefined; readonly reader?: 'tree' },
+  service: string | undefined,
 ): Promise<SealedValues> {
   const client = await session.client()
   const [{ value: entries, revision }, records] = await Promise.all([
-    client.list(prefix, read),
+    client.list(prefix, { reader: 'tree' }),
     readServiceRecords(client),
   ])
   const values = entries.flatMap(({ content, ...entry }) => {
@@ -32,14 +34,23 @@ export async function readSealedValues(
       service === undefined || [...status.services, ...status.missing].includes(service)
     return isWanted ? [{ entry: { ...entry, content }, ...status }] : []
   })
-  return { values, revision, unreadable: await warnOfUnreadable(session, prefix) }
+  const retired = records.filter(({ status }) => status === 'removed').map(({ name }) => name)
+  return { values, revision, retired, unreadable: await warnOfUnreadable(session, prefix) }
 }
 
-export function sealStateText({ state, changed, missing }: SealStatus): string {
+export function sealStateText(
+  { state, changed, missing }: SealStatus,
+  retired: readonly string[],
+): string {
   if (state !== 'seal-again') return state === 'current' ? state : 'external key'
+  const say = (names: readonly string[], what: string): readonly string[] =>
+    names.length === 0 ? [] : [`${names.join(', ')} ${what}`]
+  const gone = changed.filter((name) => retired.includes(name))
+  const rekeyed = changed.filter((name) => !retired.includes(name))
   const reasons = [
-    ...(changed.length === 0 ? [] : [`${changed.join(', ')} changed`]),
-    ...(missing.length === 0 ? [] : [`${missing.join(', ')} cannot open it`]),
+    ...say(rekeyed, 'changed'),
+    ...say(gone, 'retired'),
+    ...say(missing, 'cannot open it'),
   ]
   return `seal again: ${reasons.join('; ')}`
 }

@@ -26,7 +26,8 @@ export function define(command: Command, open: OpenSession): void {
         values: found,
         revision,
         unreadable,
-      } = await readSealedValues(session, prefix, { service: wanted })
+        retired,
+      } = await readSealedValues(session, prefix, wanted)
       const exposures = await whoHasSeen(
         await session.client(),
         found.map(({ entry }) => entry),
@@ -46,7 +47,7 @@ export function define(command: Command, open: OpenSession): void {
             escapeLine(value.path),
             String(value.modRevision),
             escapeLine(value.services.join(', ') || value.keyReference),
-            sealStateText(value),
+            sealStateText(value, retired),
             escapeLine(value.sealedBy ?? 'unknown'),
             typeof value.sealedAt === 'number' ? timeText(value.sealedAt) : '-',
             escapeLine(othersText(value)),

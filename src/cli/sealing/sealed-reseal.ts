@@ -47,10 +47,7 @@ export function define(command: Command, open: OpenSession): void {
 async function reseal(session: Session, prefix: string, options: Options): Promise<void> {
   const { output } = session
   const identities = await readIdentities(session, options.identity)
-  const { values, unreadable } = await readSealedValues(session, prefix, {
-    service: options.for,
-    reader: 'tree',
-  })
+  const { values, unreadable } = await readSealedValues(session, prefix, options.for)
   const outdated = values
     .map((one) => ({ ...one, missing: one.missing.filter((id) => id === (options.for ?? id)) }))
     .filter(({ changed, missing }) => changed.length + missing.length > 0)

@@ -11,6 +11,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { shellWord } from '../../base/shell-word.js'
 import type { AuthorAccess } from '../../changes/index.js'
+import { chooseRecipients } from '../../client/in-browser.js'
 import type { SealedContent } from '../../client/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../changes/governed-documents.js'
 import { whoHasSeen, type Exposure } from './who-has-seen.js'
@@ -150,9 +151,10 @@ function rotationOf(
 ): string | null {
   const sealedFor = readSealedFor(keyReference)?.map(({ service }) => service)
   if (sealedFor === undefined) return null
+  const { kept, added } = chooseRecipients(staying, path, sealedFor)
   const options = staying
     .filter(({ recipient }) => recipient !== undefined)
-    .filter((one) => sealedFor.includes(one.name))
+    .filter(({ name }) => kept.includes(name) || added.includes(name))
     .map(({ name }) => `--for ${name}`)
   if (options.length === 0) return null
   return `countersign propose --seal ${shellWord(path)} ${options.join(' ')} --rollback none --title Rotation`

@@ -75,6 +75,15 @@ await t.test('a service that only has the scope is added to no secret unasked', 
   t.equal(await sealedFor('/prod/bank/API_TOKEN'), 'audit bank')
 })
 
+await t.test('the rotation after a removal includes a reader that has joined since', async (t) => {
+  await addServices(['old', 'stays'], '/prod/smtp/')
+  await carry('propose --title Seal --seal /prod/smtp/KEY=secret')
+  await addServices(['new'], '/prod/smtp/')
+  const { stdout, stderr } = await cs('person remove old')
+  t.match(stdout + stderr, '--seal /prod/smtp/KEY --for new --for stays --rollback')
+  await approveAll()
+})
+
 await t.test('a node cannot invent a reader', async (t) => {
   await addServices(['spy'])
   const list = client.list.bind(client)
@@ -100,4 +109,16 @@ await t.test('more readers than a secret can name are refused beforehand', async
   )
   await addServices(names.slice(12), '/prod/many/')
   t.match((await cs(line)).stderr, /for 30 services[^]*several prefixes/)
+})
+
+await t.test('a secret is listed while it is in its first stage', async (t) => {
+  const stages = [
+    { share: 10, bake: '1h' },
+    { share: 100, bake: '1h' },
+  ]
+  const rules = [{ id: 'staged', paths: ['/prod/cart/**'], stages }]
+  await set({ '/sys/policies/staged': { format: 1, rules } })
+  await carry('propose --title Staged --seal /prod/cart/KEY=secret')
+  await t.rejects(client.get('/prod/cart/KEY'), { code: 'UNKNOWN_PATH' })
+  t.match((await cs('sealed list /prod/cart/')).stdout, '/prod/cart/KEY')
 })

@@ -97,6 +97,7 @@ await t.test('after a retirement, the shared secret is rotated and rolled back',
   const { secrets, remarks } = await carry('services retire store')
   t.match(secrets, [{ path: secret, why: 'known', command: /PASSWORD --for mail-sender --roll/ }])
   t.match(String(remarks), '/prod/mail/FORMAT will no longer be one-way')
+  t.match((await cs('sealed list')).stdout, /seal again: [a-z, ]*store retired/)
   const { changeId } = await carry(`propose --title Rotation --seal ${secret}=second`)
   await t.rejects(opened('shop.identity'), { code: 'CANNOT_OPEN' })
   t.equal(await opened('mail-sender.identity'), 'second')
