@@ -53,6 +53,8 @@ export interface Session {
   readonly person: () => string | undefined
   /** Stands for `--as`. Call it before a key or a client is opened. */
   readonly actAs: (person: string) => void
+  /** Like `actAs` with the owner of the only key, if nobody is named and some values are restricted. */
+  readonly actAsKeyOwner: () => Promise<void>
   /** Opens the signer's key. Throws an error with advice if there is none. */
   readonly signer: () => Promise<{ readonly person: string; readonly signer: AsyncSigner }>
   /** The signer's identity, as every signed message states it. */
@@ -160,6 +162,9 @@ export function createSession(
     person: () => actor ?? nonEmpty(environment.variables['COUNTERSIGN_AS']),
     actAs(person) {
       actor = person
+    },
+    async actAsKeyOwner() {
+      actor = session.person() ?? (await (await ownKey()).ownerIfNeeded())
     },
     async signer() {
       // Read the cluster folder first, so that its absence is reported before a missing key.

@@ -6,7 +6,7 @@ import type { RunOptions } from '../../daemons/exec/index.js'
 import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { warnOfUnreadable } from '../values/unreadable.js'
+import { mayRead, warnOfUnreadable } from '../values/unreadable.js'
 
 interface DevRun extends Pick<RunOptions, 'leftOut'> {
   readonly prefixes: readonly string[]
@@ -17,12 +17,21 @@ export async function planDevRun(
   given: readonly string[],
   { service = '' }: { readonly service?: string },
 ): Promise<DevRun> {
+  await session.actAsKeyOwner()
   const prefixes = given.length > 0 ? given : await readPrefixes(session, service)
   checkPrefixes(prefixes)
-  for (const prefix of prefixes) await warnOfUnreadable(session, prefix, { local: true })
+  const readable: string[] = []
+  for (const prefix of prefixes) {
+    const refused = await warnOfUnreadable(session, prefix, { local: true })
+    // A node leaves out single values, but refuses the whole read if one of its folders is restricted.
+    const folder = prefix.replace(/\/$/, '')
+    if (refused.length === 0 || folder === '' || (await mayRead(session, folder, { local: true })))
+      readable.push(prefix)
+  }
   const named = new Set<string>()
   return {
-    prefixes,
+    // With nothing to read, the node's refusal says what to do.
+    prefixes: readable.length > 0 ? readable : prefixes,
     leftOut({ path, variable }) {
       if (named.has(path)) return
       named.add(path)

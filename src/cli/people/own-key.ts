@@ -108,6 +108,12 @@ export class OwnKey {
     return { ...readAs, firstToken: await composeReadTokenAsync(readAs) }
   }
 
+  /** Returns whose key this is. While everybody may read everything, it returns nobody, so that no passphrase is asked for. */
+  async ownerIfNeeded(): Promise<string | undefined> {
+    if (!(await this.#isReadingRestricted())) return undefined
+    return this.#onlyPerson() ?? (await this.#inAgent(undefined).catch(() => undefined))?.person
+  }
+
   async #find(): Promise<Signatory> {
     const session = this.#session
     const { key } = session.options

@@ -20,11 +20,7 @@ export async function warnOfUnreadable(
   )
   const refused: string[] = []
   for (const glob of new Set(globs)) {
-    await client.get(glob.replace(/\*+/g, 'x'), read).catch((thrown: unknown) => {
-      const { code } = CountersignError.from(thrown)
-      if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') refused.push(glob)
-      else if (code !== 'UNKNOWN_PATH') throw thrown
-    })
+    if (!(await mayRead(session, glob.replace(/\*+/g, 'x'), read))) refused.push(glob)
   }
   if (refused.length > 0) {
     session.output.warn(
@@ -32,4 +28,19 @@ export async function warnOfUnreadable(
     )
   }
   return refused
+}
+
+export async function mayRead(
+  session: Session,
+  path: string,
+  read: { readonly local?: boolean },
+): Promise<boolean> {
+  try {
+    await (await session.client()).get(path, read)
+  } catch (thrown) {
+    const { code } = CountersignError.from(thrown)
+    if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') return false
+    if (code !== 'UNKNOWN_PATH') throw thrown
+  }
+  return true
 }
