@@ -4,6 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { isFolderGlob } from '../approval/index.js'
 import { replaceFile } from '../base/replace-file.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
@@ -20,6 +21,8 @@ export interface CachedScope {
   readonly prefix: string | undefined
   /** Prefixes that have left the scope. A command that still names one goes on working, with a warning. */
   readonly former: readonly string[]
+  /** The sets of prefixes that `exec` read before, by which it finds its last values. Absent if they never changed. */
+  readonly readBefore?: readonly (readonly string[])[]
   /** The revision that last wrote the scope or its default prefixes, or 0 if it was never verified. */
   readonly revision: number
 }
@@ -44,13 +47,23 @@ export function withApproved(
   { prefixes, defaultPrefixes = [], revision }: ApprovedScope,
 ): CachedScope {
   const known = new Set([...before.former, ...before.prefixes])
-  return {
+  const scope = {
     prefixes,
     ...(defaultPrefixes.length > 0 && { defaultPrefixes }),
     prefix: prefixes.find((one) => prefixes.length === 1 || one === before.prefix),
     former: [...known].filter((one) => !prefixes.includes(one)),
     revision,
   }
+  const last = readByExec(before)
+  const ended = last.length === 0 || isDeepStrictEqual(last, readByExec(scope)) ? [] : [last]
+  const older = (before.readBefore ?? []).filter((one) => !isDeepStrictEqual(one, ended[0]))
+  const readBefore = [...ended, ...older]
+  return { ...scope, ...(readBefore.length > 0 && { readBefore }) }
+}
+
+function readByExec({ defaultPrefixes = [], prefix, prefixes }: CachedScope): readonly string[] {
+  if (defaultPrefixes.length > 0) return defaultPrefixes.toSorted()
+  return prefixes.filter((one) => prefixes.length === 1 || one === prefix)
 }
 
 export async function writeScope(
@@ -73,6 +86,7 @@ export async function readScope(file: string, cluster: Cluster): Promise<CachedS
     defaultPrefixes: prefixesIn(stored['defaultPrefixes']),
     prefix: textOf(stored['prefix']),
     former: prefixesIn(stored['former']),
+    readBefore: listOf(stored['readBefore']).map(prefixesIn),
     revision,
   }
   return withApproved(scope, scope)

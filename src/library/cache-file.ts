@@ -4,10 +4,11 @@ import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf, systemCodeOf } from '../base/errors.js'
 import { tryParseJson } from '../base/parse-json.js'
+import { rangeOf } from '../base/prefixes.js'
 import { sha256Hex } from '../signing/index.js'
 import type { Skip } from '../client/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../client/sealed-mark.js'
-import { valuesIn, type StoredRecord } from '../unit/index.js'
+import { narrowedTo, valuesIn, type StoredRecord } from '../unit/index.js'
 import { cacheCharactersMax } from './limits.js'
 
 export interface CachedValues extends StoredRecord {
@@ -17,6 +18,8 @@ export interface CachedValues extends StoredRecord {
   readonly confirmedAt: number
   /** The changes that the values lack. */
   readonly skipped?: readonly Skip[]
+  /** True if they were kept for other prefixes, and so may lack some values. It is not stored. */
+  readonly isInherited?: boolean
 }
 
 /** The facts by which a file is told from that of another cluster, service or unit. */
@@ -40,20 +43,46 @@ interface Stored extends CachedValues {
  */
 export class CacheFile {
   readonly #file: string
+  readonly #prefixes: readonly string[]
+  readonly #owner: CacheOwner
   readonly #of: string
   readonly #service: string
   #last: Promise<void> = Promise.resolve()
   /** The write that waits for the last one. A later call replaces its content. */
   #next: { kept: CachedValues; readonly done: Promise<void> } | undefined
 
-  constructor(folder: string, prefix: string, owner: CacheOwner) {
+  constructor(folder: string, prefixes: readonly string[], owner: CacheOwner) {
+    const prefix = prefixes.toSorted().join(' ')
+    this.#prefixes = prefixes
+    this.#owner = owner
     this.#file = path.join(folder, `config-${hashOf(prefix).slice(0, 12)}.json`)
     this.#of = hashOf(JSON.stringify([prefix, ...owner.unit]))
     this.#service = hashOf(JSON.stringify([prefix, ...owner.service]))
   }
 
+  /** Each set of prefixes has its own file. Until the service has run with these, its last values are in an earlier one. */
+  async readForStart(
+    readBefore: readonly (readonly string[])[] = [],
+  ): Promise<CachedValues | null> {
+    const [ownPrefix = '/'] = this.#prefixes
+    const earlier = readBefore
+      .filter((prefixes) => prefixes.includes(ownPrefix))
+      .map((prefixes) => new CacheFile(path.dirname(this.#file), prefixes, this.#owner))
+    let newest = await this.#read()
+    // If the service has returned to these prefixes, their file may be from long ago.
+    if (newest !== null && earlier.every((one) => one.#file !== this.#file)) return newest
+    for (const file of earlier) {
+      const found = await file.#read().catch(() => null)
+      if (found === null || found.confirmedAt <= (newest?.confirmedAt ?? -1)) continue
+      const record = narrowedTo(rangeOf(this.#prefixes), found, Date.now())
+      if (record !== undefined)
+        newest = { ...record, confirmedAt: found.confirmedAt, isInherited: true }
+    }
+    return newest
+  }
+
   /** Returns null if the file is missing, damaged or belongs to another configuration. Throws CACHE_FAILED. */
-  async read(): Promise<CachedValues | null> {
+  async #read(): Promise<CachedValues | null> {
     const text = await readFile(this.#file, 'utf8').catch((thrown: unknown) => {
       if (systemCodeOf(thrown) === 'ENOENT') return ''
       throw this.#failed('read', thrown)
@@ -85,7 +114,7 @@ export class CacheFile {
 
   async #write(kept: CachedValues): Promise<void> {
     // A file that cannot be read is of no use, and is replaced.
-    const found = await this.read().catch(() => null)
+    const found = await this.#read().catch(() => null)
     // The newer values of a unit that has gone may have been rolled back before they reached this one.
     const isCurrent = found?.needsListing === false || (found?.confirmedAt ?? 0) >= kept.confirmedAt
     if (isCurrent && newestIn(found) > newestIn(kept)) return

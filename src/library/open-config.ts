@@ -63,10 +63,11 @@ export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSo
     unit: [...cluster, JSON.stringify(reader ?? ''), ...drills],
     service: [...cluster, service ?? key?.person ?? JSON.stringify(reader ?? ''), ...drills],
   }
-  const cache =
-    cacheDir === undefined ? null : new CacheFile(cacheDir, prefixes.toSorted().join(' '), owner)
+  const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefixes, owner)
   const found =
-    (await cache?.read().catch((thrown: unknown) => CountersignError.from(thrown))) ?? null
+    (await cache
+      ?.readForStart(role.supervised?.readBefore)
+      .catch((thrown: unknown) => CountersignError.from(thrown))) ?? null
   const kept = found instanceof CountersignError ? null : found
   const dial = (notCounted: NonNullable<ReadAs['notCounted']>): OpenedClient =>
     openClient({

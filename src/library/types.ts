@@ -88,6 +88,8 @@ interface Supervised {
   readonly isJob: boolean
   /** A run on a developer's machine tells the nodes nothing about itself, so that they take it for no unit. */
   readonly isUnnamed?: boolean
+  /** Earlier sets of prefixes, from whose caches it may start. */
+  readonly readBefore?: readonly (readonly string[])[] | undefined
   /** Labels that only its reports carry. */
   readonly labels: NonNullable<Reader['labels']>
   readonly readMode?: ReadMode

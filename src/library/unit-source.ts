@@ -25,6 +25,7 @@ import {
 } from '../unit/index.js'
 import type { CacheFile, CachedValues } from './cache-file.js'
 import { keepConfirmedEveryMs, usualStartMs } from './limits.js'
+import { withStagedSecret } from './staged-secret.js'
 import type { Role, UnitOptions } from './types.js'
 import type { ReportKey } from './unit-options.js'
 
@@ -80,6 +81,8 @@ export class UnitSource {
       ledger: withReplicas(ledger, replicasOf(reporter, client, ledger)),
       askTurn: takesTurns ? reporter?.turnsAt(client, supervised === undefined) : undefined,
       contact: contactOf(aside.client, options.revertAfterMs),
+      explain: (fault) =>
+        withStagedSecret(fault, options.identity, () => this.latestEntries(this.#stop.signal)),
       restarts: supervised !== undefined,
       mayStop: supervised !== undefined && reporter !== undefined,
     })
@@ -270,6 +273,8 @@ export class UnitSource {
     const stored = cache && storedOf(forCache(this.unit.record))
     if (!cache || !stored) return
     const { follower, revision, needsListing } = this.#feed
+    // A program that names these prefixes itself would take the values for complete.
+    if (needsListing && kept?.isInherited === true) return
     const { confirmedAt, skipped } = follower
     const isOwn = needsListing || kept?.needsListing === false
     const received = Math.max(revision, isOwn ? (kept?.received ?? 0) : 0)

@@ -19,6 +19,6 @@ export { blameOf, refusalBy, type Program, type Rejection, type Step } from './p
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { replicasOf, withReplicas } from './replicas.js'
 export { Reporter, type DatedProblem } from './reporter.js'
-export { recordOf, storedOf, valuesIn, type StoredRecord } from './stored-record.js'
+export { narrowedTo, recordOf, storedOf, valuesIn, type StoredRecord } from './stored-record.js'
 export { withinTime } from './time.js'
 export { Unit } from './unit.js'

@@ -32,7 +32,8 @@ const causeOf = ({ error }: Fault): unknown => error.details['cause'] ?? error.c
 export function isWaiting({ choice: { target, obstacle }, snapshot, running }: Position): boolean {
   if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? []))
     return false
-  return isUnset(snapshot ?? []) || causeOf(obstacle.fault) === 'UNKNOWN_PATH'
+  const { fault } = obstacle
+  return isUnset(snapshot ?? []) || fault.isStaged === true || causeOf(fault) === 'UNKNOWN_PATH'
 }
 
 const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
@@ -104,11 +105,15 @@ export function noticesOf(
   if (warning !== undefined)
     notices.push({ key: warning, isTried: false, tell: (program) => program.warn(warning) })
   if (obstacle !== undefined) {
-    const { error, tried } = obstacle.fault
+    const { error, tried, isStaged = false } = obstacle.fault
     notices.push({
       key: `${obstacle.revision} ${whyOf(error)}`,
       isTried: tried !== undefined,
-      tell: (program) => (waits ? program.waiting(whyOf(error)) : program.problem(error)),
+      tell: (program) => {
+        if (!waits) program.problem(error)
+        else if (isStaged) program.warn(`${whyOf(error)} Waiting for that.`)
+        else program.waiting(whyOf(error))
+      },
     })
   }
   return notices

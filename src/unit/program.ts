@@ -72,5 +72,7 @@ export function blameOf(
     const paths = isName ? reads.map((one) => one + path.slice(prefix.length)) : [path]
     return { paths: paths.flatMap((one) => [one, `${one}/`]) }
   }
-  return { paths: reads, whole: prefix, isVague: true, mayLackIdentity: code === 'CANNOT_OPEN' }
+  const mayLackIdentity = code === 'CANNOT_OPEN'
+  const closed = mayLackIdentity && typeof path === 'string' && { closedSecret: path }
+  return { paths: reads, whole: prefix, isVague: true, mayLackIdentity, ...closed }
 }

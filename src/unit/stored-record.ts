@@ -1,9 +1,10 @@
 /** The record of a unit as JSON. Releases 0.3 and 0.4 can start from it, and their files open as a record. */
 import { maxOf } from '../base/lists.js'
+import type { Range } from '../base/prefixes.js'
 import type { Json } from '../signing/index.js'
 import { emptyRecord, revertedWhy, selectionOf } from './decision/record.js'
 import type { Refusal, Selection, UnitRecord } from './decision/types.js'
-import { Values, type VersionedValue } from './decision/values.js'
+import { isReadBy, isUnset, Values, type VersionedValue } from './decision/values.js'
 import { formerKeptMs } from './limits.js'
 
 type StoredEdits = readonly (readonly [string, VersionedValue | null])[]
@@ -86,6 +87,26 @@ export function recordOf(stored: StoredRecord | undefined, nowMs: number): UnitR
     failedCheck,
     ends,
   }
+}
+
+/** Returns the record for a unit that now reads this range, or undefined if none of its values is left. */
+export function narrowedTo(
+  range: Range,
+  stored: StoredRecord,
+  nowMs: number,
+): StoredRecord | undefined {
+  const { running, good, ends, ...rest } = recordOf(stored, nowMs)
+  const narrow = <Kept extends Selection>(kept: Kept): Kept => {
+    const read = [...kept.values].filter(([path]) => isReadBy(range, path))
+    return { ...kept, values: new Values(kept.values.revision, read), isWhole: false }
+  }
+  const narrowed = storedOf({
+    ...rest,
+    running: running && narrow(running),
+    good: good && narrow(good),
+    ends: ends.filter(({ path }) => isReadBy(range, path)),
+  })
+  return isUnset(narrowed?.values ?? []) ? undefined : narrowed
 }
 
 function earlierIn(

@@ -15,7 +15,7 @@ import {
   forAttempt,
   withOver,
 } from './decision/record.js'
-import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
+import type { Apply, Choice, Decision, Fault, Situation, UnitRecord } from './decision/types.js'
 import { isReadBy } from './decision/values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
@@ -49,6 +49,8 @@ export interface UnitOptions extends Range {
   readonly askTurn: AskNode | undefined
   /** Set if the program can reject values that have passed its check. */
   readonly askReplicas?: AskReplicas | undefined
+  /** Adds what the cluster knows of a fault that leaves the program without values. It does not reject. */
+  readonly explain?: (fault: Fault) => Promise<Fault>
   readonly contact: Contact | undefined
   /** True if new values take a restart or a reload of another process. */
   readonly restarts: boolean
@@ -188,12 +190,16 @@ export class Unit {
   }
 
   async #settle(program: Program): Promise<void> {
+    const { explain } = this.#options
     for (let isFirst = true; !this.#isStopped(); isFirst = false) {
       const last = this.#inquiry
       const inquiry = this.#inquire(program, isFirst)
       if (inquiry.snapshot !== last?.snapshot) await this.#learnRejections(program)
       const situation = this.#situation(program)
-      const decision = await inquiry.decide(situation, this.#stop.signal)
+      let decision = await inquiry.decide(situation, this.#stop.signal)
+      const { target, obstacle } = decision
+      if (target === undefined && obstacle !== undefined && explain !== undefined)
+        decision = { ...decision, obstacle: { ...obstacle, fault: await explain(obstacle.fault) } }
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
       this.#keep(withOver(this.#record, decision.over))
       const { action } = decision

@@ -5,6 +5,7 @@ import { isId } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
 import { parseTime } from '../../base/time-text.js'
 import {
   checkMsMax,
@@ -179,6 +180,7 @@ export function define(command: Command, open: OpenSession): void {
           leftOut: dev?.leftOut,
           follows: given.length === 0 ? joined?.id : undefined,
           isUnconfirmed: joined?.isConfirmed === false,
+          readBefore: joined?.readBefore,
           identity: file === '' ? undefined : await readIdentities(session, file),
           identityOption: identityOption(session),
           reading: {
@@ -224,8 +226,12 @@ See docs/guides/reading-configuration.md and docs/guides/trials.md`
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
 function throwWithNextStep(thrown: unknown): never {
   if (!(thrown instanceof CountersignError) || thrown.code !== 'VALUES_REFUSED') throw thrown
-  const next = 'The program was not started. Correct the options or the values, and run this again.'
-  throw withAdvice(thrown, next)
+  const { rollout } = thrown.details
+  const next =
+    typeof rollout === 'string'
+      ? `Run this again after that rollout. See: countersign show ${shortId(rollout)}`
+      : 'Correct the options or the values, and run this again.'
+  throw withAdvice(thrown, `The program was not started. ${next}`)
 }
 
 function parseTimer(text: string | undefined): number | undefined {

@@ -1,4 +1,5 @@
 /** Runs a program with the values that its unit has verified and chosen. */
+import { definedFields } from '../../base/defined-fields.js'
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../library/open-config.js'
@@ -21,12 +22,15 @@ export interface RunOptions
   readonly reading: Omit<UnitOptions, 'prefix' | 'identity'>
   /** True if the prefixes that it follows are only the last known ones. */
   readonly isUnconfirmed?: boolean
+  /** The sets of prefixes that it followed before. */
+  readonly readBefore?: readonly (readonly string[])[] | undefined
 }
 
 /** Resolves when the program has ended and the cluster has been told. */
 export async function runProgram(options: RunOptions): Promise<Ending> {
   const { reading, prefix, shared = [], follows, onChange, isJob, note } = options
   const prefixes = [prefix, ...shared]
+  const isUnconfirmed = follows !== undefined && options.isUnconfirmed === true
   if (process.pid === 1) {
     note(
       'As process 1, exec cannot collect orphans, so they stay as zombies. Use `docker run --init`, or put `tini --` before it.',
@@ -43,7 +47,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')
   const source = await openUnit(
-    { ...reading, prefix: prefixes },
+    { ...reading, prefix: prefixes, ...definedFields({ identity: options.identity }) },
     {
       listener: {
         stale: ({ code, message }) => note(`${message} (${code})`),
@@ -54,6 +58,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
       },
       supervised: {
         isJob,
+        readBefore: isUnconfirmed ? options.readBefore : undefined,
         isUnnamed: options.leftOut !== undefined,
         takesTurns: options.spreadMs !== 0,
         labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
@@ -65,7 +70,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
       },
     },
   ).finally(restoreV8Settings)
-  if (follows !== undefined && options.isUnconfirmed === true && source.freshness.isFresh) {
+  if (isUnconfirmed && source.freshness.isFresh) {
     await refuseOutdatedPrefixes({ client: source.client, service: follows, prefixes }).catch(
       async (thrown: unknown) => {
         await source.close()

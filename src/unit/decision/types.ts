@@ -121,12 +121,16 @@ export interface Fault extends Blame {
   readonly error: CountersignError
   /** True if the check does not say which value it refuses. `paths` then has all that the program reads. */
   readonly isVague?: boolean
+  /** The path of the secret that such a check could not open. */
+  readonly closedSecret?: string
   /** `broken`: the check does not work now. `untested`: it has no earlier values with which to show that it works. */
   readonly doubt?: 'broken' | 'untested' | undefined
   /** Set if the fault is a refusal of the record. */
   readonly tried?: Refusal['kind']
   /** True if the change is not known to be at fault, and only waits while the program tries another. */
   readonly isPutOff?: boolean
+  /** True if a change that ends the fault is in its stages. */
+  readonly isStaged?: boolean
 }
 
 /** A delivery that the unit cannot take, and for which it finds no earlier values. */

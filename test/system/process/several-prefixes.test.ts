@@ -1,6 +1,6 @@
 // @slow
 /** `exec`, the agent and a developer's run, for a service that reads its own prefix and a shared one. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
@@ -40,7 +40,9 @@ async function edit(document: string, fields: object): Promise<string> {
 }
 
 await run('team', `init --example --node node-1=${loopbackHosts(1).join()}`)
-const node = homes.start('team', wordsOf('node --config c/nodes/node-1/node.json'))
+const startNode = (): Started =>
+  homes.start('team', wordsOf('node --config c/nodes/node-1/node.json'))
+let node = startNode()
 const invite = start('team', 'invite shop --reads /prod/shop/ --as alice')
 const join = start('shop', `join ${await invite.says(/join (cs1\S+)\s/)}`)
 await approve((await invite.ended).text)
@@ -89,6 +91,22 @@ await t.test('a developer gets the settings, brings the secrets, and is no unit'
   await t.rejects(run('team', dev.replace('shop', 'shoop')), /There is no service shoop/)
 })
 
+await t.test('a developer reads with their only key, and is warned of the rest', async (t) => {
+  await carry('--set /prod/vault/POOL=7')
+  await carry('--set /prod/open/ZONE=us')
+  const readers = { paths: ['/prod/vault/**'], groups: [], people: ['alice', 'bob', 'carol'] }
+  writeFileSync(at('team', 'vault.json'), JSON.stringify(readers))
+  await carry('--set-file /sys/readers/vault=vault.json')
+  cpSync(at('team', 'c'), at('laptop', 'c'), {
+    recursive: true,
+    filter: (file) => !/\/c\/(nodes|people\/(?!bob))/.test(file),
+  })
+  const dev = `exec /prod/vault/ /prod/open/ --dev -- ${show}`
+  t.match(await run('laptop', dev), '[7,,us,]')
+  rmSync(at('laptop', 'c/people'), { recursive: true })
+  t.match(await run('laptop', dev), /vault\/\*\* are left out.*\[,,us,\]/s)
+})
+
 await t.test('a service needs no right to read the folder above its prefixes', async (t) => {
   await carry('--rewrite /prod/shop/')
   await carry('--rewrite /prod/shared/')
@@ -123,3 +141,47 @@ await t.test('both start while the cluster is down', async (t) => {
   await run('shop', 'agent plan.yaml --once --timeout 1s')
   t.match(readFileSync(at('shop', 'shop.json'), 'utf8'), /POOL.*ZONE/s)
 })
+
+/** Another process in the service's folder learns of the new prefixes, and then the node goes down. */
+async function changePrefixesBeforeOutage(reads: readonly string[]): Promise<void> {
+  const scope = reads.map((folder) => `${folder}/**`).sort()
+  await carry(`${await edit('people', { scope })} ${await edit('services', { reads })}`)
+  await run('shop', 'exec --once -- true')
+  await node.kill()
+}
+
+const server = 'exec --timeout 2s -- sh -c "echo [$POOL,$ZONE,$FROM]; exec sleep 600"'
+
+await t.test('after a prefix is added, both start with their last values', async (t) => {
+  node = startNode()
+  await carry('--set /prod/mail/FROM=me')
+  await carry('--set /prod/shop/POOL=11')
+  await run('shop', 'exec -- true')
+  await changePrefixesBeforeOutage(['/prod/shop', '/prod/shared', '/prod/mail'])
+  writeFileSync(at('shop', 'shop.json'), '')
+  await run('shop', 'agent plan.yaml --once --timeout 1s')
+  t.match(readFileSync(at('shop', 'shop.json'), 'utf8'), /POOL.*ZONE/s)
+  t.match(await run('shop', `exec --timeout 1s -- ${show}`), '[11,mx,eu,kT9')
+  for (const words of ['--once', '/prod/shop/ /prod/shared/ /prod/mail/'])
+    await t.rejects(run('shop', `exec ${words} --timeout 1s -- true`), /UNREACHABLE/)
+  const unit = start('shop', server)
+  await unit.says(/(\[11,eu,\])/)
+  node = startNode()
+  await unit.says(/(\[11,eu,me\])/)
+  await unit.kill('SIGTERM')
+})
+
+await t.test(
+  'after a prefix is taken away, exec starts with the rest of its last values',
+  async (t) => {
+    await carry('--set /prod/mail/FROM=you')
+    await run('shop', 'exec -- true')
+    await changePrefixesBeforeOutage(['/prod/shop'])
+    const unit = start('shop', server)
+    t.equal(await unit.says(/(\[\d.*\])/), '[11,,]')
+    node = startNode()
+    await carry('--set /prod/shop/POOL=12')
+    await unit.says(/(\[12,,\])/)
+    await unit.kill('SIGTERM')
+  },
+)
