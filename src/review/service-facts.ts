@@ -208,6 +208,7 @@ function waitPhrases(
     second.after === first.changeId &&
     first.after === undefined &&
     second.state === first.state &&
+    second.hasFailedTrial !== true &&
     second.notBefore === first.notBefore
   const others = cells.filter(({ environment }) => environment !== cell.environment)
   const shownElsewhere = others.flatMap(({ waiting }) =>
@@ -232,6 +233,7 @@ function waitPhrases(
       )
       return joinPhrases([
         phrase`${nameOf(wait)} ${state === 'OPEN' ? 'needs approval' : 'waits to take effect'}`,
+        ...(wait.hasFailedTrial === true ? [warning('failed a trial')] : []),
         ...(after === undefined ? [] : [`follows ${escapeLine(afterEnvironment)}`]),
         ...(notBefore === undefined ? [] : [`not before ${time(notBefore)}`]),
         ...later,

@@ -22,8 +22,8 @@ export class FleetScene extends RoutineScene {
   isComplete = true
   reads: ConfigReads
 
-  constructor() {
-    super(routineHarness(), 'prod')
+  constructor(harness = routineHarness()) {
+    super(harness, 'prod')
     this.reads = this.harness.machine.reads
     this.write({ '/sys/policies/staging': json(policy(rule('staging', ['/staging/**']))) })
   }

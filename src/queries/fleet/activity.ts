@@ -14,6 +14,7 @@ import type { EndView, StandingView } from '../views.js'
 import type { Folders } from './folders.js'
 import { approvalIn, targetAt } from './targets.js'
 import { commonFolderOf, readsCovering } from '../../base/prefixes.js'
+import { trialSummaries } from '../changes/trials-view.js'
 import type { ServiceRollout, ServiceTemporary, ServiceWait } from './types.js'
 
 /** Finds the items that touch some reads or deployment targets. */
@@ -126,6 +127,9 @@ function waitOf(
     state: change.state === 'OPEN' ? 'OPEN' : 'APPROVED',
     ...(notBefore > Math.max(nowMs, state.logTime) && { notBefore }),
     ...definedFields({ after }),
+    ...(trialSummaries(current(), change).some((trial) => trial.state === 'failed') && {
+      hasFailedTrial: true,
+    }),
     ...(environment !== '' && { afterEnvironment: environment }),
     // The title of a plan says more than the name of its file.
     ...(approval &&

@@ -15,6 +15,12 @@ interface Sides {
   readonly to: string
 }
 
+/** The prefixes that a service reads beside its own folder, on each side. */
+export interface SharedSides {
+  readonly from: readonly string[]
+  readonly to: readonly string[]
+}
+
 /** The lists hold the ends of paths, after the folder. */
 interface Compared {
   readonly differing: readonly string[]
@@ -31,7 +37,7 @@ export function comparableText(content: EntryContent | undefined): string | unde
 }
 
 /** Only paths that the caller may read on both sides count. Returns undefined if it sees no write in the source. */
-export function* compareFolders(folders: Folders, sides: Sides): Steps<Compared | undefined> {
+function* compareFolders(folders: Folders, sides: Sides): Steps<Compared | undefined> {
   const { from, to } = sides
   if ((yield* folders.visible(from)).length === 0) return undefined
   const [source, target] = [yield* folders.unfiltered(from), yield* folders.unfiltered(to)]
@@ -46,6 +52,49 @@ export function* compareFolders(folders: Folders, sides: Sides): Steps<Compared 
     differing: yield* filterInSteps(differing, isVisible),
     sealed: yield* filterInSteps(sealed, isVisible),
   }
+}
+
+/** A program sees one set of names, so a setting is compared under whichever prefix it lies. */
+export function* compareSettings(
+  folders: Folders,
+  sides: Sides,
+  shared: SharedSides,
+): Steps<Compared | undefined> {
+  const own = yield* compareFolders(folders, sides)
+  if (own === undefined) return undefined
+  const ends = new Set<string>()
+  for (const prefix of [...shared.from, ...shared.to]) {
+    for (const { paths } of yield* folders.visible(prefix))
+      yield* eachInSteps(paths, (one) => ends.add(one.slice(prefix.length)))
+  }
+  if (ends.size === 0) return own
+  const differing = [...(yield* filterInSteps(own.differing, (end) => !ends.has(end)))]
+  const sealed = [...(yield* filterInSteps(own.sealed, (end) => !ends.has(end)))]
+  const both = [
+    [sides.from, ...shared.from],
+    [sides.to, ...shared.to],
+  ]
+  for (const end of ends) {
+    yield 0
+    if (isLayoutPath(sides.to + end)) continue
+    if (!both.flat().every((prefix) => folders.access.sees(prefix + end))) continue
+    const [there, here] = both.map((prefixes) => findSetting(folders, prefixes, end)?.content)
+    if (there?.kind === 'sealed' && here?.kind === 'sealed') sealed.push(end)
+    else if (comparableText(there) !== comparableText(here)) differing.push(end)
+  }
+  return { differing, sealed }
+}
+
+function findSetting(
+  { current, access }: Folders,
+  prefixes: readonly string[],
+  end: string,
+): { readonly path: Path; readonly content: EntryContent } | undefined {
+  for (const path of prefixes.map((prefix) => prefix + end).filter(access.sees)) {
+    const content = current().state.entries.get(path)?.content
+    if (content !== undefined) return { path, content }
+  }
+  return undefined
 }
 
 function* compareAll(
@@ -73,16 +122,24 @@ function* compareAll(
 export function* listDifferences(
   folders: Folders,
   { environment, folder: to, source }: ServiceCell,
+  shared: SharedSides,
 ): Steps<readonly SettingDifference[]> {
   if (source === undefined) return []
-  const compared = yield* compareFolders(folders, { from: source.folder, to })
+  const compared = yield* compareSettings(folders, { from: source.folder, to }, shared)
   const all = yield* mapInSteps(compared?.differing ?? [], (end) => ({ end }))
   const sorted = yield* sortInSteps(all, (a, b) => compareCodeUnits(a.end, b.end))
   const differences: SettingDifference[] = []
   for (const { end } of sorted.slice(0, serviceItemsMax)) {
-    const value = shownValue(folders.current(), to + end)
-    const sourceValue = shownValue(folders.current(), source.folder + end)
-    differences.push({ environment, path: to + end, ...definedFields({ value, sourceValue }) })
+    const here = findSetting(folders, [to, ...shared.to], end)
+    const there = findSetting(folders, [source.folder, ...shared.from], end)
+    const sharedPath = here?.path === to + end ? undefined : here?.path
+    const value = here && shownValue(folders.current(), here.path)
+    const sourceValue = there && shownValue(folders.current(), there.path)
+    differences.push({
+      environment,
+      path: to + end,
+      ...definedFields({ value, sourceValue, sharedPath }),
+    })
     yield 0
   }
   return differences

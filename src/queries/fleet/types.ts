@@ -95,6 +95,8 @@ export interface ServiceWait extends NamedChange {
   readonly afterEnvironment?: string
   /** Set if all that it does is to approve this image or file. */
   readonly deploys?: Pick<ServiceDeployment, 'name' | 'digest'>
+  /** Set if the trial of any service has failed with it. */
+  readonly hasFailedTrial?: boolean
 }
 
 export interface ServiceTemporary extends NamedChange {
@@ -205,6 +207,8 @@ export interface SettingDifference {
   readonly value?: string
   /** Like `value`, in the source environment. */
   readonly sourceValue?: string
+  /** Set if `value` comes from a shared prefix. `path` then only gives the name, after the service's own folder. */
+  readonly sharedPath?: Path
 }
 
 export interface ServiceQuery {

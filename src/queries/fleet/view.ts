@@ -11,7 +11,7 @@ import type { StandingView } from '../views.js'
 import { gatherActivity, type Activity } from './activity.js'
 import { Configurations } from './configurations.js'
 import { listDeployments } from './deployments.js'
-import { compareFolders, listDifferences } from './differences.js'
+import { compareSettings, type SharedSides, listDifferences } from './differences.js'
 import { Environments } from '../../describe/index.js'
 import { Folders } from './folders.js'
 import { healthOf, healthOrder, unitStateOrder } from './health.js'
@@ -92,7 +92,8 @@ export function* serviceDetail(
   for (const member of row.members) {
     const { cell, units } = yield* cellOf(scene, row, member, serviceItemsMax)
     cells.push(cell)
-    differences = differences.concat(yield* listDifferences(scene.folders, cell))
+    const shared = sharedSides(row.members, cell.source?.folder, cell.folder)
+    differences = differences.concat(yield* listDifferences(scene.folders, cell, shared))
     yield* eachInSteps(units, (one) => {
       if (one.unit.unit.includes(wanted)) matching.push([one, cell.environment])
     })
@@ -221,7 +222,7 @@ function* compareWithSource(
   const from = environments.sourceOf(to) ?? members[members.indexOf(member) - 1]?.folder
   // Releases and approvals of artifacts name their targets, so they always differ.
   if (!from || to === '' || to.startsWith(deploymentsPrefix)) return undefined
-  const compared = yield* compareFolders(folders, { from, to })
+  const compared = yield* compareSettings(folders, { from, to }, sharedSides(members, from, to))
   if (compared === undefined) return undefined
   return {
     environment: environments.locate(from).environment,
@@ -229,6 +230,22 @@ function* compareWithSource(
     differing: compared.differing.length,
     sealed: compared.sealed.length,
   }
+}
+
+/** If no service has joined for one side, its prefixes are unknown, and only the two folders are compared. */
+function sharedSides(
+  members: readonly Member[],
+  from: string | undefined,
+  to: string,
+): SharedSides {
+  const [source, target] = [from, to].map((side) => {
+    const record = members.find(({ folder }) => folder === side)?.record
+    const [own = side, ...shared] = record?.defaultPrefixes ?? []
+    return record !== undefined && record.status !== 'described' && own === side
+      ? shared
+      : undefined
+  })
+  return source && target ? { from: source, to: target } : { from: [], to: [] }
 }
 
 function withHealth({ name }: Row, cells: readonly ServiceCell[]): ServiceRow {

@@ -19,8 +19,8 @@ export function Differences({ service }: { readonly service: ServiceDetail }) {
     const [from, to] = [environmentText(source.environment), environmentText(environment)]
     const rows = service.differences.filter((row) => row.environment === environment)
     const title = `How ${to} differs from ${from}`
-    const nameOf = ({ path }: SettingDifference) => (
-      <a href={linkTo(['value'], { path })}>
+    const nameOf = ({ path, sharedPath = path }: SettingDifference) => (
+      <a href={linkTo(['value'], { path: sharedPath })}>
         <code>{escapeLine(path.slice(folder.lastIndexOf('/') + 1))}</code>
       </a>
     )

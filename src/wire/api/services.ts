@@ -100,6 +100,7 @@ const cell = message(() => v1.ServiceCell, {
       after: optional(text),
       afterEnvironment: optional(text),
       deploys: optional(message(() => v1.WaitingArtifact, artifact)),
+      hasFailedTrial: optional(flag),
     }),
   ),
   temporary: list(message(() => v1.ServiceTemporary, { ...change, end })),
@@ -152,6 +153,7 @@ const difference = message(() => v1.SettingDifference, {
   path: text,
   value: optional(text),
   sourceValue: optional(text),
+  sharedPath: optional(text),
 })
 
 const row = { name: text, health, cells: list(cell) }

@@ -6,6 +6,8 @@ import { publicReads } from '../../../src/server/access/index.js'
 import { servicesMethods } from '../../../src/wire/index.js'
 import { FleetScene } from '../../support/fleet-scene.js'
 import { hour } from '../../support/state-machine/harness.js'
+import { routineHarness } from '../../support/state-machine/routine-scene.js'
+import { TrialScene } from '../../support/state-machine/trial-stories.js'
 
 const replicasOf = (scene: FleetScene): readonly string[] =>
   scene.service().units.map((one) => `${one.unit} ${plainText(unitValuesPhrase(one))}`)
@@ -120,5 +122,17 @@ await t.test('a replica that was started without a default prefix needs a restar
   scene.start('old', { person: 'shop', reads: ['/prod/mail/'] })
   scene.start('one-file', { person: 'shop', reads: ['/prod/shop/a'] })
   t.equal(scene.cell().health, 'healthy', 'a second watch counts, and single paths are a choice')
+  t.end()
+})
+
+await t.test('a waiting change says that it has failed a trial', (t) => {
+  const harness = routineHarness()
+  const scene = new FleetScene(harness)
+  const trials = new TrialScene(harness, 'site').withServices()
+  const changeId = trials.open({ 'shop/a': 1 })
+  const said = (): string => scene.sentences(trials.id('shop')).join()
+  t.match(said(), /needs approval$/)
+  trials.tried('shop', changeId, 'fail')
+  t.match(said(), /needs approval, failed a trial$/)
   t.end()
 })

@@ -265,3 +265,23 @@ await t.test('a unit with several reporters counts once, and none hides its prob
   t.strictSame(scene.cell().states, { failing: 1 })
   t.end()
 })
+
+await t.test('a setting is compared under whichever prefix the service gets it', (t) => {
+  const scene = new FleetScene()
+  scene.join('cart-staging', '/staging/cart/', '/staging/shared/')
+  scene.join('cart', '/prod/cart/', '/prod/shared/')
+  scene.write({ '/staging/cart/a': 1, '/staging/shared/moved': 1, '/staging/shared/mail': 1 })
+  scene.set({ 'cart/a': 1, 'cart/moved': 1, 'shared/mail': 2 })
+  const { cells, differences } = scene.service('cart')
+  t.equal(cells.at(-1)?.source?.differing, 1)
+  t.strictSame(differences, [
+    {
+      environment: 'prod',
+      path: '/prod/cart/mail',
+      sharedPath: '/prod/shared/mail',
+      value: '2',
+      sourceValue: '1',
+    },
+  ])
+  t.end()
+})
