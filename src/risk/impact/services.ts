@@ -1,6 +1,7 @@
 /** An index of the services: which read a path, and which call each other. */
 import {
   asDocument,
+  defaultPrefixesIn,
   globMatches,
   parseGlob,
   service as checkService,
@@ -17,7 +18,7 @@ import type { ConfigurationView } from '../subject.js'
 export const servicesPrefix = '/sys/services/'
 
 export interface Services {
-  /** Their `reads` are those of their records, so a scope overrules the document. */
+  /** Their `reads` are those of their records, so a scope overrules the document. A retired one reads nothing. */
   readonly byName: ReadonlyMap<string, Service>
   readersOf(path: string): readonly Service[]
   /** Returns true if a service declares that a change of this value cannot be undone. */
@@ -60,12 +61,22 @@ function describedServices(configuration: ConfigurationView): ReadonlyMap<string
     asDocument('person', value),
   )
   return new Map(
-    serviceRecordsOf(people, documents.values()).map(({ name, reads }) => [
+    serviceRecordsOf(people, documents.values()).map(({ name, reads, status }) => [
       name,
-      { calls: [], ...documents.get(name), name, reads },
+      { calls: [], ...documents.get(name), name, reads: status === 'removed' ? [] : reads },
     ]),
   )
 }
+
+/** Returns the prefixes that some service reads beside its own. */
+export const sharedPrefixes = caches.memoize(
+  (configuration: ConfigurationView): ReadonlySet<string> =>
+    new Set(
+      [...configuration.under(servicesPrefix)].flatMap(([, value]) =>
+        defaultPrefixesIn(serviceOf(value) ?? undefined).slice(1),
+      ),
+    ),
+)
 
 /** Resolves an amount, which is a number or the path of one. Returns undefined if the path holds no valid number. */
 export function amountOf(

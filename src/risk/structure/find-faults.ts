@@ -26,7 +26,7 @@ export function findStructuralFaults(subject: Compared): readonly Finding[] {
     ...findDuplicates(differences),
     ...findUnfilledValues(differences, subject.edits),
     ...findRemovedSettings(differences),
-    ...findOddRecords(differences),
+    ...findOddRecords(differences, subject.configuration),
     ...findWrongTargets(differences),
     ...findIrreversibleSteps(differences),
   ]

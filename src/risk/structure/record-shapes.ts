@@ -10,14 +10,23 @@ import {
   type Node,
 } from '../changes/differences.js'
 import { findingAt, shownNames } from '../changes/wording.js'
-import type { Finding } from '../subject.js'
+import { sharedPrefixes } from '../impact/services.js'
+import type { ConfigurationView, Finding } from '../subject.js'
 import { collectionsOf, entriesOf, peersOf } from './collections.js'
 import { isEssential, isProse, wordsIn } from './meanings.js'
 import { isMisspelling } from './removed-settings.js'
 import { isBlank } from './unfilled-values.js'
 
-export function findOddRecords(differences: Differences): readonly Finding[] {
-  return collectionsOf(differences).flatMap(oddEntries)
+export function findOddRecords(
+  differences: Differences,
+  configuration: ConfigurationView | undefined,
+): readonly Finding[] {
+  // A shared prefix lies beside the folders of services, and is meant to hold other names than they do.
+  const isShared = ({ path = '' }: Finding): boolean =>
+    configuration !== undefined && sharedPrefixes(configuration).has(`${path}/`)
+  return collectionsOf(differences)
+    .flatMap(oddEntries)
+    .filter((finding) => !isShared(finding))
 }
 
 /** Kubernetes lets a variable have a value, or say where to get one. */
