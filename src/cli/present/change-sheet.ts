@@ -108,7 +108,7 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { ...options, adoption: found.adoption }),
-    isBrief && retreats.has(word) && change.end?.state !== 'running'
+    isBrief && retreats.has(word) && word !== 'rollback' && change.end?.state !== 'running'
       ? []
       : warningLines(change, style),
     ungrantedPlanLines(reviewed.body, change.wayBack, style),

@@ -21,8 +21,12 @@ import {
   type ServiceRecord,
   overlay,
   partOf,
+  standingPathOf,
+  standingPrefix,
+  type AllowedValues,
 } from '../../approval/index.js'
 import { maxOf } from '../../base/lists.js'
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { sha256Hex } from '../../signing/index.js'
@@ -31,6 +35,7 @@ import type { Command } from '../../state-machine/commands.js'
 import type { EntryContent } from '../../state-machine/events.js'
 import { isChoice } from '../../state-machine/standing/use.js'
 import { contentAfter, contentAt, type Parts } from '../../state-machine/state/config-tree.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterFor, filterForReadersOf, shownByOps } from '../access/state-filters.js'
@@ -43,6 +48,10 @@ import { checkFiles } from '../../state-machine/files/check-files.js'
 import type { Refusal } from '../../base/errors.js'
 import { findServicesOf } from '../../state-machine/services/pending.js'
 import { areLeftovers } from '../../state-machine/services/unread.js'
+import { findRollback } from '../../state-machine/rollback/covered.js'
+import { findStanding } from '../../state-machine/standing/in-force.js'
+import { loadHistory } from '../../state-machine/state/large-change.js'
+import { lastingWrites, type LastingWrite } from './lasting-writes.js'
 
 export interface ReaderRights {
   readonly services: ReadonlyMap<Id, ServiceRecord>
@@ -55,17 +64,24 @@ export interface ReaderRights {
 /** Undefined deletes the path. */
 export type Writes = ReadonlyMap<Path, EntryContent | undefined>
 
+interface StandingChoice {
+  readonly name: Id
+  readonly allowed: readonly AllowedValues[]
+}
+
 export interface ChangeScene {
   readonly digest: Hex32
   /** Changes whenever any value or document does, or an emergency is ratified. */
   readonly stateMark: string
   /** True for an emergency, a rollback, a choice, and a change that locks out a key or a person. */
   readonly isUrgent: boolean
+  /** `granted`: the change is active, and `writes` are those of the rollback that was approved with it. */
+  readonly rollback: 'proposed' | 'granted' | undefined
   /** Set for a part of a retirement or a rename. `removed` are the services that earlier parts remove. */
   readonly part: { readonly isManual: boolean; readonly removed: readonly Id[] } | undefined
   /** For a standing approval, one value for each path of its choices. */
   readonly writes: Writes
-  readonly choices: TriedChoices | undefined
+  readonly choices: (TriedChoices & { readonly name: Id }) | undefined
   /** Returns why the schema of a file would refuse one of them. The work is paced. */
   checkFiles(choice: TriedChoice): Refusal | null
   /** What its own rollback plan writes. */
@@ -84,8 +100,10 @@ export interface ChangeScene {
   pathsUnder(prefix: string, most: number): Steps<readonly Path[] | undefined>
   /** Gives the present content unless a revision is named. */
   contentAt(path: Path, revision?: number): EntryContent | undefined
-  /** Returns 0 for a path that is not set. */
-  revisionOf(path: Path): number
+  /** The work is paced. */
+  lastingWrites(path: Path): readonly LastingWrite[]
+  /** Returns the choices of the standing approvals that it leaves alone. A suspended one counts, since it may be renewed. */
+  standingChoices(): Steps<readonly StandingChoice[]>
   /** Returns what the strictest rule asks for a new value of low risk there, or undefined if no rule allows one. */
   approvalsUnder(prefix: string): number | undefined
   pendingEnds(isWanted: (path: Path) => boolean): Steps<readonly PendingEnd[]>
@@ -93,11 +111,14 @@ export interface ChangeScene {
 
 const pathsPerStep = 256
 
-/** Takes the id of an open change, or a proposal that would be accepted. Returns undefined for anything else. */
+/**
+ * Takes a proposal that would be accepted, the id of an open change, or that of an active one whose rollback reaches a
+ * service with several prefixes. Returns undefined for anything else.
+ */
 export function sceneOf(current: () => ReadContext, of: Hex16 | Command): ChangeScene | undefined {
   const proposal = findProposal(current(), of)
   if (proposal === undefined) return undefined
-  const { body, parts, digest } = proposal
+  const { body, parts, digest, restored } = proposal
   const { state } = current()
   const planOps = body.rollback?.ops ?? []
   const writesOf = (ops: readonly Op[]): Writes =>
@@ -107,7 +128,9 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
   return {
     digest,
     stateMark: `${state.writeIndex.latestActivations(1)[0] ?? ''} ${state.changeIndex.underReview.size}`,
+    rollback: restored ? 'granted' : body.kind === 'rollback' ? 'proposed' : undefined,
     isUrgent:
+      restored !== undefined ||
       isChoice(state, body) ||
       body.kind === 'emergency' ||
       body.kind === 'rollback' ||
@@ -119,8 +142,10 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
       ),
     },
     // A retired service is not meant to start again.
-    writes: writesOf(areLeftovers(current(), body) ? [] : (choices?.tried.flat() ?? body.ops)),
-    choices,
+    writes:
+      restored ??
+      writesOf(areLeftovers(current(), body) ? [] : (choices?.tried.flat() ?? body.ops)),
+    choices: choices && { ...choices, name: body.ops[0]?.path.slice(standingPrefix.length) ?? '' },
     checkFiles(ops) {
       // Everybody may read the result, which would tell of the other values in a restricted file.
       const { sees } = filterFor(current, null)
@@ -155,7 +180,17 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
       revision === undefined
         ? current().state.entries.get(path)?.content
         : contentAt(current().state, path, revision),
-    revisionOf: (path) => current().state.entries.get(path)?.modRevision ?? 0,
+    lastingWrites: (path) => lastingWrites(current().state, path),
+    *standingChoices() {
+      const found: StandingChoice[] = []
+      for (const name of [...current().state.governance.standing.keys()]) {
+        if (body.ops[0]?.path === standingPathOf(name)) continue
+        const standing = yield* paced(() => findStanding(current().state, name))
+        if (standing === undefined || standing.document.until <= current().state.logTime) continue
+        for (const allowed of standing.document.choices ?? []) found.push({ name, allowed })
+      }
+      return found
+    },
     approvalsUnder(prefix) {
       const rules = effectiveRules(current().state.governance, {
         kind: 'config',
@@ -168,14 +203,38 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
   }
 }
 
-function findProposal(
-  { state, reader }: ReadContext,
-  of: Hex16 | Command,
-): { readonly body: ProposeBody; readonly parts: Parts; readonly digest: Hex32 } | undefined {
+interface Proposal {
+  readonly body: ProposeBody
+  readonly parts: Parts
+  readonly digest: Hex32
+  readonly restored?: Writes | undefined
+}
+
+/** Every view of an active change asks for this, so it ends early where no values are shared. */
+function findRestored(context: ReadContext, change: ChangeRow): Writes | undefined {
+  const joined = new Set(listServices(context.state).flatMap((one) => one.defaultPrefixes ?? []))
+  const isJoined = (path: Path): boolean =>
+    [...path.matchAll(/\//g)].some(({ index }) => joined.has(path.slice(0, index + 1)))
+  if (joined.size === 0 || !change.paths.some(isJoined)) return undefined
+  loadHistory(context.state, change)
+  const found = findRollback(context, change)
+  if (found.kind === 'refused') return undefined
+  return new Map(found.writes.map(({ op, content }) => [op.path, content]))
+}
+
+function findProposal(context: ReadContext, of: Hex16 | Command): Proposal | undefined {
+  const { state, reader } = context
   if (typeof of === 'string') {
     const change = state.changes.get(of)
-    if (change === undefined || !isOpen(change)) return undefined
-    return { body: reader.body(change), parts: reader.parts(change), digest: change.contentDigest }
+    if (change === undefined) return undefined
+    const restored = change.state === 'ACTIVE' ? findRestored(context, change) : undefined
+    if (restored === undefined && !isOpen(change)) return undefined
+    return {
+      body: reader.body(change),
+      parts: reader.parts(change),
+      digest: change.contentDigest,
+      restored,
+    }
   }
   if (of.kind !== 'submit') return undefined
   const decoded = decodeBody(of.envelope, state.governance.featureLevel)

@@ -36,7 +36,7 @@ import { useLive } from '../store.js'
 import { reasonStart } from './change-header.js'
 import { furtherTerms, inLocalTime, PlannedWrites, TermLine, termRows } from './conditions.js'
 import { Differences } from './differences.js'
-import { Objections } from './objections.js'
+import { NodeWarnings, Objections } from './objections.js'
 import { useRollbackWrites } from './old-values.js'
 import type { OpenedChange } from './open-answer.js'
 import { actionLabel, signShown } from './sign-shown.js'
@@ -157,6 +157,7 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
           {predicted.current.waitsFor !== undefined && <p>{predicted.current.waitsFor}</p>}
         </div>
         {approves(action) && <Objections shown={shown} />}
+        {action === 'rollback' && <NodeWarnings change={shown.change} />}
         {approves(action) && <Timing change={shown.change} />}
         <Warnings {...{ action, shown, logTimeMs }} />
         <Field

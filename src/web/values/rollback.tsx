@@ -7,6 +7,7 @@ import type { ChangeAnswer } from '../../server/admin/index.js'
 import type { DiffView, RollbackView } from '../../queries/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import { Differences } from '../changes/differences.js'
+import { NodeWarnings } from '../changes/objections.js'
 import { useRollbackWrites, useVerified } from '../changes/old-values.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { signShown } from '../changes/sign-shown.js'
@@ -142,6 +143,7 @@ function ByGrant({
         )}
         {writes?.doubt !== undefined && <Notice tone="warn">{writes.doubt}</Notice>}
         <Stays paths={stays} />
+        <NodeWarnings change={shown.change} />
       </Panel>
       <Panel title="No new approvals needed">
         <div class="stack">

@@ -25,7 +25,7 @@ import {
   signerOf,
   type ProposeFields,
 } from '../../support/state-machine/harness.js'
-import { approvers, withRollouts } from '../../support/state-machine/required-rollouts.js'
+import { approvers, undoing, withRollouts } from '../../support/state-machine/required-rollouts.js'
 import { joiningShop } from '../../support/state-machine/scoped-services.js'
 
 type Fields = Omit<ProposeFields, 'by'>
@@ -76,10 +76,11 @@ function cluster(prefixes: readonly string[], mode?: ReadMode) {
     16,
   )
   harness.tick(minute)
-  const carry = (fields: Fields): void => {
+  const carry = (fields: Fields): string => {
     const { changeId } = harness.propose({ by: 'alice', ...fields })
     for (const by of approvers) harness.approve(by, changeId)
     if (harness.state(changeId) !== 'ACTIVE') throw new Error(harness.state(changeId))
+    return changeId
   }
   const joining = joiningShop(harness)
   carry({ ...joining, set: { ...joining.set, ...reading(prefixes).set } })
@@ -100,7 +101,15 @@ function cluster(prefixes: readonly string[], mode?: ReadMode) {
   if (mode !== undefined) hear(mode, prefixes)
   const said = async (fields: Fields, by = 'alice'): Promise<string> =>
     (await review.warnings(harness.proposeCommand({ by, ...fields }))).join('\n')
-  return { harness, review, clock, carry, hear, said }
+  const rollBack = (changeId: string): void => {
+    harness.askRollback('bob', changeId)
+    if (harness.state(changeId) !== 'ROLLED_BACK') throw new Error(harness.state(changeId))
+  }
+  const allow = (path: string, ...values: Json[]): Fields => ({
+    kind: 'policy',
+    set: { '/sys/standing/kill': approvalOf(harness.machine.logTime, [listed(path, ...values)]) },
+  })
+  return { rollBack, allow, harness, review, clock, carry, hear, said }
 }
 
 const clash = /^High risk: shop could not start with [^\n]* clash: [^\n]*$/
@@ -205,7 +214,7 @@ await t.test('a move is high until the last unit reads its destination', async (
   t.match(await said(set({ 'shared/POOL': 6 })), clash, 'its next start counts already')
   hear(exec, [own], { unit: 'v' })
   for (const unit of ['u', 'v']) {
-    t.match(await said(move), /^High risk.*lose MAIL.*restart exec/)
+    t.match(await said(move), /^High risk.*lose MAIL.*when this was checked.*restart exec/)
     hear(exec, [own], { unit, presence: 'left' })
     hear(exec, both, { unit })
   }
@@ -279,4 +288,109 @@ await t.test('a value that changes as it moves is compared with the old one', as
   t.match(subject && assess(subject, analysesWith([]), 'test').findings, [
     { message: '1000 times less' },
   ])
+})
+
+await t.test('whatever makes a choice clash names its standing approval', async (t) => {
+  const broken = /^High risk: For shop, this breaks a switch: The standing approval kill .*--renew/m
+  const ofOwn = cluster(both, exec)
+  ofOwn.carry(ofOwn.allow(`${own}MAIL`, 'mx', 'off'))
+  t.match(await ofOwn.said(move), broken)
+  t.equal(await ofOwn.said(set({ 'shop/MAIL': 'off' })), '')
+  ofOwn.carry(move)
+  t.equal(await ofOwn.said(set({ 'shared/MAIL': 'new' })), '', 'it was broken before')
+  t.equal(await ofOwn.said(ofOwn.allow(`${shared}MAIL`, 'mx', 'off')), '', 'the advice works')
+  t.match(
+    await ofOwn.said(ofOwn.allow(`${own}REGION`, 'us')),
+    /^High.*standing approval kill: .* clash/,
+  )
+
+  const ofShared = cluster(both, library)
+  ofShared.carry(ofShared.allow(`${shared}REGION`, 'us'))
+  t.match(await ofShared.said(set({ 'shop/REGION': 'eu' })), broken, 'an exact copy')
+
+  for (const path of [`${own}REGION`, `${shared}POOL`]) {
+    const { said, carry, allow } = cluster([own], exec)
+    carry(allow(path, 'off'))
+    t.match(await said(reading(both)), broken, 'an added prefix')
+  }
+})
+
+await t.test('a rollback says that it takes the last copy, or makes a clash', async (t) => {
+  const { said, carry, review, harness, rollBack } = cluster(both, exec)
+  const copy = carry(set({ 'shared/MAIL': 'mx', 'shared/NEW': 1 }))
+  t.strictSame(await review.warnings(copy), [])
+  const deletion = carry(set({ 'shop/MAIL': null }))
+  t.match(await review.warnings(copy), [/^High risk: shop .* rollback .* lose MAIL, because/])
+  const proposed = undoing(harness, copy, { [`${shared}MAIL`]: null, [`${shared}NEW`]: null })
+  t.match(await said(proposed), /^High risk: shop .* lose MAIL, because/)
+  t.strictSame(await review.warnings(deletion), [])
+  const edit = carry(set({ 'shared/MAIL': 'bad' }))
+  t.strictSame(await review.warnings(edit), [])
+  t.match(await review.warnings(deletion), [clash])
+  rollBack(edit)
+  rollBack(deletion)
+  t.strictSame(await review.warnings(copy), [])
+})
+
+await t.test(
+  'the warning of a rollback does not tell whether a restricted copy exists',
+  async (t) => {
+    const { carry, review } = cluster(both, exec)
+    carry(set({ 'shop/vault/a': 1 }))
+    const readers = { paths: [`${own}vault/**`], people: ['alice', ...approvers], groups: [] }
+    carry({ kind: 'policy', set: { '/sys/readers/vault': readers } })
+    const copy = carry(set({ 'shared/vault/a': 1 }))
+    const before = await review.warnings(copy)
+    t.match(before, [/lose vault\/a if it had a restricted copy/])
+    carry(set({ 'shop/vault/a': null }))
+    t.strictSame(await review.warnings(copy), before)
+  },
+)
+
+await t.test('a takeover is judged by the value that units run', async (t) => {
+  const { said, carry, rollBack } = cluster(both, exec)
+  const expectRunning = async (running: string, held: string): Promise<void> => {
+    t.match(await said(set({ [running]: null })), /^High risk.* takes over/)
+    t.match(await said(set({ [held]: null })), /^For shop.* has that name/)
+  }
+  carry(set({ 'shared/POOL': 6 }))
+  const edit = carry(set({ 'shop/POOL': 7 }))
+  await expectRunning('shop/POOL', 'shared/POOL')
+  rollBack(edit)
+  await expectRunning('shop/POOL', 'shared/POOL')
+
+  const deletion = carry(set({ 'shop/MAIL': null }))
+  carry(set({ 'shared/MAIL': 'other' }))
+  rollBack(deletion)
+  await expectRunning('shop/MAIL', 'shared/MAIL')
+
+  carry(set({ 'shop/REGION': 'eu' }))
+  carry(set({ 'shared/REGION': 'us' }))
+  await expectRunning('shop/REGION', 'shared/REGION')
+})
+
+await t.test('a move to another value says so', async (t) => {
+  t.match(
+    await cluster(both, exec).said(set({ 'shop/MAIL': null, 'shared/MAIL': 'staging' })),
+    /^For shop.*value of MAIL changes.*--set \/prod\/shared\/MAIL=/,
+  )
+})
+
+await t.test('a shared prefix is no odd entry, and a retired service no reader', async (t) => {
+  const { harness, carry } = cluster(both, exec)
+  const reportOn = (fields: Fields): string => {
+    const { changeId } = harness.propose({ by: 'alice', ...fields })
+    const subject = atOnce(harness.machine.reads.subject(changeId, []))
+    return JSON.stringify(subject && assess(subject, analysesWith([]), 'test').findings)
+  }
+  carry(set({ 'shared/REGION': null, 'a/POOL': 5, 'a/MAIL': 'mx', 'b/POOL': 5, 'b/MAIL': 'mx' }))
+  t.match(reportOn(set({ 'shop/MAIL': null, 'c/MAIL': 'mx' })), 'lacks POOL')
+  t.notMatch(reportOn(move), 'record.shape')
+
+  carry(reading(['/prod/cart/', shared], undefined, 'cart'))
+  t.match(reportOn(set({ 'shared/A': 1 })), '"read by cart, shop"')
+  const scope = ['/prod/cart/**', `${shared}**`]
+  const retired = json(person('cart', { kind: 'service', scope, status: 'removed' }))
+  carry({ kind: 'identity', set: { '/sys/people/cart': retired } })
+  t.match(reportOn(set({ 'shared/B': 1 })), '"read by shop"')
 })

@@ -26,6 +26,7 @@ import type { KnownReader } from './known-readers.js'
 import type { LaterValues } from './later-values.js'
 import { untrustedShare, weightMax } from './limits.js'
 import { MovedValues } from './moved-values.js'
+import { findLastCopies, rateTakeovers } from './name-history.js'
 import type { StoredValues, Contents } from './stored-values.js'
 import { prepareDryRuns, performDryRun, type DryRun } from './dry-run.js'
 
@@ -82,7 +83,7 @@ export class InputCheck {
   ) {
     this.#options = options
     this.#shown = shown
-    this.#usable = options.isTrusted ? author : shown
+    this.#usable = options.isTrusted && options.scene.rollback !== 'granted' ? author : shown
     this.#stored = stored
     this.#weightLeft = weightMax.review * (options.isTrusted ? 1 : untrustedShare)
   }
@@ -110,9 +111,41 @@ export class InputCheck {
       ...this.#findLosses(reader, input, view),
       ...(await timeSlices.run(this.#findMoves(reader, input, view, round))),
       ...(await timeSlices.run(this.#findSecretFaults(reader, input, view))),
-      ...causes.map((cause): Fault => ({ who, certainty, ...cause })),
+      ...[...(await this.#findLastCopies(input, view)), ...causes].map((cause): Fault => ({
+        who,
+        certainty,
+        ...cause,
+      })),
     ]
     return faults.map((fault) => ({ ...fault, isInPlan: round.isInPlan, when: round.later?.when }))
+  }
+
+  /** A service has run with the values that a rollback restores, so only what its other prefixes hold now can be wrong. */
+  async runRollback(
+    reader: KnownReader,
+    input: FileInput,
+    round: Round,
+  ): Promise<readonly Fault[]> {
+    const { scene, timeSlices } = this.#options
+    const view = await timeSlices.run(this.#viewOf(reader, placesOf(input), round))
+    if (view === undefined) return []
+    const clashes = (await this.#deliver({ ...input, as: 'any' }, [], view))
+      .filter(({ certainty }) => certainty === 'certain' || certainty === 'name-choice')
+      .map((cause) => ({
+        ...cause,
+        advice: 'Propose a change that leaves the name at only one path instead.',
+      }))
+    const [who, of] = [whoIs(reader, scene), 'a rollback of this change']
+    const causes = [...(await this.#findLastCopies(input, view)), ...clashes]
+    return causes.map((cause) => ({ who, of, certainty: 'certain', ...cause }))
+  }
+
+  async #findLastCopies(input: FileInput, view: View): Promise<readonly Cause[]> {
+    const { scene, timeSlices } = this.#options
+    if (scene.rollback === undefined || input.shared === undefined) return []
+    if (!this.#spend(view.lost.join().length)) return []
+    const sees = (path: Path): boolean => this.#shown.sees(path) && this.#usable.sees(path)
+    return timeSlices.run(findLastCopies(scene, placesOf(input), view, sees))
   }
 
   /** Returns undefined if the change leaves this input as it is. */
@@ -277,9 +310,11 @@ export class InputCheck {
     if (known !== undefined) return known
     // Nobody may learn whether a restricted value equals an open one.
     const isComparable = (path: Path): boolean => this.#shown.sees(path) && this.#usable.sees(path)
-    const { scene } = this.#options
-    const attempt = (filter: ReadFilter) =>
-      this.#try(prepareDryRuns({ input, allowed }, view, filter, { scene, isComparable }))
+    const { scene, timeSlices } = this.#options
+    const attempt = async (filter: ReadFilter): Promise<readonly Cause[]> => {
+      const dryRuns = prepareDryRuns({ input, allowed }, view, filter, { scene, isComparable })
+      return timeSlices.run(rateTakeovers(scene, await this.#try(dryRuns)))
+    }
     let causes = await attempt(this.#shown)
     const hasMore = this.#usable !== this.#shown && !placesOf(input).every(this.#shown.seesAllOf)
     const isNote = ({ certainty }: Cause): boolean => certainty === 'name-note'

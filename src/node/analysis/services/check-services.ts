@@ -34,6 +34,7 @@ export interface Checked {
 
 export async function checkServices(options: CheckOptions): Promise<Checked> {
   const { scene, timeSlices, readers, isTrusted } = options
+  if (scene.rollback === 'granted') return checkRollback(options)
   const isOfDocuments = scene.after !== scene.before
   const faults: Fault[] = []
   if (isTrusted && scene.hasRestrictions)
@@ -88,7 +89,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
     for (const ops of scene.choices.tried) {
       const writes: Writes = new Map(ops.map(({ path, value }) => [path, { kind: 'value', value }]))
       const round: Round = { writes, isInPlan: false, views: new Map() }
-      const choice = choiceName(ops)
+      const of = `${choiceName(ops)} of the standing approval ${scene.choices.name}`
       for (const [reader, inputs] of reached) {
         if (timeSlices.isSpent()) await timeSlices.next()
         for (const input of inputs) {
@@ -97,7 +98,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
           )
           if (check.isSpent || !isRead) continue
           for (const fault of await check.run(reader, input, round))
-            faults.push({ ...fault, choice })
+            faults.push({ ...fault, of: input.shared === undefined ? choiceName(ops) : of })
         }
       }
     }
@@ -127,6 +128,24 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   }
   pushAll(warnings, check.warnings)
   return { faults, warnings, isPartial: stored.isPartial || check.isPartial }
+}
+
+async function checkRollback(options: CheckOptions): Promise<Checked> {
+  const { scene, timeSlices, readers, isTrusted } = options
+  const stored = new StoredValues(scene, 1)
+  const check = new InputCheck(options, await timeSlices.run(paced(() => scene.filters())), stored)
+  const round: Round = { writes: scene.writes, isInPlan: false, views: new Map() }
+  const paths = [...scene.writes.keys()]
+  const isWritten = (place: string): boolean => paths.some((path) => isAtOrBelow(path, place))
+  const faults: Fault[] = []
+  for (const reader of isTrusted ? readers : []) {
+    if (timeSlices.isSpent()) await timeSlices.next()
+    for (const input of inputsOf(reader, scene)) {
+      if (input.shared !== undefined && placesOf(input).some(isWritten))
+        pushAll(faults, await check.runRollback(reader, input, round))
+    }
+  }
+  return { faults, warnings: [], isPartial: stored.isPartial || check.isPartial }
 }
 
 /** A service with a scope is tried as an environment until a unit says how it reads. */

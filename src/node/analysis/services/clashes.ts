@@ -4,8 +4,9 @@ import {
   placesOf,
   type FileInput,
   type Path,
-  type Revision,
+  type Id,
 } from '../../../approval/index.js'
+import { groupedBy } from '../../../base/grouped-by.js'
 import type { Steps } from '../../../base/steps.js'
 import { firstFew } from '../../../base/wording.js'
 import { clashText, findClashes, type Clash } from '../../../formats/settings/several-prefixes.js'
@@ -13,6 +14,15 @@ import type { Json } from '../../../signing/index.js'
 import type { Cause } from './faults.js'
 
 export type Values = ReadonlyMap<Path, Json>
+
+/** One path of a choice. */
+export interface Switch {
+  readonly name: Id
+  readonly path: Path
+  readonly values: readonly Json[]
+  /** All paths that the choice writes together. */
+  readonly paths: readonly Path[]
+}
 
 export interface ChangedValues {
   readonly input: FileInput
@@ -22,8 +32,10 @@ export interface ChangedValues {
   readonly written: Values
   /** The paths whose values are not compared, because they are sealed or restricted. */
   readonly secret: ReadonlySet<Path>
-  /** When each stored value was written. Empty for an input with one place. */
-  readonly revisions: ReadonlyMap<Path, Revision>
+  /** What standing approvals may write there later. Empty for an input with one place. */
+  readonly switches: readonly Switch[]
+  /** True if `written` is a choice of a proposed standing approval. */
+  readonly isChoice: boolean
   /** True if the change writes no values, and `written` are those that it lets the reader see. */
   readonly isOfDocuments: boolean
   readonly weight: number
@@ -53,27 +65,32 @@ export function* checkClashes(
   const copies = caused.filter((pair) => isCopy(pair) && !oldCopies.has(pair.paths.join()))
   const takeovers = before.flatMap((pair) => findTakeover(change, pair) ?? [])
   const causes = [
+    yield* findBrokenSwitches(change),
     caused.filter((pair) => !isCopy(pair)).map((pair) => clashCause(change, pair)),
     isOfDocuments ? warnOfCopies(copies) : copies.map((pair) => copyCause(change, pair)),
-    takeovers.filter(({ certainty }) => certainty === 'name'),
-    takeovers.filter(({ certainty }) => certainty !== 'name'),
+    findAlteredMoves(change),
   ].flatMap((some) => some.slice(0, causesMax))
   // What the change writes stays if it can, because it may have other faults.
   const clashing = [...before, ...after].map(({ paths: [own, other] }) =>
     kept.has(other) ? other : own,
   )
-  return { causes, clashing: new Set(clashing) }
+  return { causes: [...causes, ...takeovers], clashing: new Set(clashing) }
 }
 
 const isCopy = ({ kind }: Pair): boolean => kind === 'copy'
 
+const nameIn = (input: FileInput, path: Path): string =>
+  path.slice(placesOf(input).find((place) => isAtOrBelow(path, place))?.length)
+
+const haveOneName = (input: FileInput, [a, b]: Pair['paths']): boolean =>
+  nameIn(input, a) === nameIn(input, b)
+
 function pairsIn({ input, secret }: ChangedValues, values: Values): readonly Pair[] {
   const places = placesOf(input)
   const rankOf = (path: Path): number => places.findIndex((place) => isAtOrBelow(path, place))
-  const nameOf = (path: Path): string => path.slice(places[rankOf(path)]?.length)
   return Array.from(findClashes(places, values), (clash): Pair => {
     const [a, b] = clash.paths
-    const isSecret = nameOf(a) === nameOf(b) && (secret.has(a) || secret.has(b))
+    const isSecret = haveOneName(input, clash.paths) && (secret.has(a) || secret.has(b))
     return {
       kind: isSecret ? 'secret' : clash.isCopy ? 'copy' : 'clash',
       paths: rankOf(a) < rankOf(b) ? [a, b] : [b, a],
@@ -83,10 +100,14 @@ function pairsIn({ input, secret }: ChangedValues, values: Values): readonly Pai
 
 const movingAdvice = 'To share a value, set it and delete its copies in one change.'
 
-function clashCause({ written, isOfDocuments }: ChangedValues, pair: Pair): Cause {
+function clashCause({ written, isOfDocuments, isChoice }: ChangedValues, pair: Pair): Cause {
   const [own] = pair.paths
   const path = pair.paths.find((one) => written.has(one))
   const why = clashText(pair)
+  if (isChoice) {
+    const advice = 'Keep the value at only one of the two paths, and allow the choice there.'
+    return { path, why, certainty: 'certain', advice }
+  }
   if (!isOfDocuments)
     return { path, why, certainty: 'certain', advice: `Use another name. ${movingAdvice}` }
   if (pair.kind === 'clash') {
@@ -121,20 +142,84 @@ function warnOfCopies(copies: readonly Pair[]): readonly Cause[] {
   ]
 }
 
-/** Units hold back the newer of two values. Deleting that one ends the clash, and deleting the older one replaces what runs. */
 function findTakeover(
-  { kept, written, revisions }: ChangedValues,
+  { input, kept, written }: ChangedValues,
   { kind, paths }: Pair,
 ): Cause | undefined {
   const path = paths.find((one) => !kept.has(one) && !written.has(one))
   const heir = paths.find((one) => kept.has(one))
   if (kind === 'copy' || path === undefined || heir === undefined) return undefined
-  const isHeldBack = (revisions.get(heir) ?? 0) >= (revisions.get(path) ?? 0)
   const value = kind === 'secret' ? 'The nodes cannot compare secrets.' : 'The two differ.'
+  const values = kind === 'secret' ? kind : haveOneName(input, paths) ? 'comparable' : 'unrelated'
   return {
     path,
-    certainty: isHeldBack ? 'name' : 'name-note',
-    why: `Without ${path}, ${heir} ${isHeldBack ? 'takes over' : 'has'} that name. ${value}`,
+    certainty: 'name-note',
+    why: `Without ${path}, ${heir} has that name. ${value}`,
     advice: `Go ahead only if the service should run with ${heir}.`,
+    takeover: {
+      path,
+      heir,
+      values,
+      why: `Without ${path}, ${heir} takes over that name. ${value}`,
+    },
   }
+}
+
+/** A diff shows a move as a deletion and a new path, where another value is easily missed. */
+function findAlteredMoves(change: ChangedValues): readonly Cause[] {
+  const { input, replaced, written } = change
+  return pairsIn(change, new Map([...replaced, ...written])).flatMap(({ kind, paths }): Cause[] => {
+    const from = paths.find((one) => !written.has(one))
+    const to = paths.find((one) => !replaced.has(one))
+    if (kind !== 'clash' || from === undefined || to === undefined || !haveOneName(input, paths))
+      return []
+    const why = `Its value of ${nameIn(input, to)} changes as it moves to ${to}.`
+    const advice = `To keep the present value, propose this with --set ${to}=VALUE`
+    return [{ path: to, certainty: 'name-note', why, advice }]
+  })
+}
+
+/** Nobody reviews the use of a switch, and it is needed in a hurry, so its clash must show now. */
+function* findBrokenSwitches(change: ChangedValues): Steps<readonly Cause[]> {
+  const { kept, replaced, written, switches, isOfDocuments, weight } = change
+  if (switches.length === 0) return []
+  const byPath = groupedBy(switches, ({ path }) => path)
+  const after = new Map([...kept, ...written])
+  const chosen = switches.map(({ path, values: [first = null] }) => [path, first] as const)
+  const pairs = pairsIn(change, new Map([...chosen, ...after]))
+  yield weight
+  const clashes = ({ path, values, paths }: Switch, other: Path, its: Json | undefined): boolean =>
+    its !== undefined &&
+    !paths.includes(other) &&
+    values.some(
+      (value) =>
+        !pairsIn(
+          change,
+          new Map([
+            [path, value],
+            [other, its],
+          ]),
+        ).every(isCopy),
+    )
+  const causes = new Map<string, Cause>()
+  for (const {
+    paths: [a, b],
+  } of pairs) {
+    for (const [path, other] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      // An added prefix also brings its switches, which clash with values that stay as they are.
+      if (!isOfDocuments && !written.has(other)) continue
+      for (const one of byPath.get(path) ?? []) {
+        yield 0
+        if (!clashes(one, other, after.get(other)) || clashes(one, other, replaced.get(other)))
+          continue
+        const why = `The standing approval ${one.name} sets ${path}, which would clash with ${other}, so the service would hold its use back.`
+        const advice = `Keep the value only at ${path}. Or keep it only at ${other}, and then renew ${one.name} with that path: countersign allow ${one.name} --renew --set PATH=VALUES`
+        causes.set(why, { path: other, certainty: 'name-choice', why, advice })
+      }
+    }
+  }
+  return [...causes.values()]
 }

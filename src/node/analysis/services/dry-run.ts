@@ -6,7 +6,9 @@ import {
   listOfPart,
   type FileInput,
   type Path,
-  type Revision,
+  isWithin,
+  placesOf,
+  spelledValues,
 } from '../../../approval/index.js'
 import type { Steps } from '../../../base/steps.js'
 import { textOf } from '../../../base/unknown-json.js'
@@ -15,7 +17,7 @@ import { fillGaps, gapsIn, settingsFormats } from '../../../formats/settings/wit
 import type { ChangeScene, ReadFilter } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
-import { checkClashes, type ChangedValues, type Values } from './clashes.js'
+import { checkClashes, type ChangedValues, type Switch, type Values } from './clashes.js'
 import type { Cause } from './faults.js'
 import { flatWeightOf, type Contents } from './stored-values.js'
 
@@ -44,8 +46,15 @@ export function* prepareDryRuns(
     written: new Map<Path, Json>(),
   }
   const weights = { kept: 0, replaced: 0, written: 0 }
-  const [secret, revisions] = [new Set<Path>(), new Map<Path, Revision>()]
-  const common = { ...demand, secret, revisions, isOfDocuments: scene.after !== scene.before }
+  const secret = new Set<Path>()
+  const switches = demand.input.shared === undefined ? [] : yield* switchesIn(scene, demand.input)
+  const common = {
+    ...demand,
+    secret,
+    switches,
+    isChoice: scene.choices !== undefined,
+    isOfDocuments: scene.after !== scene.before,
+  }
   const add = (part: keyof typeof parts, path: Path, content: EntryContent): number => {
     const whole = filter.sees(path) ? standInFor(path, content, demand.input) : undefined
     const value = whole === undefined ? undefined : filter.value(path, whole)
@@ -53,7 +62,6 @@ export function* prepareDryRuns(
     const weight = flatWeightOf(value, path.length)
     parts[part].set(path, value)
     if (content.kind === 'sealed' || !isComparable(path)) secret.add(listOfPart(path) ?? path)
-    if (demand.input.shared !== undefined) revisions.set(path, scene.revisionOf(path))
     weights[part] += weight
     return weight
   }
@@ -71,6 +79,15 @@ export function* prepareDryRuns(
       weight: weights.written,
     },
   ]
+}
+
+function* switchesIn(scene: ChangeScene, input: FileInput): Steps<readonly Switch[]> {
+  const places = placesOf(input)
+  return (yield* scene.standingChoices()).flatMap(({ name, allowed }) => {
+    const read = allowed.filter(({ path }) => isWithin(places, path))
+    const paths = read.map(({ path }) => path)
+    return read.map((one) => ({ name, path: one.path, values: spelledValues(one), paths }))
+  })
 }
 
 /** About what an age file adds to a secret. */

@@ -9,8 +9,20 @@ import type { KnownReader } from './known-readers.js'
  * `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads.
  * `if-running`: the change waits to be activated, and its units are meant to stop before.
  * `name`: it starts, but two of its prefixes have one name. `name-note`: the same, as a usual step of sharing a value.
+ * `name-choice`: they would have one name once somebody uses a standing approval.
  */
-type Certainty = 'certain' | 'likely' | 'if-environment' | 'if-running' | 'name' | 'name-note'
+type Certainty =
+  'certain' | 'likely' | 'if-environment' | 'if-running' | 'name' | 'name-note' | 'name-choice'
+
+/** The deletion of one of two values that clash. */
+export interface Takeover {
+  readonly path: Path
+  readonly heir: Path
+  /** `unrelated`: their names are spelled differently, so they were never copies. */
+  readonly values: 'comparable' | 'secret' | 'unrelated'
+  /** What to say if units have held the heir back. */
+  readonly why: string
+}
 
 export interface Cause {
   readonly path?: Path | undefined
@@ -19,6 +31,8 @@ export interface Cause {
   readonly advice: string
   /** Set if it does not depend on how the service reads. */
   readonly certainty?: Certainty
+  /** A dry run has no history, so this is rated afterwards. */
+  readonly takeover?: Takeover
 }
 
 export interface Fault extends Cause {
@@ -27,8 +41,8 @@ export interface Fault extends Cause {
   readonly isInPlan?: boolean
   /** Names the pending end after which it shows. */
   readonly when?: string | undefined
-  /** Names the choice of a standing approval that has this fault. */
-  readonly choice?: string
+  /** Names what has this fault, if that is a choice of a standing approval or a rollback. */
+  readonly of?: string
   /** The service starts, but without what the change writes. */
   readonly isUnused?: true
 }
@@ -70,10 +84,10 @@ export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
 }
 
 function findingOf(
-  { certainty, isInPlan, when, choice, isUnused, path, why, advice }: Fault,
+  { certainty, isInPlan, when, of, isUnused, path, why, advice }: Fault,
   who: string,
 ): Finding {
-  const subject = isInPlan === true ? "this change's rollback plan" : (choice ?? 'this')
+  const subject = isInPlan === true ? "this change's rollback plan" : (of ?? 'this')
   const what = when === undefined ? subject : `${subject} ${when}`
   const twice = `For ${who}, ${what} concerns a name that two prefixes have`
   const head = {
@@ -83,10 +97,11 @@ function findingOf(
     'if-running': `Units of ${who} still run, and must stop before this is activated`,
     name: twice,
     'name-note': twice,
+    'name-choice': `For ${who}, ${what} breaks a switch`,
   }[certainty]
   return {
     ruleId: certainty.startsWith('name') ? 'service.shared-name' : 'service.cannot-start',
-    severity: ['certain', 'likely', 'name'].includes(certainty) ? 'high' : 'low',
+    severity: ['certain', 'likely', 'name', 'name-choice'].includes(certainty) ? 'high' : 'low',
     ...(path !== undefined && { path }),
     message: fitted(isUnused ? `${who} would not get this secret: ${why}` : `${head}: ${why}`),
     advice: fitted(advice, adviceLengthMax),

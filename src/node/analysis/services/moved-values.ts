@@ -118,8 +118,9 @@ function whyUnread({ person, mode }: KnownReader, to: string, { after }: ChangeS
   }
   if (isExec) {
     return {
-      why: `some of its units still run without ${to}`,
-      advice: `First restart exec on all of them. If its command names prefixes, add ${to} there.`,
+      // A risk report keeps this sentence after the units have restarted.
+      why: `some of its units ran without ${to} when this was checked`,
+      advice: `First restart exec on all of them. If its command names prefixes, add ${to} there. \`countersign services\` shows which still need it.`,
     }
   }
   const [what, field] =

@@ -46,6 +46,8 @@ const unfinished: Review = {
   findings: [],
   gap: 'The node has not finished checking whether services can start with this. Look again in a moment.',
 }
+const uncheckedRollback =
+  'The node has not fully checked what a rollback of this change would do to shared values.'
 const partial =
   'Not all values were checked against the services that read them, because they are too many.'
 
@@ -66,7 +68,12 @@ export class ServiceReview implements ServiceReviewPort {
   /** Returns the findings for a risk report. None of them makes an urgent change need more approvals. */
   async findings(of: Hex16 | Command): Promise<readonly Finding[]> {
     const scene = await this.#sceneOf(of)
-    if (scene === undefined || (scene.isUrgent && scene.isTierCounted())) return []
+    if (
+      scene === undefined ||
+      scene.rollback === 'granted' ||
+      (scene.isUrgent && scene.isTierCounted())
+    )
+      return []
     const review = this.#review(scene, 'trusted', { isNeeded: true })
     const { findings } = await (scene.isUrgent ? this.#within(waitMs.urgent, review) : review)
     return findings.filter(({ severity }) => severity === 'high')
@@ -85,9 +92,10 @@ export class ServiceReview implements ServiceReviewPort {
     const unproven = others.findings
       .filter(({ message }) => trusted.findings.every((one) => one.message !== message))
       .map((one): Finding => ({ ...one, severity: 'low' }))
+    const gap = scene.rollback === 'granted' ? trusted.gap && uncheckedRollback : trusted.gap
     return [...trusted.findings, ...unproven]
       .map(startWarningOf)
-      .concat(trusted.warnings ?? [], trusted.gap ?? [])
+      .concat(trusted.warnings ?? [], gap ?? [])
   }
 
   /** Returns undefined also if there is no reader to care for. */
