@@ -59,7 +59,7 @@ export function limitsPage(sources) {
   for (const { file, name, anchor } of limits) {
     if (anchors.includes(anchor)) continue
     throw new Error(
-      `${name} of ${file} needs "See docs/reference/limits.md#SECTION." with a known section.`,
+      `${name} of ${file} needs "See docs/reference/limits.md#<section>." with a known section.`,
     )
   }
   const parts = Object.entries(sections).map(([title, intro]) => {

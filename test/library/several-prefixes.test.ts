@@ -13,12 +13,12 @@ async function open(t: Test, upstream: 'an older node' | 'an edge') {
   cluster.write({ POOL: 10, 'mail/from': 'shop', 'mail/host': 'mx', '/prod/blog/POOL': 1 })
   let { addresses } = cluster
   if (upstream === 'an edge') {
-    const { edge, completions } = await edgeBelow(t, cluster.harness, {
+    const below = await edgeBelow(t, cluster.harness, {
       join: addresses,
       directory: t.testdir(),
     })
-    addresses = [edge.grpcAddress ?? '']
-    await until(() => completions() > 0)
+    addresses = [below.edge.grpcAddress ?? '']
+    await until(() => below.completions() > 0)
   }
   const start = (more: Partial<ConfigOptions> = {}) =>
     cluster.start({ cluster: { addresses }, prefix, validate: () => undefined, ...more })

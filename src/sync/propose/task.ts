@@ -1,6 +1,6 @@
 /** What an import is to do, and what it tells its author on the way. */
-import { CountersignError } from '../../base/errors.js'
-import { composeChange, type Requesters, type Warn } from '../../changes/index.js'
+import type { CountersignError } from '../../base/errors.js'
+import type { composeChange, Requesters, Warn } from '../../changes/index.js'
 import type { ImportRequest } from '../plan/plan-import.js'
 
 /** How the differences are proposed. */

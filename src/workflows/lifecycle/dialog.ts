@@ -1,5 +1,5 @@
 /** What a retirement or a rename asks its author, and tells them on the way. */
-import { CountersignError } from '../../base/errors.js'
+import type { CountersignError } from '../../base/errors.js'
 import type { ComposedChange, Warn } from '../../changes/index.js'
 
 export interface PartsToConfirm {
