@@ -76,7 +76,12 @@ export class CacheFile {
       if (found === null || found.confirmedAt <= (newest?.confirmedAt ?? -1)) continue
       const record = narrowedTo(rangeOf(this.#prefixes), found, Date.now())
       if (record !== undefined)
-        newest = { ...record, confirmedAt: found.confirmedAt, isInherited: true }
+        newest = {
+          ...record,
+          received: found.received ?? found.revision,
+          confirmedAt: found.confirmedAt,
+          isInherited: true,
+        }
     }
     return newest
   }

@@ -270,11 +270,15 @@ export class UnitSource {
 
   async #writeCache(): Promise<void> {
     const { cache, kept, role } = this.#parts
-    const stored = cache && storedOf(forCache(this.unit.record))
+    const record = forCache(this.unit.record)
+    const stored = cache && storedOf(record)
     if (!cache || !stored) return
     const { follower, revision, needsListing } = this.#feed
     // A program that names these prefixes itself would take the values for complete.
-    if (needsListing && kept?.isInherited === true) return
+    if (kept?.isInherited === true) {
+      const hasMovedOn = record.running?.isWhole === true || stored.revision > kept.revision
+      if (needsListing || !hasMovedOn) return
+    }
     const { confirmedAt, skipped } = follower
     const isOwn = needsListing || kept?.needsListing === false
     const received = Math.max(revision, isOwn ? (kept?.received ?? 0) : 0)

@@ -16,7 +16,7 @@ import {
   withOver,
 } from './decision/record.js'
 import type { Apply, Choice, Decision, Fault, Situation, UnitRecord } from './decision/types.js'
-import { isReadBy } from './decision/values.js'
+import { isReadBy, isUnset } from './decision/values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
 import { retryMs, timerMsMax } from './limits.js'
@@ -198,7 +198,9 @@ export class Unit {
       const situation = this.#situation(program)
       let decision = await inquiry.decide(situation, this.#stop.signal)
       const { target, obstacle } = decision
-      if (target === undefined && obstacle !== undefined && explain !== undefined)
+      // Asking takes time, in which a unit that has had values could already take their rollback.
+      const isNew = isUnset(this.#record.running?.values ?? [])
+      if (isNew && target === undefined && obstacle !== undefined && explain !== undefined)
         decision = { ...decision, obstacle: { ...obstacle, fault: await explain(obstacle.fault) } }
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
       this.#keep(withOver(this.#record, decision.over))

@@ -58,7 +58,8 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
       },
       supervised: {
         isJob,
-        readBefore: isUnconfirmed ? options.readBefore : undefined,
+        // A job would never get the values of an added prefix.
+        readBefore: isUnconfirmed && !isJob ? options.readBefore : undefined,
         isUnnamed: options.leftOut !== undefined,
         takesTurns: options.spreadMs !== 0,
         labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],

@@ -105,15 +105,20 @@ function* findReplaced(rows: readonly Row[]): Steps<ReadonlySet<Row>> {
   const allSilent = yield* filterInSteps(rows, ({ lastSeen }) => lastSeen !== null)
   // Mostly no unit is silent, and then none has to be sorted.
   if (allSilent.length === 0) return replaced
+  // Each start takes the place of only one unit.
+  const returned = new Set<Row>()
   const namesakes = yield* groupInSteps(rows, nameOf)
   yield* eachInSteps(allSilent, (row) => {
     const latest = namesakes.get(nameOf(row))?.slice(-entriesPerUnitMax) ?? []
-    if (latest.some((next) => isRestartOf(row, next))) replaced.add(row)
+    const next = latest.find((one) => isRestartOf(row, one))
+    if (next === undefined) return
+    replaced.add(row)
+    returned.add(next)
   })
   const services = yield* groupInSteps(rows, serviceOf)
   const endOf = ({ lastSeen }: Row): Ms => lastSeen ?? 0
   for (const [service, silent] of yield* groupInSteps(allSilent, serviceOf)) {
-    const own = services.get(service) ?? []
+    const own = yield* filterInSteps(services.get(service) ?? [], (row) => !returned.has(row))
     const starts = Float64Array.from(yield* mapInSteps(own, ({ unit }) => unit.startedAt)).sort()
     let next = 0
     yield* eachInSteps(

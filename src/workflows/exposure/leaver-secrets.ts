@@ -143,7 +143,7 @@ function whySeen(seen: Exposure, { ids, agents = [] }: Leaver): SeenSecret['why'
   return has(seen.formerlyKnownTo, [...ids, ...agents]) ? 'former' : undefined
 }
 
-/** It names the services, so that it leaves out a leaver whose removal is not approved yet. */
+/** The command names no service, because `propose` verifies who gets a secret, and this search believes one node. */
 function rotationOf(
   path: Path,
   { keyReference }: SealedContent,
@@ -152,10 +152,10 @@ function rotationOf(
   const sealedFor = readSealedFor(keyReference)?.map(({ service }) => service)
   if (sealedFor === undefined) return null
   const { kept, added } = chooseRecipients(staying, path, sealedFor)
-  const options = staying
-    .filter(({ recipient }) => recipient !== undefined)
-    .filter(({ name }) => kept.includes(name) || added.includes(name))
-    .map(({ name }) => `--for ${name}`)
-  if (options.length === 0) return null
-  return `countersign propose --seal ${shellWord(path)} ${options.join(' ')} --rollback none --title Rotation`
+  const hasReader = staying.some(
+    ({ name, recipient }) =>
+      recipient !== undefined && (kept.includes(name) || added.includes(name)),
+  )
+  if (!hasReader) return null
+  return `countersign propose --seal ${shellWord(path)} --rollback none --title Rotation`
 }

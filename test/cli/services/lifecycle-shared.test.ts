@@ -95,7 +95,7 @@ await t.test('a rename keeps the default prefixes, and all open the shared secre
 
 await t.test('after a retirement, the shared secret is rotated and rolled back', async (t) => {
   const { secrets, remarks } = await carry('services retire store')
-  t.match(secrets, [{ path: secret, why: 'known', command: /PASSWORD --for mail-sender --roll/ }])
+  t.match(secrets, [{ path: secret, why: 'known', command: /PASSWORD --roll/ }])
   t.match(String(remarks), '/prod/mail/FORMAT will no longer be one-way')
   t.match((await cs('sealed list')).stdout, /seal again: [a-z, ]*store retired/)
   const { changeId } = await carry(`propose --title Rotation --seal ${secret}=second`)

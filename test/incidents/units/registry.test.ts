@@ -167,3 +167,21 @@ await t.test('a killed unit that returns with more or fewer prefixes takes its o
   t.notOk(isReplaced(one, { reads: both, unit: 'jobs-1' }), 'it has another name')
   t.end()
 })
+
+await t.test(
+  'a unit that returns with another prefix does not also replace a dead replica',
+  (t) => {
+    const both = ['/prod/shared/', '/prod/shop/']
+    const { registry, own, statesAt } = setup()
+    own(0, { unit: 'web-1', run: 'a', reads: ['/prod/shop/'] })
+    own(0, { unit: 'web-2', run: 'b', reads: both })
+    own(2000, { unit: 'web-1', run: 'c', reads: both })
+    t.same(statesAt(5000).slice(0, 2), ['silent', 'silent'])
+    const replaced = atOnce(registry.units()).filter(({ isReplaced }) => isReplaced === true)
+    t.same(
+      replaced.map(({ unit }) => unit),
+      ['web-1'],
+    )
+    t.end()
+  },
+)

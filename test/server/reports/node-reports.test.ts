@@ -258,7 +258,7 @@ await t.test('only a relay of the same group stands in, and never for a reporter
     '/sys/groups/detectors': ['detector-1'],
   }
   const documents = {
-    list: () => [entry({ rules: [{ bake: { reports } }, {}] })],
+    list: () => [{ path: '/sys/policies/prod', ...entry({ rules: [{ bake: { reports } }, {}] }) }],
     get: (path: string) => entry({ members: members[path] }),
   } as unknown as NodePort['present']
   const standsIn = standsInBy(documents, { wallMs: () => 0 })
