@@ -1,5 +1,6 @@
 /** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
 import {
+  asDocument,
   documentsIn,
   isRestrictedBy,
   Readership,
@@ -13,7 +14,9 @@ export async function readRestrictions(
   read: Pick<ReadOptions, 'local'> = {},
 ): Promise<readonly Readers[]> {
   const { value } = await client.list('/sys/readers/', read)
-  return documentsIn('readers', value)
+  return value.flatMap(({ content }) =>
+    content.kind === 'value' ? [asDocument('readers', content.value)] : [],
+  )
 }
 
 /** Reports whether everybody who may read a change of the paths `to` may also read one of the paths `from`. */
