@@ -143,7 +143,10 @@ function whySeen(seen: Exposure, { ids, agents = [] }: Leaver): SeenSecret['why'
   return has(seen.formerlyKnownTo, [...ids, ...agents]) ? 'former' : undefined
 }
 
-/** The command names no service, because `propose` verifies who gets a secret, and this search believes one node. */
+/**
+ * This search believes one node, so the command leaves the choice of new readers to `propose`, which verifies them. It
+ * names the present ones only if some do not read the path, and would otherwise lose the secret.
+ */
 function rotationOf(
   path: Path,
   { keyReference }: SealedContent,
@@ -151,11 +154,13 @@ function rotationOf(
 ): string | null {
   const sealedFor = readSealedFor(keyReference)?.map(({ service }) => service)
   if (sealedFor === undefined) return null
-  const { kept, added } = chooseRecipients(staying, path, sealedFor)
-  const hasReader = staying.some(
-    ({ name, recipient }) =>
-      recipient !== undefined && (kept.includes(name) || added.includes(name)),
+  const withKey = staying.filter(({ recipient }) => recipient !== undefined)
+  const { added: readers } = chooseRecipients(withKey, path, [])
+  const kept = chooseRecipients(withKey, path, sealedFor).kept.filter((id) =>
+    withKey.some(({ name }) => name === id),
   )
-  if (!hasReader) return null
-  return `countersign propose --seal ${shellWord(path)} --rollback none --title Rotation`
+  if (readers.length + kept.length === 0) return null
+  const named = kept.every((id) => readers.includes(id)) ? [] : kept
+  const options = named.map((id) => ` --for ${id}`).join('')
+  return `countersign propose --seal ${shellWord(path)}${options} --rollback none --title Rotation`
 }

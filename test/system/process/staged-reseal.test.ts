@@ -20,9 +20,11 @@ async function textOf({ ended }: Started): Promise<string> {
   return text
 }
 
+const idIn = (text: string): string => /\b([0-9a-f]{8,32}) +OPEN/.exec(text)?.[1] ?? text
+
 async function approve(proposing: Started): Promise<string> {
   const text = await textOf(proposing)
-  const id = /\b([0-9a-f]{8,32}) +OPEN/.exec(text)?.[1] ?? text
+  const id = idIn(text)
   for (const who of ['bob', 'carol']) await textOf(start('team', `approve ${id} --as ${who}`))
   return text
 }
@@ -57,7 +59,9 @@ await t.test('a unit fails at once while nothing seals the secret for it', async
   )
 })
 
-await carry(`sealed reseal --identity ${identityOf('shop')}`)
+const reseal = idIn(await carry(`sealed reseal --identity ${identityOf('shop')}`))
+// A running stage could select a new unit before that has seen the earlier secret.
+await textOf(start('team', `stage pause ${reseal} --as bob`))
 
 await t.test('a job names the rollout', async (t) => {
   await t.rejects(
@@ -69,6 +73,7 @@ await t.test('a job names the rollout', async (t) => {
 await t.test('exec and the library wait for their stage', async (t) => {
   const unit = start('blog', 'exec -- sh -c "echo has=$PASSWORD.; exec sleep 600"')
   await unit.says(/(stages have not reached this unit. Waiting)/)
+  await textOf(start('team', `stage resume ${reseal} --as bob`))
   t.equal(await unit.says(/has=(\w*)\./), password)
   const config = await openConfig({
     cluster: at('search', 'c'),
