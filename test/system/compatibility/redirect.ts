@@ -2,17 +2,19 @@
  * Copies the tests and the manual of a release, and puts another build in the place of its product. The copy has none of
  * the release's compiled product, so no test can run that by mistake.
  */
-import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../../support/repository.js'
 import { commandModule, type Build } from './modules.js'
+import { renamedExports, renamedOptions } from './renamed.js'
 
 export function redirect(release: Build, product: Build, folder: string): void {
   const checkout = path.dirname(release.dist)
   const isCopied = (file: string): boolean =>
     !/^(node_modules|package\.json|dist\/(?!test|cluster))/.test(path.relative(checkout, file))
   cpSync(checkout, folder, { recursive: true, filter: isCopied })
+  if (product !== release) renameOptions(release, folder)
   symlinkSync(path.join(repositoryRoot, 'node_modules'), path.join(folder, 'node_modules'))
   for (const name of ['../package.json', 'bundle', 'commit']) {
     symlinkSync(path.join(product.dist, name), path.join(folder, 'dist', name))
@@ -33,8 +35,23 @@ export function redirect(release: Build, product: Build, folder: string): void {
   }
 }
 
+function renameOptions(release: Build, folder: string): void {
+  const withNewName = (line: string, name: string, end: string): string => {
+    const renamed = renamedOptions.includes(name) ? renamedExports.get(name) : undefined
+    if (renamed === undefined) return line
+    return end === ':' ? `${renamed}:` : `${renamed}: ${name}${end}`
+  }
+  for (const file of release.modules.keys()) {
+    if (!file.startsWith('test/support/')) continue
+    const copy = path.join(folder, 'dist', file)
+    writeFileSync(copy, readFileSync(copy, 'utf8').replace(/^ +(\w+)(:|,?$)/gm, withNewName))
+  }
+}
+
 function exportLine(release: Build, product: Build, file: string, name: string): string {
-  const home = homeOf(release, product, file, name)
+  const isKept = homeOf(release, product, file, name) !== undefined
+  const own = isKept ? name : (renamedExports.get(name) ?? name)
+  const home = homeOf(release, product, file, own)
   if (home === undefined) {
     // A missing export would stop the whole file. This stops only the tests that use it.
     const fail = `() => { throw new Error('This build has no ${name}, which was internal.') }`
@@ -42,7 +59,7 @@ function exportLine(release: Build, product: Build, file: string, name: string):
   }
   const source = JSON.stringify(pathToFileURL(path.join(product.dist, home)))
   if (file !== commandModule || name !== 'runCommandLine')
-    return `export { ${name} } from ${source}`
+    return `export { ${own} as ${name} } from ${source}`
   return `import { ${name} as run } from ${source}
 import { recorded } from ${JSON.stringify(new URL('commands.js', import.meta.url))}
 export const ${name} = recorded(run)`
