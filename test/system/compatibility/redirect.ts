@@ -42,7 +42,7 @@ function renameOptions(release: Build, folder: string): void {
     return end === ':' ? `${renamed}:` : `${renamed}: ${name}${end}`
   }
   for (const file of release.modules.keys()) {
-    if (!file.startsWith('test/support/')) continue
+    if (!file.startsWith('test/') || file.endsWith('.test.js')) continue
     const copy = path.join(folder, 'dist', file)
     writeFileSync(copy, readFileSync(copy, 'utf8').replace(/^ +(\w+)(:|,?$)/gm, withNewName))
   }

@@ -8,4 +8,4 @@ export const renamedExports: ReadonlyMap<string, string> = new Map([
 ])
 
 /** The harnesses also give these to the parts of a node, as options of the same name. */
-export const renamedOptions: readonly string[] = ['afterEachTurn', 'turns']
+export const renamedOptions: readonly string[] = ['turns']
