@@ -153,7 +153,7 @@ function withFullBlame(
   })
 }
 
-/** Of several prefixes, only those that have something at this place are to blame. */
+/** Returns the paths that hold this place of the tree, or its folder under each prefix if no single value does. */
 function pathsAt(reads: readonly string[], place: Place, values: Values): readonly string[] {
   const paths = reads.map((read) => pathAt(read, place, values))
   const set = paths.filter((path) => values.has(path))
