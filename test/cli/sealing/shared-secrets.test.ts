@@ -80,8 +80,11 @@ await t.test('the rotation after a removal includes a reader that has joined sin
   await carry('propose --title Seal --seal /prod/smtp/KEY=secret')
   await addServices(['new'], '/prod/smtp/')
   const { stdout, stderr } = await cs('person remove old')
-  t.match(stdout + stderr, '--seal /prod/smtp/KEY --for new --for stays --rollback')
   await approveAll()
+  const [printed = ''] = /propose --seal \/prod\/smtp\/KEY .*/.exec(stdout + stderr) ?? []
+  t.notMatch(printed, '--for', 'the readers are not taken on the word of one node')
+  await carry(printed.replace('/KEY', '/KEY=secret'))
+  t.equal(await sealedFor('/prod/smtp/KEY'), 'new stays')
 })
 
 await t.test('a node cannot invent a reader', async (t) => {
