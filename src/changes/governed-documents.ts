@@ -91,13 +91,13 @@ export function revokeKey(key: PersonKey): ProposedOp {
 
 type Kind = GovernedDocument['kind']
 
-type Held<Of extends Kind> = Exclude<Extract<GovernedDocument, { kind: Of }>['value'], 'deleted'>
+type ValueOf<Of extends Kind> = Exclude<Extract<GovernedDocument, { kind: Of }>['value'], 'deleted'>
 
 export function valuesOf<Of extends Kind>(
   documents: readonly GovernedDocument[],
   kind: Of,
-): readonly Held<Of>[] {
-  return documents.filter((one) => one.kind === kind).map(({ value }) => value as Held<Of>)
+): readonly ValueOf<Of>[] {
+  return documents.filter((one) => one.kind === kind).map(({ value }) => value as ValueOf<Of>)
 }
 
 export const nodePath = (id: string): string => `/sys/nodes/${id}`

@@ -1,29 +1,22 @@
 /** Chooses the services that get a secret, in the same way for commands and the page. */
 import {
   documentIn,
+  documentsIn,
   isWithin,
   ownsPlace,
   serviceRecordOf,
   serviceRecordsOf,
   sharesPlace,
   type Id,
-  type Person,
-  type Service,
   type ServiceRecord,
 } from '../approval/index.js'
 import type { EntryView } from '../queries/index.js'
-import { valueOf } from './current-entries.js'
 import { recipientsOf, type SealTarget } from './sealing.js'
 import type { CountersignClient } from './types.js'
 
 /** Takes the entries under /sys/people/ and /sys/services/. */
 export function recordsAmong(entries: readonly EntryView[]): readonly ServiceRecord[] {
-  const documentsIn = (folder: string): readonly unknown[] =>
-    entries.filter(({ path }) => path.startsWith(folder)).map(({ content }) => valueOf(content))
-  return serviceRecordsOf(
-    documentsIn('/sys/people/') as readonly Person[],
-    documentsIn('/sys/services/') as readonly Service[],
-  )
+  return serviceRecordsOf(documentsIn('person', entries), documentsIn('service', entries))
 }
 
 export interface RecipientChoice {

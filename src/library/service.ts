@@ -147,7 +147,7 @@ export class Service implements Program, Source {
   async #follow(use: Use, done: Promise<readonly unknown[]> | readonly unknown[]): Promise<void> {
     const { unit, reporter } = this.#parts.source
     const { revision } = use.values
-    // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
+    // The code that awaits `openConfig` runs in this iteration. Values that crash it must not get into the cache.
     await nextIteration()
     if (use === this.#use) this.noteHealth()
     const failures = await done

@@ -133,12 +133,12 @@ export class Log {
     return entries
   }
 
-  /** Releases applied entries from memory, keeping between one and two times `bytesStored` of them. */
-  release(applied: LogIndex, bytesStored: number): void {
+  /** Releases applied entries from memory, keeping between one and two times `bytesKept` of them. */
+  release(applied: LogIndex, bytesKept: number): void {
     if (this.readEntry === undefined) return
-    if (this.payloadBytes(this.released, applied) <= 2 * bytesStored) return
+    if (this.payloadBytes(this.released, applied) <= 2 * bytesKept) return
     let to = applied
-    while (this.payloadBytes(logIndex(to - 1), applied) <= bytesStored) to = logIndex(to - 1)
+    while (this.payloadBytes(logIndex(to - 1), applied) <= bytesKept) to = logIndex(to - 1)
     this.releaseTo(to)
   }
 

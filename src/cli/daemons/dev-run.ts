@@ -1,7 +1,6 @@
 /** `exec --dev`: a developer runs a service with its settings, and without its keys. */
-import { isId, serviceRecordOf, type Person, type Service } from '../../approval/index.js'
+import { documentIn, isId, serviceRecordOf } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { valueOf } from '../../client/index.js'
 import type { RunOptions } from '../../daemons/exec/index.js'
 import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
 import type { Session } from '../session.js'
@@ -51,11 +50,9 @@ async function readPrefixes(session: Session, name: string): Promise<readonly st
       'Write it like this: countersign exec --dev --service shop-staging -- npm start',
     )
   const client = await session.client({ proven: true, local: true })
-  const read = async (kind: string): Promise<unknown> =>
-    (await client.list(`/sys/${kind}/${name}`)).value.map(({ content }) => valueOf(content))[0]
   const record = serviceRecordOf(
-    (await read('people')) as Person | undefined,
-    (await read('services')) as Service | undefined,
+    documentIn('person', (await client.list(`/sys/people/${name}`)).value[0]),
+    documentIn('service', (await client.list(`/sys/services/${name}`)).value[0]),
   )
   if (record === undefined || record.prefixes.length === 0 || record.status === 'removed')
     throw badInput(

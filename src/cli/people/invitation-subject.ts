@@ -97,7 +97,7 @@ export async function subjectOf(
     throw failure(
       'FEATURE_LEVEL',
       `A trial key needs feature level ${features.trials}.`,
-      'Raise the level (docs/operating/install.md).',
+      'Raise the level (docs/operating/upgrading.md#upgrade-a-cluster).',
     )
   }
   if ((await readNodes(client)).every((node) => node.id !== id))
@@ -118,7 +118,7 @@ async function newService(
     throw failure(
       'FEATURE_LEVEL',
       `--reads needs feature level ${features.scopedServices}.`,
-      `Raise the level (docs/operating/install.md), or invite ${id} once with --sealed and once with --kind service.`,
+      `Raise the level (docs/operating/upgrading.md#upgrade-a-cluster), or invite ${id} once with --sealed and once with --kind service.`,
     )
   }
   const program = programIn({ kind: 'service', scope, uses: ['report'] }, id)

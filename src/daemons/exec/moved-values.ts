@@ -2,12 +2,7 @@
  * `exec` takes an added prefix only at its next start, because a change of scope has no stages or turns. Until then, a
  * value that moves there looks deleted, and the program must not restart without it.
  */
-import {
-  defaultPrefixesIn,
-  serviceScopeOf,
-  type Person,
-  type Service,
-} from '../../approval/index.js'
+import { defaultPrefixesIn, documentIn, serviceScopeOf } from '../../approval/index.js'
 import { badInput, failure } from '../../base/failures.js'
 import { rangeOf } from '../../base/prefixes.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
@@ -75,13 +70,11 @@ async function findAddedPrefixes({
   service,
   prefixes,
 }: Reader): Promise<readonly string[]> {
-  const read = async (kind: string): Promise<unknown> =>
-    (await client.list(`/sys/${kind}/${service}`, how)).value.map(({ content }) =>
-      valueOf(content),
-    )[0]
-  const document = (await read('services')) as Service | undefined
-  const added = defaultPrefixesIn(document).filter((one) => !prefixes.includes(one))
-  const scope =
-    added.length === 0 ? [] : serviceScopeOf((await read('people')) as Person | undefined)
+  const [document] = (await client.list(`/sys/services/${service}`, how)).value
+  const defaults = defaultPrefixesIn(documentIn('service', document))
+  const added = defaults.filter((one) => !prefixes.includes(one))
+  if (added.length === 0) return []
+  const [person] = (await client.list(`/sys/people/${service}`, how)).value
+  const scope = serviceScopeOf(documentIn('person', person))
   return added.filter((one) => scope?.includes(one))
 }

@@ -50,7 +50,7 @@ export interface Scope {
   readonly warn: (text: string) => void
   /** Cached results by path or prefix, because a loop looks up the same one many times. */
   readonly cache: Map<string, Found | undefined>
-  /** The number of time slices of all loops together. */
+  /** The number of iterations of all loops together. */
   readonly iterations: { count: number }
   readonly item?: Item
 }

@@ -39,7 +39,7 @@ class Trio {
 
   async tick(): Promise<void> {
     for (const node of this.nodes.values()) node.drive.push({ kind: 'tick', ticks: 1 })
-    await timeSlices()
+    await iterations()
   }
 
   async until(t: Test, what: string, holds: () => boolean): Promise<void> {
@@ -129,7 +129,7 @@ class TrioNode {
   }
 }
 
-async function timeSlices(count = 6): Promise<void> {
+async function iterations(count = 6): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await new Promise((next) => setImmediate(next))
 }
 
@@ -199,12 +199,12 @@ class HeldStore implements Pick<LogStore, 'write'> {
 
   async finish(): Promise<void> {
     this.#held.shift()?.resolve()
-    await timeSlices()
+    await iterations()
   }
 
   async fail(): Promise<void> {
     this.#held.shift()?.reject(new Error('EIO'))
-    await timeSlices()
+    await iterations()
   }
 
   close(): Promise<void> {
@@ -244,7 +244,7 @@ function scripted(): {
   const feed = async (output: Partial<Output>): Promise<void> => {
     core.script.push(output)
     drive.push({ kind: 'tick', ticks: 1 })
-    await timeSlices()
+    await iterations()
   }
   return { core, store, sent, failures, drive, feed }
 }
@@ -381,7 +381,7 @@ await t.test('a broken invariant in a step ends the loop before anything is sent
   }
   core.script.push({ send: [{ kind: 'timeoutNow', from: 'a', to: 'b', term: term(1) }] })
   drive.push({ kind: 'tick', ticks: 1 })
-  await timeSlices()
+  await iterations()
   t.equal(failures.length, 1)
   t.same(sent, [])
 })

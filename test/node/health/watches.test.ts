@@ -66,21 +66,21 @@ await t.test('a disk: the middle of the latest writes, and one that does not com
 
 await t.test('a busy event loop is no slow disk, and does not hide one', (t) => {
   const rows = [
-    { name: 'a quick disk behind long turns', turnMs: 80, timeSlices: 2, writeMs: 160, diskMs: 0 },
-    { name: 'both answers miss a turn', turnMs: 80, timeSlices: 4, writeMs: 320, diskMs: 0 },
-    { name: 'a slow disk, never idle', turnMs: 10, timeSlices: 30, writeMs: 300, diskMs: 260 },
+    { name: 'a quick disk behind long turns', turnMs: 80, iterations: 2, writeMs: 160, diskMs: 0 },
+    { name: 'both answers miss a turn', turnMs: 80, iterations: 4, writeMs: 320, diskMs: 0 },
+    { name: 'a slow disk, never idle', turnMs: 10, iterations: 30, writeMs: 300, diskMs: 260 },
     {
       name: 'a very slow disk behind long turns',
       turnMs: 80,
-      timeSlices: 10,
+      iterations: 10,
       writeMs: 800,
       diskMs: 480,
     },
   ]
-  for (const { name, turnMs, timeSlices, writeMs, diskMs } of rows) {
+  for (const { name, turnMs, iterations, writeMs, diskMs } of rows) {
     let writingForMs = writeMs
     const disk = new DiskLatency(new ManualClock(), () => writingForMs)
-    for (let turn = 0; turn < timeSlices; turn += 1) disk.iterationEnded(turnMs)
+    for (let turn = 0; turn < iterations; turn += 1) disk.iterationEnded(turnMs)
     t.same([disk.writeMs(), disk.diskMs()], [writeMs, diskMs], `${name}, while writing`)
     disk.wrote(writeMs)
     writingForMs = 0

@@ -28,7 +28,7 @@ const turn = fc.constantFrom(
   'index',
   'install',
 )
-const timeSlices = fc.array(turn, { minLength: 7, maxLength: 23 })
+const turns = fc.array(turn, { minLength: 7, maxLength: 23 })
 
 /** Paced work whose attempts have room for nothing. */
 function brokenOffAtEachRow<T>(work: () => T): T {
@@ -136,7 +136,7 @@ function plain(value: unknown): unknown {
   return Object.fromEntries(members.map(([name, member]) => [name, plain(member)]))
 }
 
-async function compare(history: History, timeSlices: readonly string[]): Promise<void> {
+async function compare(history: History, turns: readonly string[]): Promise<void> {
   const whole = createMachine(history.genesis, history.clusterId)
   const stored = new StoredMachine(history)
   await stored.found()
@@ -146,7 +146,7 @@ async function compare(history: History, timeSlices: readonly string[]): Promise
     const [own, other] = [stored.apply(at + 1, command), applyTo(whole, at + 1, command)]
     assert.equal(own.digest, other.digest)
     assert.deepEqual(plain([own.result, own.events]), plain([other.result, other.events]))
-    await stored.take(timeSlices[at % timeSlices.length] ?? '', whole)
+    await stored.take(turns[at % turns.length] ?? '', whole)
     if ((history.log.length - 1 - at) % answersEvery > 0) continue
     assert.deepEqual(answersOf(stored.machine), answersOf(whole))
   }
@@ -175,7 +175,7 @@ const histories = [
 for (const [name, history] of histories) {
   await t.test(`the same results and answers for ${name}`, () =>
     fc.assert(
-      fc.asyncProperty(timeSlices, (each) => compare(history, each)),
+      fc.asyncProperty(turns, (each) => compare(history, each)),
       { numRuns: history.log.length > longLogEntries ? 1 : casesOf(3) },
     ),
   )
@@ -183,15 +183,11 @@ for (const [name, history] of histories) {
 
 await t.test('the same results and answers in random stories', () =>
   fc.assert(
-    fc.asyncProperty(
-      fc.array(move, { minLength: 15, maxLength: 30 }),
-      timeSlices,
-      (moves, each) => {
-        const story = new Story()
-        for (const one of moves) story.play(one)
-        return compare(story.harness, each)
-      },
-    ),
+    fc.asyncProperty(fc.array(move, { minLength: 15, maxLength: 30 }), turns, (moves, each) => {
+      const story = new Story()
+      for (const one of moves) story.play(one)
+      return compare(story.harness, each)
+    }),
     { numRuns: casesOf(9) },
   ),
 )

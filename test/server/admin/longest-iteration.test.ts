@@ -5,20 +5,20 @@ import { afterEachIteration } from '../../../src/base/time-slices.js'
 import { LongestIteration } from '../../../src/server/admin/longest-iteration.js'
 
 await t.test('a turn is reported with all the work that was done in it', async (t) => {
-  const timeSlices: number[] = []
-  const cancel = afterEachIteration((ms) => timeSlices.push(ms))
+  const iterations: number[] = []
+  const cancel = afterEachIteration((ms) => iterations.push(ms))
   await delay(1)
   const until = performance.now() + 30
   while (performance.now() < until) continue
-  const seen = timeSlices.length
-  while (timeSlices.length === seen) await delay(1)
+  const seen = iterations.length
+  while (iterations.length === seen) await delay(1)
   cancel()
   // A slow machine only makes it longer.
-  t.ok((timeSlices[seen] ?? 0) >= 29)
-  const all = timeSlices.length
+  t.ok((iterations[seen] ?? 0) >= 29)
+  const all = iterations.length
   await delay(1)
   await delay(1)
-  t.equal(timeSlices.length, all, 'none after the cancel')
+  t.equal(iterations.length, all, 'none after the cancel')
 })
 
 await t.test('the longest turn stays for at least a minute, and at most two', async (t) => {

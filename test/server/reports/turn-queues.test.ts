@@ -95,10 +95,10 @@ async function answers(
   const words = fleet.split(' ')
   const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
   const asking = units.filter((_unit, at) => words[at] === 'waits')
-  const timeSlices = await Promise.all(
+  const turns = await Promise.all(
     asking.map((one) => ask(changes, units, { unit: one.unit, ...question })),
   )
-  return timeSlices.map(({ state }) => state).join(' ')
+  return turns.map(({ state }) => state).join(' ')
 }
 
 const hour = 3_600_000
@@ -211,9 +211,9 @@ await t.test('units that were deployed after a failure take a rollback in turns'
   const units = [0, 1, 2].map((at) =>
     unit(`shop-${at}`, { ...kinds(10, 20)['waits'], isSettling: true }),
   )
-  const timeSlices = await Promise.all(units.map((one) => ask([undone], units, { unit: one.unit })))
+  const turns = await Promise.all(units.map((one) => ask([undone], units, { unit: one.unit })))
   t.same(
-    timeSlices.map(({ state }) => state),
+    turns.map(({ state }) => state),
     ['go', 'wait', 'wait'],
   )
 })
@@ -236,9 +236,9 @@ await t.test('a unit that has given one change up takes turns with the next', as
     unit('shop-2', { revision: 5 }),
   ]
   const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
-  const timeSlices = await Promise.all(units.map((one) => ask(changes, units, { unit: one.unit })))
+  const turns = await Promise.all(units.map((one) => ask(changes, units, { unit: one.unit })))
   t.same(
-    timeSlices.map(({ state }) => state),
+    turns.map(({ state }) => state),
     ['go', 'wait', 'stopped'],
   )
 })
@@ -269,11 +269,11 @@ await t.test('a delivery that units offer to take alone has turns of its own', a
     const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
     const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
     const asking = units.filter((_unit, at) => words[at] === 'offers')
-    const timeSlices = await Promise.all(
+    const turns = await Promise.all(
       asking.map((one) => ask(changes, units, { unit: one.unit, waitedMs: hour })),
     )
     t.same(
-      timeSlices.map(({ passes }) => passes),
+      turns.map(({ passes }) => passes),
       expected,
       what,
     )
@@ -286,10 +286,10 @@ await t.test('an end that wrote nothing passes a stop on one unit at a time', as
     const fields = [{ labels }, { labels }, trouble('failing', 10, 0), other]
     const units = fields.map((one, at) => unit(`shop-${at}`, one))
     const names = ['shop-0', 'shop-1']
-    const timeSlices = await Promise.all(
+    const turns = await Promise.all(
       names.map((name) => ask([change], units, { unit: name, waitedMs })),
     )
-    return names.filter((_name, at) => timeSlices[at]?.passes === unwrittenEnd)
+    return names.filter((_name, at) => turns[at]?.passes === unwrittenEnd)
   }
   t.same(await passing({}), ['shop-0'])
   t.same(await passing({}, 0), [], 'not before the others have had time to speak')

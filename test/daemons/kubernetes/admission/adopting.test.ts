@@ -6,7 +6,7 @@ import { decideOrWarn, imageFieldsOf } from '../../../../src/daemons/kubernetes/
 import { readReview } from '../../../../src/daemons/kubernetes/admission/review.js'
 import type { AdmissionState } from '../../../../src/daemons/kubernetes/admission/state.js'
 import { hour } from '../../../support/state-machine/harness.js'
-import { copyWith, type ReleaseVerdict } from './given-copy.js'
+import { copyWith, type ImageState } from './given-copy.js'
 import { digestOf, imageOf, pod, reviewBody } from './objects.js'
 
 function ask(current: AdmissionState, object: object, request: object = {}) {
@@ -49,9 +49,9 @@ await t.test(
   async (t) => {
     const sharedTargets = ['mesh', 'logs']
     const cases: readonly (readonly [
-      own: ReleaseVerdict,
-      mesh: ReleaseVerdict,
-      logs: ReleaseVerdict,
+      own: ImageState,
+      mesh: ImageState,
+      logs: ImageState,
       reason: string,
     ])[] = [
       ['absent', 'absent', 'approved', 'approved'],

@@ -7,12 +7,12 @@ import type {
 import { json } from '../../../support/state-machine/harness.js'
 import { digestOf } from './objects.js'
 
-export type ReleaseVerdict = 'approved' | 'absent' | 'revoked' | 'malformed' | 'restricted'
+export type ImageState = 'approved' | 'absent' | 'revoked' | 'malformed' | 'restricted'
 
 /** `held` is keyed by the target, then by the number of the image. */
 export function copyWith(
   fields: object,
-  held: Readonly<Record<string, Readonly<Record<number, ReleaseVerdict>>>> = {},
+  held: Readonly<Record<string, Readonly<Record<number, ImageState>>>> = {},
 ): AdmissionState {
   const namespaces = { shop: 'prod/shop', bank: 'prod/bank' }
   const { policy, faults } = readPolicy(json({ format: 1, namespaces, ...fields }))

@@ -6,7 +6,7 @@
 import type { Schedule } from '../schedule.js'
 
 /** After this many events the real event loop gets a turn, to handle signals and worker messages. */
-const eventsPerSlice = 20_000
+const eventsPerIteration = 20_000
 
 /**
  * Runs events until `endMs` or until `isOver` returns true, and resolves to their number. Rejects if an event throws.
@@ -23,7 +23,7 @@ export function runTurns(
         if (isOver()) resolve(count)
         else if (schedule.runNext(endMs)) {
           count += 1
-          if (count % eventsPerSlice === 0) setImmediate(turn)
+          if (count % eventsPerIteration === 0) setImmediate(turn)
           // Requests the next tick from a microtask. Requested directly, it would run before this event's promises.
           else queueMicrotask(nextIteration)
         } else {
