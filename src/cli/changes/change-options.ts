@@ -168,10 +168,11 @@ export function addChangeOptions(command: Command): Command {
 }
 
 /** Only for new changes, because a revision cannot alter the kind of a change. */
-export const emergencyOption = new Option(
-  '--emergency',
-  'break glass: needs fewer approvals, and must be ratified later; needs --reason',
-)
+export const emergencyOption = (): Option =>
+  new Option(
+    '--emergency',
+    'break glass: needs fewer approvals, and must be ratified later; needs --reason',
+  )
 
 export async function readRequest(
   options: ChangeOptions,

@@ -34,7 +34,7 @@ import { shortCode } from '../../signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
-    .addOption(emergencyOption)
+    .addOption(emergencyOption())
     .addHelpText(
       'after',
       '\nTakes the same options as `propose`. It asks nothing and writes nothing.',

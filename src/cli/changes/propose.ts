@@ -77,7 +77,7 @@ const optionGroups: Readonly<Record<string, readonly string[]>> = {
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
-    .addOption(emergencyOption)
+    .addOption(emergencyOption())
     .option('--like <change>', 'copy an earlier change, based on the current values')
     .addOption(
       new Option(
