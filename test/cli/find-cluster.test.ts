@@ -3,11 +3,14 @@ import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync
 import os from 'node:os'
 import path from 'node:path'
 import t from 'tap'
+import { listCluster } from '../../src/cli/join/cluster-files.js'
 import {
   folderForNewCluster,
   knownClusters,
   rememberCluster,
 } from '../../src/cli/known-clusters.js'
+import type { Session } from '../../src/cli/session.js'
+import { readClusterDirectory } from '../../src/client/index.js'
 import { loneMachine } from './lone-machine.js'
 import { run } from './terminal.js'
 
@@ -42,6 +45,20 @@ function user(name: string) {
   }
   return { place, cs, found }
 }
+
+await t.test('`join` names its cluster where a nearer folder would be used instead', async (t) => {
+  const { place, found } = user('joined')
+  const cluster = await readClusterDirectory(bank.directory)
+  for (const [at, option] of [
+    ['elsewhere', ''],
+    ['shop/service', ' --cluster example'],
+  ] as const) {
+    const environment = { ...place, workingDirectory: folder(at) }
+    const printed = listCluster({ environment, isFolderNamed: false } as Session, cluster)
+    t.equal(printed, option)
+    t.equal(await found(at, printed.trim()), bank.id)
+  }
+})
 
 await t.test('a cluster in a parent folder is used only if it is the user’s own', async (t) => {
   const { place, found } = user('parent')

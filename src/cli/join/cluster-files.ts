@@ -18,6 +18,7 @@ import {
   knownClusters,
   rememberAndWarn,
 } from '../known-clusters.js'
+import { findCluster } from '../find-cluster.js'
 import { LearnedNodes } from '../learned-nodes.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
@@ -76,7 +77,11 @@ export function listCluster(
       ? undefined
       : rememberAndWarn(session, name, directory, before?.person ?? human)
   if (listed === undefined) return ` --dir ${shellWord(shortPath(environment, directory))}`
-  return knownClusters(environment).length > 1 ? ` --cluster ${listed}` : ''
+  // A cluster folder here or above comes before the user's list.
+  const variables = { ...environment.variables, COUNTERSIGN_CLUSTER: '' }
+  const found = findCluster({ ...environment, variables }, {}, 'search')
+  const isClear = found.directory === directory && knownClusters(environment).length === 1
+  return isClear ? '' : ` --cluster ${listed}`
 }
 
 export function connectTo(
