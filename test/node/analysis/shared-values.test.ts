@@ -347,6 +347,16 @@ await t.test(
   },
 )
 
+await t.test('a deletion that depends on the copy keeps its rollback from taking it', async (t) => {
+  const { carry, rollBack, harness } = cluster(both, exec)
+  const copy = carry(set({ 'shared/MAIL': 'mx' }))
+  const deletion = carry({ ...set({ 'shop/MAIL': null }), dependsOn: [copy] })
+  t.match(harness.change(copy).wayBack, { state: 'closed', code: 'DEPENDED_ON' })
+  rollBack(deletion)
+  rollBack(copy)
+  t.equal(harness.value(`${own}MAIL`), 'mx')
+})
+
 await t.test('a takeover is judged by the value that units run', async (t) => {
   const { said, carry, rollBack } = cluster(both, exec)
   const expectRunning = async (running: string, held: string): Promise<void> => {
