@@ -99,7 +99,10 @@ for (const name of readdirSync('test/fixtures/logs').filter((file) =>
     const idsOf = (some: typeof decided) => some.map(({ changeId }) => changeId)
     t.ok(decided.length > 0)
     t.strictSame(everything(reads, { order: 'decided', limit: 2 }).ids, idsOf(decided))
-    const undone = idsOf(decided.filter(({ state }) => state === 'ROLLED_BACK'))
+    // A temporary change that has ended has the same state, but nobody has rolled it back.
+    const undone = idsOf(decided.filter(({ state }) => state === 'ROLLED_BACK')).filter(
+      (changeId) => reads.change(changeId)?.end?.state !== 'ended',
+    )
     const states = ['ROLLED_BACK'] as const
     t.strictSame(everything(reads, { order: 'decided', states, limit: 2 }).ids, undone)
     t.strictSame(
