@@ -14,7 +14,7 @@ export interface SarifResult extends Pick<ReportedFinding, 'level' | 'message'> 
 
 /** Returns undefined if the text is no such log. `folder` is where its tool ran. */
 export function readSarif(text: string, folder: string): readonly SarifResult[] | undefined {
-  const log = tryParseJson(text)
+  const log = tryParseJson(text.replace(/^\uFEFF/, ''))
   if (dig(log, 'version') !== '2.1.0') return undefined
   return listOf(dig(log, 'runs')).flatMap((run) =>
     listOf(dig(run, 'results'))
@@ -38,13 +38,19 @@ function isProblem(result: unknown): boolean {
 }
 
 function readResult(result: unknown, run: unknown, folder: string): SarifResult {
-  const { ruleId, ruleIndex, level, message } = membersOf(result)
-  const rules = listOf(dig(run, 'tool', 'driver', 'rules'))
-  const rule = dig(rules, ruleIndex) ?? rules.find((each) => dig(each, 'id') === ruleId)
-  const given = level ?? dig(rule, 'defaultConfiguration', 'level') ?? 'warning'
+  const { kind = 'fail', level, message } = membersOf(result)
+  const ruleId = dig(result, 'ruleId') ?? dig(result, 'rule', 'id')
+  const rules = listOf(dig(componentOf(result, run), 'rules'))
+  const rule =
+    dig(rules, dig(result, 'ruleIndex') ?? dig(result, 'rule', 'index')) ??
+    rules.find((each) => dig(each, 'id') === ruleId)
+  // Only a failure takes the level of its rule (3.27.10).
+  const usual = kind === 'fail' ? (dig(rule, 'defaultConfiguration', 'level') ?? 'warning') : 'none'
+  const given = level ?? usual
   const wording = dig(message, 'text') ?? dig(rule, 'messageStrings', dig(message, 'id'), 'text')
   const location = dig(result, 'locations', 0, 'physicalLocation')
-  const { uri, index } = membersOf(dig(location, 'artifactLocation'))
+  const named = membersOf(dig(location, 'artifactLocation'))
+  const artifact = 'uri' in named ? named : dig(run, 'artifacts', named['index'], 'location')
   const line = dig(location, 'region', 'startLine')
   return {
     level: findingLevels.find((each) => each === given) ?? 'note',
@@ -53,14 +59,33 @@ function readResult(result: unknown, run: unknown, folder: string): SarifResult 
       /\{(\d+)\}/g,
       (whole, at: string) => textOf(dig(message, 'arguments', Number(at))) || whole,
     ),
-    file: resolveFile(textOf(uri ?? dig(run, 'artifacts', index, 'location', 'uri')), folder),
+    file: resolveFile(artifact, run, folder),
     line: typeof line === 'number' && Number.isInteger(line) && line > 0 ? line : undefined,
   }
 }
 
-function resolveFile(uri: string, folder: string): string {
+/** A rule belongs to the tool's driver, unless the result names an extension (3.54). */
+function componentOf(result: unknown, run: unknown): unknown {
+  const { index, guid } = membersOf(dig(result, 'rule', 'toolComponent'))
+  const extensions = listOf(dig(run, 'tool', 'extensions'))
+  const byGuid = extensions.find((each) => guid !== undefined && dig(each, 'guid') === guid)
+  return dig(extensions, index) ?? byGuid ?? dig(run, 'tool', 'driver')
+}
+
+/** A log may hold a cycle of bases, which the standard forbids. */
+const basesMax = 16
+
+/** A location may be relative to a base, and that to another (3.14.14). A base that the log does not give is the folder. */
+function resolveFile(artifact: unknown, run: unknown, folder: string): string {
+  if (textOf(dig(artifact, 'uri')) === '') return ''
+  const uris: string[] = []
+  for (let at = artifact; at !== undefined && uris.length <= basesMax;) {
+    uris.push(textOf(dig(at, 'uri')))
+    at = dig(run, 'originalUriBaseIds', dig(at, 'uriBaseId'))
+  }
   try {
-    const file = fileURLToPath(new URL(uri, pathToFileURL(folder)))
+    const url = uris.reduceRight((base, uri) => new URL(uri, base), pathToFileURL(folder))
+    const file = fileURLToPath(url)
     return file.startsWith(folder) ? file.slice(folder.length) : file
   } catch {
     return ''

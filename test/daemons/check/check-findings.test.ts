@@ -134,6 +134,50 @@ await t.test('findings stand at sections, members and unchanged lines of a file'
     t.match(text, end + note(`at ${line}`))
 })
 
+await t.test('a log may begin with a byte order mark', async (t) => {
+  const id = await propose('--set', '/prod/shop/marked=one\ntwo\n')
+  await lint(`\ufeff${log(result(2, 'odd'))}`, '/prod/shop/marked')
+  t.match(await shown(id), note('odd'))
+})
+
+const readRun = (run: object) =>
+  readSarif(JSON.stringify({ version: '2.1.0', runs: [run] }), '/run')
+
+await t.test('a file is found from its base, or else from the folder', async (t) => {
+  const originalUriBaseIds = {
+    ROOT: { uri: 'file:///run/' },
+    CONF: { uri: 'conf/', uriBaseId: 'ROOT' },
+    LOOP: { uriBaseId: 'LOOP' },
+  }
+  const places = ['CONF', 'UNKNOWN', 'LOOP'].map((uriBaseId) => ({ uri: 'a.yml', uriBaseId }))
+  const results = [...places, { index: 0 }].map((artifactLocation) => ({
+    locations: [{ physicalLocation: { artifactLocation } }],
+  }))
+  const artifacts = [{ location: { uri: 'b.yml', uriBaseId: 'CONF' } }]
+  t.same(
+    readRun({ originalUriBaseIds, artifacts, results })?.map(({ file }) => file),
+    ['conf/a.yml', 'a.yml', 'a.yml', 'conf/b.yml'],
+  )
+})
+
+await t.test('a rule may belong to an extension, and only a failure has its level', async (t) => {
+  const rules = (id: string, level: string) => [{ id, defaultConfiguration: { level } }]
+  const tool = {
+    driver: { rules: rules('own', 'warning') },
+    extensions: [{ guid: 'g', rules: rules('added', 'error') }],
+  }
+  const results = [
+    { rule: { index: 0, toolComponent: { index: 0 } } },
+    { ruleIndex: 0, rule: { id: 'added', toolComponent: { guid: 'g' } } },
+    { rule: { id: 'own' } },
+    { ruleId: 'own', kind: 'informational' },
+  ]
+  t.same(
+    readRun({ tool, results })?.map(({ rule, level }) => `${rule} ${level}`),
+    ['added error', 'added error', 'own warning', 'own note'],
+  )
+})
+
 await t.test('rules and artifacts supply what a result leaves out', (t) => {
   const rule = {
     id: 'R2',
