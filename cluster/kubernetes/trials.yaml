@@ -51,6 +51,7 @@ spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       # The pod gets a user namespace of its own. Kubernetes allows `procMount: Unmasked` only with that.
+      # It needs containerd 2.0 and runc 1.2, or newer ones.
       hostUsers: false
       # The pause container is then process 1, and collects the processes that a cancelled trial leaves.
       shareProcessNamespace: true
@@ -97,6 +98,7 @@ spec:
             capabilities: { drop: [ALL] }
             # bubblewrap creates namespaces, mounts file systems in them, and needs a /proc without masks.
             seccompProfile: { type: Unconfined }
+            # Ubuntu 24.04 and later need a profile of yours instead: docs/reference/trials.md#what-the-pod-is-allowed.
             appArmorProfile: { type: Unconfined }
             procMount: Unmasked
           volumeMounts:
