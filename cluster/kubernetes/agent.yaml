@@ -120,7 +120,9 @@ spec:
         # As an init container with `restartPolicy: Always`, it would outlive the service, and report its shutdown as a failure.
         - name: agent
           image: ${IMAGE}
-          command: *agent
+          # A pod is ready only while all its containers run. So if the agent ends, it is restarted inside its container.
+          command: [/countersign/libexec/keep-running]
+          args: *agent
           env: *names
           resources: *resources
           securityContext: *locked

@@ -14,6 +14,8 @@ copy_licences() {
   for owner in $owners; do
     [ ! -e "/usr/share/doc/$owner/copyright" ] || cp "/usr/share/doc/$owner/copyright" "$to/licences/$owner"
   done
+  # The image's bill of materials lists these, because its own package database does not.
+  dpkg-query -W -f '${Package} ${Version} ${Architecture} ${source:Package}\n' $owners | sort -u >"$to/debian-packages.txt"
 }
 
 # The image may have another C library, or none. Unlike RUNPATH, an RPATH wins over the image's LD_LIBRARY_PATH.
@@ -41,4 +43,5 @@ tar -c --exclude '*.map' --exclude 'darwin-*' --exclude 'win32-*' package.json p
   dist/src/cli/main.js dist/src/cli/portable-main.js | tar -x -C "$to"
 gcc -Wall -static -s cluster/portable/launcher.c -o "$to/bin/countersign"
 gcc -Wall -static -s -DANY_COMMAND cluster/portable/launcher.c -o "$tools/hide-variables"
+gcc -Wall -static -s cluster/portable/keep-running.c -o "$to/libexec/keep-running"
 chmod -R a+rX,ug-s "$to"
