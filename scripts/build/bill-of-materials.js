@@ -11,7 +11,7 @@ import { compiledIn } from './compiled-in.js'
 const readJson = (...place) => JSON.parse(readFileSync(path.join(...place), 'utf8'))
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex')
 const sorted = (texts) => [...new Set(texts)].sort()
-const npmUrl = (name, version) => `pkg:npm/${name.replace('@', '%40')}@${version}`
+export const npmUrl = (name, version) => `pkg:npm/${name.replace('@', '%40')}@${version}`
 
 /**
  * Returns the list as JSON text. `parts` maps the name of each bundle to the source files in it. The native binaries
@@ -157,7 +157,7 @@ function fontsOf(root) {
 }
 
 /** Some tools require a serial number. This one is a UUID of version 8 (RFC 9562), made from the content. */
-function serialOf(content) {
+export function serialOf(content) {
   const digits = sha256(JSON.stringify(content))
   return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*/, 'urn:uuid:$1-$2-8$3-8$4-$5')
 }
