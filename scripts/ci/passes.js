@@ -87,6 +87,11 @@ export const passes = {
       npm: 'run trials -- --only nginx-try-files-without-fallback,haproxy-brace-without-space --files full' },
   ] },
 
+  kubelet: { isLong: true, steps: [
+    { name: 'manifests on a kubelet', npm: 'run kubelet', ...wholeMachine,
+      tools: ['kubernetes', 'debootstrap', 'containerd', 'portable', 'bubblewrap'] },
+  ] },
+
   compatibility: { isLong: true, steps: [
     { name: 'tests of the last release', npm: 'run test:released', ...wholeMachine, tools: testTools },
     { name: 'readers of the last release', npm: 'run test:compatibility', ...stableLeader, tools: ['python', 'go'] },

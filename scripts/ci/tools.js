@@ -4,7 +4,8 @@ import path from 'node:path'
 
 /**
  * `probe` is a shell command that succeeds if the tool is there. What Debian does not package comes from conda-forge,
- * into a folder that is removed when the run ends. `variable` tells the tests where that is.
+ * into a folder that is removed when the run ends. So does a whole Debian 13 with the packages of `bootstrap`.
+ * `variable` tells the tests where that is.
  */
 export const tools = {
   prometheus: { probe: 'hash prometheus promtool', debian: 'prometheus' },
@@ -34,10 +35,15 @@ export const tools = {
     debian: 'golang-go golang-google-grpc-dev golang-google-protobuf-dev protoc-gen-go',
   },
   kubernetes: {
-    probe:
-      'test -x "$KUBERNETES_BIN/helm" -a -n "$KUBERNETES_BIN" || hash kube-apiserver kubectl helm',
-    conda: 'kubernetes-server kubernetes-client kubernetes-helm etcd',
+    probe: 'PATH=${KUBERNETES_BIN:-$PATH}; hash kube-apiserver kubectl helm coredns',
+    conda: 'kubernetes-server kubernetes-client kubernetes-helm etcd coredns',
     variable: 'KUBERNETES_BIN',
+  },
+  debootstrap: { probe: 'command -v debootstrap', debian: 'debootstrap' },
+  containerd: {
+    probe: 'test -n "$KUBELET_DEBIAN" -a -x "$KUBELET_DEBIAN/usr/bin/containerd"',
+    bootstrap: 'containerd containernetworking-plugins gettext-base iproute2 iptables nginx runc',
+    variable: 'KUBELET_DEBIAN',
   },
   tofu: {
     probe: 'command -v tofu || test -x "$KUBERNETES_BIN/tofu"',
@@ -71,6 +77,14 @@ export function planInstallation(names, folder) {
   if (fromDebian.length > 0) debianJobs.unshift({ name: 'apt update', command: [...apt, 'update'] })
 
   const variables = {}
+  for (const name of names.filter((name) => 'bootstrap' in tools[name])) {
+    const { bootstrap, variable } = tools[name]
+    variables[variable] = path.join(folder, name)
+    const options = ['--variant=minbase', `--include=${bootstrap.replaceAll(' ', ',')}`]
+    // In a namespace of its own, an interrupted debootstrap leaves no mount in the folder that is then removed.
+    const command = ['unshare', '--mount', 'debootstrap', ...options, 'trixie', variables[variable]]
+    debianJobs.push({ name: installerName(name), command })
+  }
   const condaJobs = fromConda.map((name) => {
     const { conda, variable } = tools[name]
     const prefix = path.join(folder, name)

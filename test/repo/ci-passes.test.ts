@@ -40,6 +40,7 @@ await t.test('--all runs every suite, in its full size', async (t) => {
     'test:python',
     'test:go',
     'test:kubernetes',
+    'kubelet',
     'test:gitea',
     'test:install',
     'test:released',

@@ -31,7 +31,7 @@ const pollMs = 100
 const tailLength = 4000
 const controllersConfig = 'controllers.json'
 
-type Program = 'etcd' | 'helm' | 'kube-apiserver' | 'kube-controller-manager' | 'kubectl'
+type Program = 'coredns' | 'etcd' | 'helm' | `kube${string}`
 
 export interface ApiAnswer {
   readonly status: number
@@ -56,7 +56,7 @@ export function findProgram(name: Program): string {
   throw new CountersignError(
     'CONFIG_INVALID',
     `${name} was not found ${own === '' ? 'on the PATH' : `in ${own}`}. Install it with ` +
-      '`micromamba create -y -p /tmp/kubernetes -c conda-forge kubernetes-server kubernetes-client kubernetes-helm etcd`, ' +
+      '`micromamba create -y -p /tmp/kubernetes -c conda-forge kubernetes-server kubernetes-client kubernetes-helm etcd coredns`, ' +
       'and set KUBERNETES_BIN=/tmp/kubernetes/bin.',
   )
 }
@@ -289,7 +289,7 @@ function isExecutable(file: string): boolean {
 }
 
 /** The API server does not start without a key for the tokens of service accounts. */
-function accountsKey(): string {
+export function accountsKey(): string {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   return privateKey.export({ type: 'sec1', format: 'pem' }).toString()
 }

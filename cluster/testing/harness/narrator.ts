@@ -45,6 +45,11 @@ export class Narrator {
     this.#write(`   ${mark} ${word.padEnd(this.#wordWidth)} ${what}`)
   }
 
+  /** Counts a state that the caller has waited for, with a wait that throws if it never comes. */
+  reached(word: string, what: string): void {
+    this.expect(true, word, what)
+  }
+
   fail(reason: string): void {
     this.expect(false, 'ENDED', reason)
   }
