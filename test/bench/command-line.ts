@@ -8,6 +8,7 @@ const options = {
   entries: { type: 'string' },
   load: { type: 'boolean' },
   peer: { type: 'string' },
+  releases: { type: 'boolean' },
   floor: { type: 'boolean' },
   curve: { type: 'boolean' },
   audit: { type: 'boolean' },
@@ -31,7 +32,29 @@ export function readFlags(): BenchFlags {
   return parseArgs({ options }).values
 }
 
-/** Replaces the previous progress line. An empty string clears it. */
+/** A log keeps every line, so it gets at most one in this time. */
+const logEveryMs = 5000
+let unlogged = ''
+let logTimer: NodeJS.Timeout | undefined
+
+/** Shows on stderr what runs now, and for how long the benchmark has run. An empty string clears the line. */
 export function progress(line: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
+  const seconds = Math.floor(process.uptime())
+  const clock = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`
+  const text = line === '' ? '' : `[${clock}] ${line}`
+  if (process.stderr.isTTY) {
+    process.stderr.write(`\r\u001b[K${text}`)
+    return
+  }
+  unlogged = text
+  if (logTimer === undefined) logLatest()
+}
+
+/** The latest line is only put off, never dropped, because a long step may follow it. */
+function logLatest(): void {
+  logTimer = undefined
+  if (unlogged === '') return
+  process.stderr.write(`${unlogged}\n`)
+  unlogged = ''
+  logTimer = setTimeout(logLatest, logEveryMs).unref()
 }

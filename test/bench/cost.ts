@@ -1,6 +1,6 @@
 /** Reads the processor time and resident memory of processes from /proc. */
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 
 export const cores = availableParallelism()
@@ -8,10 +8,29 @@ export const cores = availableParallelism()
 const ticksPerSecond = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }))
 
 /** User and system time of a process so far, in seconds (proc(5), fields 14 and 15). */
-export function cpuSeconds(pid: number): number {
+export const cpuSeconds = (pid: number): number => secondsInStat(pid, 14)
+
+/** User and system time of this process's children that have exited, in seconds (fields 16 and 17). */
+export const cpuSecondsOfChildren = (): number => secondsInStat(process.pid, 16)
+
+function secondsInStat(pid: number, userField: number): number {
   const text = readFileSync(`/proc/${pid}/stat`, 'utf8')
+  // The second field is a name, which may hold spaces.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
-  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond
+  return (Number(fields[userField - 3]) + Number(fields[userField - 2])) / ticksPerSecond
+}
+
+/** Like `cpuSeconds`, but exact to the nanosecond instead of 10 ms. It leaves out threads that have ended. */
+export function exactCpuMs(pid: number): number {
+  const threads = `/proc/${pid}/task`
+  return readdirSync(threads).reduce((sum, thread) => {
+    try {
+      return sum + Number.parseInt(readFileSync(`${threads}/${thread}/schedstat`, 'utf8')) / 1e6
+    } catch {
+      // The thread has just ended.
+      return sum
+    }
+  }, 0)
 }
 
 /** Returns the resident memory, including the pages of mapped files such as the program and its database. */

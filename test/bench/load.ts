@@ -173,7 +173,7 @@ export async function timed(call: () => Promise<unknown>): Promise<number> {
 
 /** Returns a function that sets one path by a whole change, and resolves with the answer to the last approval. */
 export async function writerOf(
-  cluster: BenchCluster,
+  cluster: BenchPeople,
   client: CountersignClient,
   path: string,
   revisionNow = 0,

@@ -2,6 +2,7 @@
  * The rows of the main table in docs/internals/performance.md. Each figure has a reference from the same run, because absolute
  * times differ by a factor of two between similar machines.
  */
+import { markdownTable } from '../markdown-table.js'
 
 type Unit = 'ms' | '/s' | 'MiB' | '%' | 'entries'
 
@@ -129,12 +130,7 @@ export function tableOf(rows: readonly Row[]): readonly string[] {
   const head = ['measure', 'Countersign', 'reference', 'ratio']
   if (rows.some(({ vault }) => vault !== null)) head.push('Vault', 'ratio to Vault')
   const body = rows.map((row) => cellsOf(row).slice(0, head.length))
-  const widths = head.map((_, at) =>
-    Math.max(...[head, ...body].map((cells) => cells[at]?.length ?? 0)),
-  )
-  return [head, widths.map((width) => '-'.repeat(width)), ...body].map(
-    (cells) => `| ${cells.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join(' | ')} |`,
-  )
+  return markdownTable(head, body)
 }
 
 function cellsOf(row: Row): readonly string[] {

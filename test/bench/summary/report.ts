@@ -61,11 +61,13 @@ export async function runSummary(flags: BenchFlags): Promise<number> {
   const { etcd, vault } = versions
   const installed = peerNames.filter((name) => versions[name] !== null)
   const failures: string[] = []
+  let begun = 0
   const part = async <Figures>(
     name: string,
     measure: () => Promise<Figures>,
   ): Promise<Partial<Figures>> => {
-    progress(name)
+    begun += 1
+    progress(`part ${begun} of ${vault === null ? 6 : 7}: ${name}`)
     return measure().catch((thrown: unknown) => {
       failures.push(`${name}: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
       return {}

@@ -1,0 +1,106 @@
+/** One build in the comparison of releases: an example cluster that it has made and runs, and its command line. */
+import { mkdir } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { runProgram } from '../../../cluster/testing/harness/program.js'
+import { launch, type RunningCluster } from '../../../src/provisioning/launcher/launch.js'
+import { readKeyFile } from '../../../src/signing/key-file.js'
+import { liftedLimits, loopbackNodes, type BenchPeople } from '../bench-cluster.js'
+import { cpuSecondsOfChildren, exactCpuMs } from '../cost.js'
+
+/** What one step took, in milliseconds. */
+export interface Cost {
+  readonly wallMs: number
+  /** The processor time of the command or daemon. */
+  readonly ownCpuMs: number
+  /** The processor time of the three nodes, with the work that they do after answering. */
+  readonly nodesCpuMs: number
+}
+
+/** The nodes count as quiet once they use less than `quietShare` of a core for `quietMs`. */
+const quietMs = 60
+const quietShare = 0.15
+const quietWithinMs = 20_000
+
+/** On a busy machine, a call about a large change can take longer than the usual limit. */
+const patience = ['--timeout', '120s']
+
+export class Contender {
+  readonly program: string
+  /** Holds the cluster, the settings files and what the commands remember. */
+  readonly folder: string
+  readonly running: RunningCluster
+
+  private constructor(program: string, folder: string, running: RunningCluster) {
+    this.program = program
+    this.folder = folder
+    this.running = running
+  }
+
+  static async start(program: string, folder: string): Promise<Contender> {
+    await mkdir(folder)
+    const directory = path.join(folder, 'cluster')
+    await runOrThrow(program, folder, ['init', '--example', ...loopbackNodes(3)])
+    const environment = { COUNTERSIGN_LOG_LEVEL: 'warn', ...liftedLimits }
+    const running = await launch({ directory, program, environment, readyWithinMs: 120_000 })
+    return new Contender(program, folder, running)
+  }
+
+  get environment(): Readonly<Record<string, string>> {
+    return environmentIn(this.folder)
+  }
+
+  /** Nothing else may start a process meanwhile, because all children's processor time counts as the command's. */
+  async measure([command = '', ...words]: readonly string[]): Promise<
+    Cost & { readonly stdout: string }
+  > {
+    const nodesBefore = await this.nodesCpuMsWhenQuiet()
+    const [ownBefore, beganMs] = [cpuSecondsOfChildren(), performance.now()]
+    const stdout = await runOrThrow(this.program, this.folder, [command, ...patience, ...words])
+    const wallMs = performance.now() - beganMs
+    const ownCpuMs = (cpuSecondsOfChildren() - ownBefore) * 1000
+    const nodesCpuMs = (await this.nodesCpuMsWhenQuiet()) - nodesBefore
+    return { stdout, wallMs, ownCpuMs, nodesCpuMs }
+  }
+
+  /** Waits for the nodes' background work, which would otherwise slow down the next build's step. */
+  async nodesCpuMsWhenQuiet(): Promise<number> {
+    const used = (): number =>
+      this.running.nodes.reduce((sum, { pid }) => sum + exactCpuMs(pid ?? 0), 0)
+    const deadline = performance.now() + quietWithinMs
+    for (let before = used(); ;) {
+      await delay(quietMs)
+      const now = used()
+      if (now - before < quietMs * quietShare || performance.now() > deadline) return now
+      before = now
+    }
+  }
+
+  async people(): Promise<BenchPeople> {
+    const { clusterId, directory } = this.running.file
+    const key = (person: string) => readKeyFile(path.join(directory, 'people', `${person}.key.pem`))
+    const signers = { alice: await key('alice'), bob: await key('bob'), carol: await key('carol') }
+    return { clusterId, signers }
+  }
+}
+
+function environmentIn(folder: string): Readonly<Record<string, string>> {
+  return {
+    COUNTERSIGN_DIR: path.join(folder, 'cluster'),
+    HOME: folder,
+    XDG_CACHE_HOME: path.join(folder, 'cache'),
+    XDG_CONFIG_HOME: path.join(folder, 'config'),
+    XDG_STATE_HOME: path.join(folder, 'state'),
+    // Reading these certificates would add the same time to every build, and so hide a difference.
+    NODE_EXTRA_CA_CERTS: '',
+  }
+}
+
+async function runOrThrow(program: string, folder: string, words: string[]): Promise<string> {
+  const environment = environmentIn(folder)
+  const { code, stdout, stderr } = await runProgram(words, { program, environment, cwd: folder })
+  if (code === 0) return stdout
+  throw new Error(
+    `${program} ${words.slice(0, 6).join(' ')} failed:\n${stdout.slice(-2000)}${stderr}`,
+  )
+}
