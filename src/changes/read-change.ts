@@ -1,16 +1,20 @@
 /** Reads a change for the terminal and MCP: fetches it, checks it with `openChange`, and verifies its old values. */
-import type { ProposeBody } from '../approval/index.js'
+import { epochPath, type ProposeBody } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
 import { shortId } from '../base/short-id.js'
 import {
   earlierObjections,
   openRevision,
-  readCurrent,
   type CountersignClient,
   type OpenedRevision,
 } from '../client/index.js'
-import { previousVersions, warnOfLeftOut, type PreviousVersion } from '../client/internal.js'
+import {
+  manyEntriesAt,
+  previousVersions,
+  warnOfLeftOut,
+  type PreviousVersion,
+} from '../client/internal.js'
 import {
   compareWithCurrent,
   diffRollbackPlan,
@@ -88,7 +92,14 @@ export async function readChange(
   const { opened } = found
   const { body } = opened
   const paths = body.ops.map((op) => op.path)
-  const { entries } = await readCurrent(client, paths, read)
+  const existing = body.base.filter(({ modRevision }) => modRevision > 0).map(({ path }) => path)
+  // Every proposal in a restored cluster asserts the epoch document.
+  const entries = await manyEntriesAt(
+    client,
+    [...new Set([...paths, epochPath])],
+    new Set(existing),
+    read,
+  )
   const { claimed, moved } = compareWithCurrent(found, entries)
   const isCurrent = isShownAsDiff(change.state, body.kind)
   const checked = async () =>

@@ -1,5 +1,6 @@
 /** What our own tools use of the client. A name in index.ts would be an export of the package for good. */
 export { entriesAt } from './current-entries.js'
+export { manyEntriesAt } from './many-entries.js'
 export { withDelivery, type EntrySource } from './delivery.js'
 export type { ProposalAuthor } from './proposals/compose.js'
 export { withoutOrdinaryTerms } from './proposals/emergency-terms.js'
