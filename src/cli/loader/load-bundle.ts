@@ -60,7 +60,7 @@ function isCacheWanted(): boolean {
 }
 
 /** A run loads every function in its cache. So the commands whose start matters most do not share one. */
-const ownCaches = ['node', 'exec', 'get', 'approve']
+const ownCaches = ['node', 'exec', 'get', 'propose', 'approve']
 const sharedCache = 'command'
 
 /** Compiled code is valid for one V8 version and one set of flags. A node changes some flags at run time. */
