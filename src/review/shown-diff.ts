@@ -1,4 +1,5 @@
 /** One path of a change as it is shown to people, including what is not known about it. */
+import { extended } from '../base/extended.js'
 import type { Hex32, Path, PathRevision } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import type { Sentence } from '../describe/index.js'
@@ -41,7 +42,7 @@ export function withSurroundings(
   diff: readonly ShownDiff[],
   around: Surroundings,
 ): readonly ShownDiff[] {
-  return diff.map((item) => ({ ...item, [surroundings]: around }))
+  return diff.map((item) => extended(item, { [surroundings]: around }))
 }
 
 /** Masks or removes the unchanged values that are shown around a diff. */

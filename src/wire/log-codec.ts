@@ -29,11 +29,11 @@ export function encodeCommand(command: Command, featureLevel?: number): Uint8Arr
   switch (command.kind) {
     case 'submit':
       return encodeBytes(LogCommand, {
-        ...head,
         submit: {
           envelope: envelopeToWire(command.envelope),
           detached: [...command.detached],
         },
+        ...head,
       })
     case 'tick':
       return encodeBytes(LogCommand, {

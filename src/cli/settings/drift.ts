@@ -64,7 +64,11 @@ export function define(command: Command, open: OpenSession): void {
         .filter(({ path }) => !differing.has(path))
         .map((entry) => ({ ...entry, isVerified: true }))
       const around = { neighbours, wholeFiles: [...new Set(settings.map(({ prefix }) => prefix))] }
-      const marked = await findCarriedMarks(client, (await session.cluster()).clusterId, settings)
+      const marked = await findCarriedMarks(
+        client,
+        (await session.cluster()).clusterId,
+        settings.filter(({ path }) => differing.has(path)),
+      )
       const shown = maskSecrets(
         withSurroundings(withEffects(differences, effects), around),
         new Set(),

@@ -61,7 +61,8 @@ export async function proposeImport(
     // Only the first change's signer line is shown. If that one is for a restore drill, all others must be too.
     if (isOfDrill(first.message.body))
       for (const { message } of prepared) refuseProductionChange(message.body)
-    output.note(sheet(output.remarkStyle))
+    // `--json` prints no notes, and this one takes long to make.
+    if (!output.json) output.note(sheet(output.remarkStyle))
     output.note(await signingLines(session, first.message.body))
   }
   const titles = overtaken.map(({ change: { title } }) => ({ title }))

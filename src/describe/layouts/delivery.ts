@@ -2,6 +2,7 @@
 import { isLayoutPath } from '../../approval/layout-path.js'
 import { parseLayout, placeIn, type Layout } from '../../approval/layouts/layout.js'
 import {
+  folderOfPath,
   isAmbiguousName,
   LayoutPlace,
   looksLikeOtherType,
@@ -10,6 +11,7 @@ import {
   stepsTo,
   type Layouts,
 } from '../../approval/layouts/place.js'
+import { extended } from '../../base/extended.js'
 import type { Json } from '../../signing/index.js'
 import type { DocumentEdit } from '../describe.js'
 
@@ -37,6 +39,13 @@ export interface Markable extends Spot {
   readonly mark: string | undefined
 }
 
+/** A folder, with its place and the names that lead to it. */
+interface Entered {
+  readonly folder: string
+  readonly place: LayoutPlace
+  readonly names: readonly string[]
+}
+
 /** A longer name gets a number, because the key of each item under it would repeat it. */
 const keyedNameLengthMax = 32
 
@@ -59,22 +68,31 @@ export class Delivery {
   ) {
     this.#longNames = other === undefined ? new Map<string, number>() : other.#longNames
     const start = placeOf(folder, layouts)
+    const root: Entered = { folder, place: start, names: [] }
+    // The paths of a folder share the way to it, unless a joined name takes one of them out.
+    const entered = hasJoinedNames(layouts) ? undefined : new Map<string, Entered>()
     for (const path of paths) {
       const value = values.get(path)
       if (value === undefined) continue
-      const steps = stepsTo(path, folder, start, layouts)
+      const from = entered?.get(folderOfPath(path)) ?? root
+      const steps = stepsTo(path, from.folder, from.place, layouts)
       for (const step of steps) {
         const { name, place } = step
         const member = { path: step.path, inside: top, place: place.ofName(name) }
         const isText = step.path === path && typeof value === 'string'
         this.#addMember({ path: step.folder || '/', inside: top, place }, name, member, isText)
       }
-      this.names.set(
-        path,
-        steps.map(({ name }) => name),
-      )
+      const names = [...from.names, ...steps.map(({ name }) => name)]
+      this.names.set(path, names)
+      const last = steps.at(-1)
+      if (last !== undefined && from === root)
+        entered?.set(last.folder, {
+          folder: last.folder,
+          place: last.place,
+          names: names.slice(0, -1),
+        })
       // Positions order the names of a folder, and not those inside a value at its path.
-      const { layout, exact, general } = steps.at(-1)?.inner ?? start
+      const { layout, exact, general } = last?.inner ?? start
       this.#addValue({ path, inside: top, place: new LayoutPlace(layout, exact, general) }, value)
     }
   }
@@ -125,11 +143,17 @@ export class Delivery {
   }
 
   #addMarkable(spot: Spot, field: MarkField, mark: string | undefined): void {
-    this.markables.set(`${field} ${keyOf(spot)}`, { ...spot, field, mark })
+    this.markables.set(`${field} ${keyOf(spot)}`, extended(spot, { field, mark }))
   }
 }
 
 const keyOf = ({ path, key = '' }: Spot): string => `${path} ${key}`
+
+/** Returns false if no name has several segments, as `prometheus.io/port` does. */
+export const hasJoinedNames = (layouts: Layouts): boolean =>
+  [...layouts.values()].some(({ order }) =>
+    [...order.values()].some((names) => names.some((name) => name.includes('/'))),
+  )
 
 /** Readers ignore a malformed layout. */
 export function layoutsIn(values: Values): Layouts {

@@ -19,10 +19,12 @@ import {
   type Layouts,
 } from '../../approval/layouts/place.js'
 import { positionedNames } from '../../approval/layouts/positions.js'
+import { byFolders, foldersOver } from '../../base/folders-over.js'
 import { isSame } from '../compare-fields.js'
 import type { DocumentEdit } from '../describe.js'
 import {
   Delivery,
+  hasJoinedNames,
   layoutsIn,
   withSide,
   type Mapping,
@@ -125,21 +127,21 @@ function* readersOf(
   written: ReadonlySet<string>,
   sides: readonly Layouts[],
 ): Iterable<Reader> {
-  const below = new Map<string, string[]>()
+  const below = byFolders(paths)
   const starts = new Set([''])
-  for (const path of paths) {
-    const folders = foldersOver(path)
-    for (const folder of folders) {
-      if (!below.has(folder)) below.set(folder, [])
-      below.get(folder)?.push(path)
-    }
-    for (const layouts of sides) {
-      const steps = stepsTo(path, '', placeOf('', layouts), layouts)
+  for (const layouts of sides.filter(hasJoinedNames)) {
+    const root = placeOf('', layouts)
+    for (const path of paths) {
+      const steps = stepsTo(path, '', root, layouts)
       const joined = steps.findIndex((step) => folderOfPath(step.path) !== step.folder)
-      if (joined >= 0) for (const folder of folders.slice(1, -1 - joined)) starts.add(folder)
+      if (joined >= 0)
+        for (const folder of foldersOver(path).slice(1, -1 - joined)) starts.add(folder)
     }
   }
-  for (const [folder, its] of [...below].sort(([a], [b]) => a.length - b.length)) {
+  const read = [...below].filter(
+    ([folder]) => starts.has(folder) || written.has(layoutPathOf(`${folder}/`)),
+  )
+  for (const [folder, its] of read.sort(([a], [b]) => a.length - b.length)) {
     if (starts.has(folder)) yield { folder, below: its, visible: (layouts) => layouts }
     if (!written.has(layoutPathOf(`${folder}/`))) continue
     const above = layoutPathsOver(folder).slice(1)
@@ -149,9 +151,6 @@ function* readersOf(
     yield { folder, below: its, visible }
   }
 }
-
-/** The path itself comes first, and the root last. */
-const foldersOver = (path: string): readonly string[] => layoutPathsOver(path).map(folderOfPath)
 
 const namesOfPath = (path: string): readonly string[] => path.split('/').slice(1).map(nameOfSegment)
 

@@ -56,9 +56,9 @@ export function foldFile(
     return lineAbout(finding, members) ?? anchors.get(finding.path)
   })
   const annotated = lines.map((line) => ({
-    ...line,
     findings: byLine.get(line) ?? [],
     anchors: anchors.get(line.path) === line ? line.path : undefined,
+    ...line,
   }))
   const matters = (row: FileRow): boolean =>
     (row.mark !== ' ' || row.findings.length > 0) && only?.has(row.path ?? '') !== false

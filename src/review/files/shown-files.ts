@@ -157,8 +157,9 @@ function compareFile(parts: Parts, syntax = preferredSyntax(parts)): Compared | 
   return {
     syntax,
     lines: pairBySetting(
-      lines.map(({ source: { path, about, member, section }, ...line }) => ({
-        ...line,
+      lines.map(({ mark, parts, source: { path, about, member, section } }) => ({
+        mark,
+        parts,
         path,
         about,
         member,

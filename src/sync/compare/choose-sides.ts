@@ -1,4 +1,5 @@
 /** Decides for each difference whether the file's value or the cluster's counts. */
+import { foldersOver } from '../../base/folders-over.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Traced } from './trace-writes.js'
 import type { FileComparison } from './compare-files.js'
@@ -60,9 +61,7 @@ export async function chooseSides(
 function tiedGroups(divergences: readonly Traced[]): readonly Conflict[] {
   const paths = new Set(divergences.map(({ item }) => item.path))
   const topOf = ({ item: { path } }: Traced): string =>
-    [...path.matchAll(/\//g)]
-      .map(({ index }) => path.slice(0, index))
-      .find((above) => paths.has(above)) ?? path
+    foldersOver(path).findLast((above) => paths.has(above)) ?? path
   const sorted = divergences.toSorted((a, b) => (a.item.path < b.item.path ? -1 : 1))
   return [...groupedBy(sorted, topOf).values()].flatMap((group): Conflict[] => {
     const [top, ...rest] = group

@@ -127,9 +127,9 @@ export async function compareFiles(
     const willReturn = returning.has(item.path)
     const wasPrinted = item.before !== undefined && item.modRevision <= printedAt
     const verdict = verdictOf({
-      ...base.look(item, inFiles.get(item.path)),
       willReturn,
       wasPrinted,
+      ...base.look(item, inFiles.get(item.path)),
     })
     return { item, verdict, isUncertain: isUncertain && !willReturn }
   })

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { isLayoutPath, isOpen } from '../../approval/index.js'
+import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
 import type { DiffView } from '../../queries/index.js'
 import { canonicalText } from '../../signing/index.js'
@@ -200,27 +201,33 @@ export class FileBase {
   #pairOf(path: string, setting: Setting | undefined, content: EntryContent | undefined): Pair {
     const cluster = this.#ofContent(path, content)
     if (setting === undefined) return { file: '', text: '', cluster }
-    const { value, written } = setting
-    return {
-      file: this.#state.fingerprint(path, canonicalText(value)),
-      text: this.#state.fingerprint(path, untypedText(written)),
-      cluster,
-      isStructured: typeof value === 'object' && Object.keys(value ?? {}).length > 0,
-    }
+    const { value } = setting
+    const { file, text } = this.#ofSetting(setting)
+    const isStructured = typeof value === 'object' && Object.keys(value ?? {}).length > 0
+    return { file, text, cluster, isStructured }
   }
+
+  /** A setting is looked at first, and settled or proposed later. */
+  readonly #ofSetting = caches.memoize(({ path, value, written }: Setting) => {
+    const [typed, untyped] = [canonicalText(value), untypedText(written)]
+    const file = this.#state.fingerprint(path, typed)
+    return { file, text: untyped === typed ? file : this.#state.fingerprint(path, untyped) }
+  })
 
   #ofContent(path: string, content: EntryContent | undefined): string {
     return content ? this.#state.fingerprint(path, exactLine(content)) : ''
   }
 
   #formOf(settings: readonly Setting[]): Form {
-    return settings.map(({ path, written, spellings }) => {
-      const text = JSON.stringify([written, spellings], (_, item: unknown) =>
-        item instanceof Map ? { map: [...item] } : item,
-      )
-      return [path, this.#state.fingerprint(path, text)]
-    })
+    return settings.map((setting) => [setting.path, this.#ofSpelling(setting)])
   }
+
+  readonly #ofSpelling = caches.memoize(({ path, written, spellings }: Setting) => {
+    const text = JSON.stringify([written, spellings], (_, item: unknown) =>
+      item instanceof Map ? { map: [...item] } : item,
+    )
+    return this.#state.fingerprint(path, text)
+  })
 }
 
 function untypedText(written: RawValue): string {

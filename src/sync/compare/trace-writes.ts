@@ -1,4 +1,5 @@
 /** Reads who has written the paths that differ, and whether the cluster once had the file's value. */
+import { extended } from '../../base/extended.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { HistoryView } from '../../queries/index.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -46,7 +47,7 @@ export async function traceWrites(
       if (isSame === false) unlike.push(write)
       isEarlier ||= isSame === true
     }
-    return { ...divergence, writes, isEarlier, unlike }
+    return extended(divergence, { writes, isEarlier, unlike })
   })
 }
 

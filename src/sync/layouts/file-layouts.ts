@@ -1,4 +1,5 @@
 /** One file of an import, and what readers get of it from a set of layouts. */
+import { isDeepStrictEqual } from 'node:util'
 import {
   pathOfName,
   placeIn,
@@ -51,6 +52,7 @@ export function fileOf(top: string, values: readonly FileValue[]): ImportedFile 
       folders.set(path, folder)
       if (!folder.members.has(name)) folder.members.set(name, [])
       folder.members.get(name)?.push(value)
+      if (depth === value.names.length - 1) break
       path = pathOfName(path, name)
       place = placeIn(place, name)
     }
@@ -86,6 +88,7 @@ export function deliversAlike(
   one: Layouts,
   other: Layouts,
 ): boolean {
+  if (isDeepStrictEqual(one, other)) return true
   return (
     [...folders].every(
       ([path, { members }]) =>

@@ -18,6 +18,8 @@ import {
   type Path,
   type Readership,
 } from '../../approval/index.js'
+import { extended } from '../../base/extended.js'
+import { foldersOver } from '../../base/folders-over.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -122,11 +124,12 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
   function valueOf(setting: Setting): FileValue {
     const { path, written } = setting
     const content = active.get(path)?.content
-    if (!inFiles.has(path)) return { ...setting, value: plainOf(content), fate: 'kept' }
+    if (!inFiles.has(path))
+      return extended(setting, { value: plainOf(content), fate: 'kept' } as const)
     const isSealed = (changed.get(path) ?? content)?.kind === 'sealed'
     const value = isSealed ? undefined : valueAt(path, written, plainOf(content))
     const fate = content === undefined ? 'added' : changed.has(path) ? 'changed' : 'same'
-    return { ...setting, value, fate }
+    return extended(setting, { value, fate } as const)
   }
 
   const next = new Map<Path, Layout | undefined>()
@@ -259,7 +262,9 @@ const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
 
 /** Includes the path itself as a prefix, where the layout of a whole file lies. */
 const prefixesOver = (path: string): readonly string[] =>
-  [...`${path}/`.matchAll(/\//g)].map(({ index }) => `${path.slice(0, index)}/`)
+  foldersOver(path)
+    .map((folder) => `${folder}/`)
+    .reverse()
 
 function requireTree(prefix: string, own: readonly Setting[], layout: Layout): void {
   const values = own.map(({ path }): [string, Json] => [path, null])
@@ -291,13 +296,12 @@ export function reshapedPaths(
   settings: readonly Setting[],
   gone: readonly DiffView[],
 ): ReadonlySet<string> {
-  const values = new Set(settings.map(({ path }) => `${path}/`))
-  const folders = new Set(settings.flatMap(({ path }) => prefixesOver(path)))
+  if (gone.length === 0) return new Set()
+  const values = new Set(settings.map(({ path }) => path))
+  const folders = new Set(settings.flatMap(({ path }) => foldersOver(path)))
   return new Set(
     gone
       .map(({ path }) => path)
-      .filter(
-        (path) => folders.has(`${path}/`) || prefixesOver(path).some((each) => values.has(each)),
-      ),
+      .filter((path) => folders.has(path) || foldersOver(path).some((each) => values.has(each))),
   )
 }

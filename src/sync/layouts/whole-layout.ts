@@ -1,4 +1,5 @@
 /** Makes one layout for a whole file: with the order and spelling that its author edited, and the cluster's for the rest. */
+import { isDeepStrictEqual } from 'node:util'
 import {
   emptyLayout,
   folderOfLayout,
@@ -14,7 +15,7 @@ import {
   type Path,
 } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { isReviewMark } from '../../describe/index.js'
+import { isReviewMark, withSyntax } from '../../describe/index.js'
 import { makeLayout, needsOrder } from '../../formats/index.js'
 import {
   fileOf,
@@ -106,11 +107,19 @@ function mergeFolders(
 }
 
 /** Leaves out the values that only the cluster has respelled. */
-function spelledByAuthor(file: ImportedFile, { active, base }: Merging): readonly FileValue[] {
+function spelledByAuthor(
+  file: ImportedFile,
+  { active, base, bindsMarks }: Merging,
+): readonly FileValue[] {
   const { top, folders } = file
   const values = file.values.filter(({ fate }) => fate !== 'kept')
   if (base === undefined) return values
-  const asWritten = new Map([[layoutPathOf(`${top}/`), makeLayout(values)]])
+  const main = layoutPathOf(`${top}/`)
+  // Usually the only active layout is the one that these values would write again, so none needs a look.
+  const only = active.size === 1 ? active.get(main) : undefined
+  if (only && isDeepStrictEqual(withSyntax(only, ''), makeLayout(values, undefined, bindsMarks)))
+    return values
+  const asWritten = new Map([[main, makeLayout(values)]])
   const respelled = new Set(
     values.filter(
       (one) =>

@@ -201,7 +201,7 @@ export function settingsIn(
       )
     const isRight: boolean = isPath(at)
     if (isRight)
-      return { ...leaf, value: valueAt(at, leaf.written), file, prefix, isTyped, format, hasLevels }
+      return { value: valueAt(at, leaf.written), file, prefix, isTyped, format, hasLevels, ...leaf }
     throw badInput(
       `${file}: "${at}" is not a path.`,
       `A path has 1 to ${limits.pathSegmentsMax} segments and at most ${limits.pathBytesMax} bytes. Choose another --below, or use --levels 0 to make the whole file one value.`,

@@ -1,6 +1,7 @@
 /** Gives the settings of files the shape that they have in the cluster, before the two are compared. */
 import { isLayoutPath, isSealedJson, isSystemPath, pathOfName } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { byFolders, foldersOver } from '../../base/folders-over.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { isObject } from '../../base/unknown-json.js'
 import {
@@ -54,20 +55,14 @@ export function shapeFiles(
 ): readonly Setting[] {
   const values = shapesOf(entries, options)
   const fileAt = new Map(settings.map(({ path, file }) => [path, file]))
-  const under = groupedBy(
-    [...values.keys()].flatMap((path) => foldersOver(`${path}/`).map((top) => ({ top, path }))),
-    ({ top }) => top,
-  )
+  const under = byFolders(values.keys())
   return [...groupedBy(settings, ({ file }) => file)].flatMap(([file, own]) => {
     const top = own[0]?.prefix.slice(0, -1) ?? ''
-    const paths = [...layoutPathsOver(top), ...(under.get(top) ?? []).map(({ path }) => path)]
+    const paths = [...layoutPathsOver(top), ...(under.get(top) ?? [])]
     const free = paths.filter((path) => values.has(path) && (fileAt.get(path) ?? file) === file)
     return shapeFile(own, new Map(free.map((path) => [path, values.get(path) ?? null])))
   })
 }
-
-const foldersOver = (path: string): readonly string[] =>
-  Array.from(path.matchAll(/\//g), ({ index }) => path.slice(0, index))
 
 /** Returns the active values with their parts in them. A value that is also a folder is left out, as no file has both. */
 function shapesOf(entries: readonly Stored[], { opened }: Shaping): ReadonlyMap<string, Json> {
@@ -79,7 +74,9 @@ function shapesOf(entries: readonly Stored[], { opened }: Shaping): ReadonlyMap<
     }),
   )
   const own = [...all].filter(([path]) => !isSystemPath(path) && listOfPart(path) === undefined)
-  const folders = new Set(own.flatMap(([path]) => (isLayoutPath(path) ? [] : foldersOver(path))))
+  const folders = new Set(
+    own.flatMap(([path]) => (isLayoutPath(path) ? [] : foldersOver(path).slice(1))),
+  )
   return new Map(
     own
       .filter(([path]) => !folders.has(path))

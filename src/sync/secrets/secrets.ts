@@ -3,6 +3,7 @@
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../../approval/index.js'
+import { caches } from '../../base/caches.js'
 import { isSealedName } from '../../base/secret-names.js'
 import {
   isIndirect,
@@ -223,7 +224,21 @@ function secretsIn(
   return found
 }
 
+/** An import asks about each value at five of its steps. The bound counts characters. */
+const scanned = caches.bounded<string, { readonly value: Scalar; readonly isSecret: boolean }>(
+  16 * 1024 * 1024,
+  ({ value }, path) => path.length + String(value).length,
+)
+
 function isSecret(path: string, value: Scalar): boolean {
+  const known = scanned.get(path)
+  if (known?.value === value) return known.isSecret
+  const found = scanForSecret(path, value)
+  scanned.set(path, { value, isSecret: found })
+  return found
+}
+
+function scanForSecret(path: string, value: Scalar): boolean {
   const isNamed = isSealedName(path.slice(path.lastIndexOf('/') + 1), String(value))
   // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4
