@@ -33,10 +33,7 @@ export const warmUp = 'warming up'
 
 const patience = { deadlineMs: 120_000 }
 
-const proposal = (sets: readonly string[]): readonly string[] => [
-  ...['propose', '--as', 'alice', '--title', 'Measure', '--yes'],
-  ...sets.flatMap((set) => ['--set', set]),
-]
+const proposal = ['propose', '--as', 'alice', '--title', 'Measure', '--yes']
 const approval = (id: string, person: string): readonly string[] => [
   'approve',
   id,
@@ -47,7 +44,7 @@ const approval = (id: string, person: string): readonly string[] => [
 
 async function* changeOneValue(build: Contender, rounds: number): Steps {
   for (let round = 0; round <= rounds; round++) {
-    const proposed = await build.measure(proposal([`/prod/one/value=${round}`]))
+    const proposed = await build.measure([...proposal, '--set', `/prod/one/value=${round}`])
     yield [round === 0 ? warmUp : '`propose`, one value', proposed]
     const [changeId = ''] = changeIdsIn(proposed.stdout)
     for (const person of ['bob', 'carol']) {
