@@ -4,11 +4,11 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import {
   computeClusterId,
+  decodeGenesis,
   isRestoreName,
   restoreNameForm,
   type Genesis,
 } from '../approval/index.js'
-import { decodeKnownGenesis } from '../audit/receipt/check-cluster.js'
 import { certificatesIn } from '../base/certificates.js'
 import { systemCodeOf } from '../base/errors.js'
 import { tryParseJson } from '../base/parse-json.js'
@@ -77,7 +77,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   const { clusterId, name, nodes, restores = [] } = cluster
   if (computeClusterId(bytes) !== clusterId) {
     // If the genesis itself is invalid, that error is more useful.
-    unlessRefused(decodeKnownGenesis(bytes))
+    unlessRefused(decodeGenesis(bytes))
     throw badInput(
       `${file} and ${genesisFile} belong to different clusters.`,
       'Take both files from the same `countersign init`.',
@@ -94,7 +94,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
     caNow: currentCa(path.resolve(directory, cluster.ca), ca),
     /** Decoded on first use, because validating its keys and rules takes longer than reading a value. */
     get genesis() {
-      return (genesis ??= unlessRefused(decodeKnownGenesis(bytes)).genesis)
+      return (genesis ??= unlessRefused(decodeGenesis(bytes)).genesis)
     },
     genesisBytes: bytes,
   }
