@@ -54,7 +54,10 @@ await t.test('`join` names its cluster where a nearer folder would be used inste
     ['shop/service', ' --cluster example'],
   ] as const) {
     const environment = { ...place, workingDirectory: folder(at) }
-    const printed = listCluster({ environment, isFolderNamed: false } as Session, cluster)
+    const printed = listCluster(
+      { environment, isFolderNamed: false } as unknown as Session,
+      cluster,
+    )
     t.equal(printed, option)
     t.equal(await found(at, printed.trim()), bank.id)
   }
