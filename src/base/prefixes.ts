@@ -54,3 +54,11 @@ export const prefixesIn = ({ prefix, within = [] }: Range): readonly string[] =>
   within.length > 0 ? within : [prefix]
 
 export const isInRange = (range: Range, path: string): boolean => covers(prefixesIn(range), path)
+
+/** Keeps what a watch of the range delivers. A list of one path also has what is under it, which a watch would leave stale. */
+export function watchedIn<Entry extends { readonly path: string }>(
+  range: Range,
+  entries: readonly Entry[],
+): readonly Entry[] {
+  return entries.filter(({ path }) => isInRange(range, path))
+}

@@ -43,7 +43,7 @@ import type {
 import { watch } from './watch.js'
 import { standingPrefix, standingWrittenBy } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
-import { isInRange } from '../base/prefixes.js'
+import { watchedIn } from '../base/prefixes.js'
 import type { StandingView } from '../queries/index.js'
 import { asJson } from '../signing/index.js'
 
@@ -175,9 +175,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
         return { items: page.entries, revision: page.revision, next: page.next }
       })
       // An older node sends all of the prefix.
-      const value = from.within
-        ? list.value.filter(({ path }) => isInRange(range, path))
-        : list.value
+      const value = from.within ? watchedIn(range, list.value) : list.value
       return { ...list, value, ...(receiptSet && { receiptSet }) }
     },
     receipts([changeId, ...moreChangeIds], from, asSet = false) {
@@ -328,10 +326,11 @@ export function openClient(options: ConnectOptions): OpenedClient {
         proofs,
         silenceMs: options.watchSilenceMs ?? defaults.watchSilenceMs,
         closed: closing.signal,
-        snapshot: () => {
+        snapshot: async () => {
           const { prefix, within, signal } = watchOptions
           const how = definedFields({ reader, within, signal })
-          return proven?.snapshot(prefix, how) ?? plain.list(prefix, how)
+          const list = await (proven?.snapshot(prefix, how) ?? plain.list(prefix, how))
+          return { ...list, value: watchedIn(watchOptions, list.value) }
         },
       })
     },

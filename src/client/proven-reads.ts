@@ -2,6 +2,7 @@
  * Reads that return only verified values. A value and its receipt come from the same node. If they do not verify, the
  * other nodes are tried with local reads.
  */
+import { isAtOrBelow } from '../approval/forms/path.js'
 import { epochStartIndex, epochPath, restoreId, restoreProofId } from '../approval/recovery.js'
 import type { ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
@@ -12,7 +13,7 @@ import { unpackReceipts } from '../audit/receipt/decode-receipt.js'
 import type { EntryView } from '../queries/views.js'
 import type { JsonObject } from '../signing/json.js'
 import { inGroups, type Some } from './call-groups.js'
-import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
+import { unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
 const rewriteAdvice =
@@ -112,7 +113,7 @@ export class ProvenReads {
     // A set is smaller and quicker to verify, but has no files to keep.
     const level = keepsReceipts ? undefined : this.#proofs.level
     const { value: entries, revision, receiptSet } = await this.#reads.list(prefix, from, level)
-    const stray = entries.find(({ path }) => !isBelow(path, prefix))
+    const stray = entries.find(({ path }) => !isAtOrBelow(path, prefix))
     if (stray !== undefined) throw unproven(`${stray.path} is not under ${prefix}`)
     const changes = groupedBy(entries, ({ changeId }) => changeId)
     const receipts = new Map<string, Uint8Array>()

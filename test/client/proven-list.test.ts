@@ -61,6 +61,11 @@ await t.test('the receipts come with the list', async (t) => {
   t.equal(await calls(), 0)
 })
 
+await t.test('a prefix without its slash lists what is under it', async (t) => {
+  const { client } = await setup(t, 3)
+  t.same((await client.list('/prod')).value, (await client.list('/prod/')).value)
+})
+
 await t.test('those that do not fit come in further sets', async (t) => {
   const { calls, wire } = await setup(t, receiptSetMax.count + 20)
   t.equal(await calls(), 2)

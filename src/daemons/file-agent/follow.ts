@@ -2,7 +2,7 @@
 import { writeReadMode } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Range } from '../../base/prefixes.js'
+import { watchedIn, type Range } from '../../base/prefixes.js'
 import { staleError, type Upstreams } from '../../client/follow/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { Feed, ledgerOf, Values, type Listing, type Selection } from '../../unit/index.js'
@@ -154,7 +154,7 @@ async function list(
       options.warn(
         `An edge has answered, so the values of index ${revision} may not be the latest.`,
       )
-    return { range, listing: { revision, entries } }
+    return { range, listing: { revision, entries: watchedIn(range, entries) } }
   } catch (thrown) {
     // An edge serves only local reads. They will do for files, if a watch follows or no service is reloaded.
     const mayLag = plan.release === undefined && (!options.isOnce || plan.reload === undefined)

@@ -1,9 +1,13 @@
-/** A layout lies at the prefix of the imported file, which may be above everything that the plan reads. */
+/**
+ * Finds the range that a plan needs. A layout lies at the prefix of the imported file, which may be above everything that
+ * the plan reads, and the secrets of a list lie under its path.
+ */
 import { isAtOrBelow, limits, placesOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { prefixesIn, rangeOf, withoutCovered, type Range } from '../../base/prefixes.js'
-import type { CountersignClient } from '../../client/index.js'
-import { layoutPathsOver } from '../../formats/index.js'
+import { valueOf, type CountersignClient } from '../../client/index.js'
+import { gapsIn, layoutPathsOver, listOfPart } from '../../formats/index.js'
+import type { Json } from '../../signing/index.js'
 import type { Plan } from './read-plan.js'
 
 /** What a program reads. The range covers all of `reads`. */
@@ -40,30 +44,37 @@ function separatePrefixesOf(
   return prefixes.toSorted((a, b) => Number(own.startsWith(b)) - Number(own.startsWith(a)))
 }
 
-/** Returns the range, widened so that one list and one watch also deliver the layouts that apply. */
+/** Returns the range, widened so that one list and one watch also deliver the layouts and secrets that apply. */
 export async function rangeWithLayouts(reading: Reading, get: Get): Promise<Range> {
-  const widened = prefixesIn(reading).map((prefix) => prefixWithLayout(reading, prefix, get))
+  const widened = prefixesIn(reading).map((prefix) => widen(reading, prefix, get))
   return rangeOf(withoutCovered(await Promise.all(widened)))
 }
 
-async function prefixWithLayout(reading: Reading, prefix: string, get: Get): Promise<string> {
+async function widen(reading: Reading, prefix: string, get: Get): Promise<string> {
   for (const path of layoutsAbove(reading, prefix)) {
-    try {
-      await get(path)
-      return folderOf(path)
-    } catch (thrown) {
-      const { code } = CountersignError.from(thrown)
-      if (code !== 'UNKNOWN_PATH' && code !== 'NOT_A_READER') throw thrown
-    }
+    if ((await valueIfReadable(path, get)) !== undefined) return folderOf(path)
   }
-  return prefix
+  if (prefix.endsWith('/') || reading.reads.length === 0) return prefix
+  const hasParts = gapsIn(prefix, (await valueIfReadable(prefix, get)) ?? null).length > 0
+  return hasParts ? folderOf(prefix) : prefix
+}
+
+async function valueIfReadable(path: string, get: Get): Promise<Json | undefined> {
+  try {
+    return valueOf((await get(path)).value.content) ?? null
+  } catch (thrown) {
+    const { code } = CountersignError.from(thrown)
+    if (code !== 'UNKNOWN_PATH' && code !== 'NOT_A_READER') throw thrown
+    return undefined
+  }
 }
 
 /** The same for a start without the cluster, from the remembered values. */
 export function rememberedRange(reading: Reading, values: ReadonlyMap<string, unknown>): Range {
   const widened = prefixesIn(reading).map((prefix) => {
     const path = layoutsAbove(reading, prefix).find((each) => values.has(each))
-    return path === undefined ? prefix : folderOf(path)
+    if (path !== undefined) return folderOf(path)
+    return [...values.keys()].some((one) => listOfPart(one) === prefix) ? folderOf(prefix) : prefix
   })
   return rangeOf(withoutCovered(widened))
 }

@@ -128,6 +128,20 @@ await t.test('approvers are told if a sealed value may hold further settings', a
   t.notMatch((await carry(toShop)).stderr, 'further settings')
 })
 
+await t.test('a template of one path gets the secrets in its list', async (t) => {
+  await writeFile(at('peers.template'), '{{ json /prod/post/peers }}')
+  const files = 'files: [{template: peers.template, to: peers.conf}]'
+  await writeFile(at('peers.yaml'), `service: shop\nidentity: shop.identity\n${files}\n`)
+  await writeFile(at('peers.json'), '{"peers": [{"name": "post", "token": "Xk3jd93kdlwp"}]}')
+  const how = ['--below=/prod/post/', '--seal-secrets=shop', '--as=alice', '--yes', '--json']
+  const { json } = await cs(['import', 'peers.json', ...how])
+  const [{ changeId }] = json.result['changes'] as [{ changeId: string }]
+  for (const by of ['bob', 'carol']) await cs(['approve', changeId, '--as', by, '--yes'])
+  const ran = await cs(['agent', 'peers.yaml', '--once'])
+  t.equal(ran.exit, 0, ran.stderr)
+  t.equal(await readFile(at('peers.conf'), 'utf8'), '[{"name":"post","token":"Xk3jd93kdlwp"}]')
+})
+
 await t.test('nothing is sealed for a recipient or an owner that a node makes up', async (t) => {
   const { recipient } = await generateIdentity()
   const { value: known } = await client.get('/sys/services/shop')
