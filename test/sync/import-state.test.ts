@@ -2,6 +2,7 @@
 import { cp, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { CountersignError } from '../../src/base/errors.js'
 import { verdictOf } from '../../src/sync/compare/verdicts.js'
 import { FileBase } from '../../src/sync/compare/file-base.js'
 import { deriveTagKey, KnownSecrets, LocalState, type Setting } from '../../src/sync/index.js'
@@ -54,3 +55,26 @@ await t.test(
     t.strictSame(await guessesOf(withKey('bob')), [undefined, undefined])
   },
 )
+
+await t.test('a proposal is fetched only if the active values do not show it', async (t) => {
+  const paths = ['/prod/a', '/prod/b']
+  const writes = paths.map((path) => {
+    return { path, modRevision: 0, after: { kind: 'value', value: 1 } } as const
+  })
+  for (const [writers, fetched, known] of [
+    [['ours', 'ours'], [], paths],
+    [['ours', 'other'], ['ours'], []],
+    [['ours'], ['ours'], []],
+  ] as const) {
+    const base = await FileBase.read(await LocalState.open(undefined), '/prod/', 'new.yaml')
+    base.propose('ours', writes, [])
+    const asked: string[] = []
+    const getChange = (changeId: string): Promise<never> => {
+      asked.push(changeId)
+      return Promise.reject(new CountersignError('UNKNOWN_CHANGE', 'Unknown.'))
+    }
+    const entries = writers.map((changeId, at) => ({ path: paths[at] ?? '', changeId }))
+    await base.catchUp({ getChange }, 9, entries)
+    t.strictSame([asked, base.paths], [fetched, known], writers.join())
+  }
+})

@@ -72,7 +72,7 @@ export async function compareFiles(
   const active = new Map(all.map(({ path, content }) => [path, content]))
   const kept = place === undefined ? await LocalState.open(undefined) : state
   const base = await FileBase.read(kept, below, place ?? '')
-  await base.catchUp(client, revision)
+  await base.catchUp(client, revision, all)
   for (const path of await readProposedSecrets(client, copy, read, all)) base.secrets.add(path)
   const { stored, opened } = await readShapes(all, base, secrets)
   const known = { opened, remembered: base.secrets }

@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { isLayoutPath, isOpen } from '../../approval/index.js'
 import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
-import type { DiffView } from '../../queries/index.js'
+import type { DiffView, EntryView } from '../../queries/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -70,9 +70,20 @@ export class FileBase {
   }
 
   /** Takes in the proposals that had taken effect by the revision that is compared. */
-  async catchUp(client: Pick<CountersignClient, 'getChange'>, revision: number): Promise<void> {
+  async catchUp(
+    client: Pick<CountersignClient, 'getChange'>,
+    revision: number,
+    entries: readonly Pick<EntryView, 'path' | 'changeId'>[],
+  ): Promise<void> {
     const waiting: Proposal[] = []
+    const writers = new Map(entries.map(({ path, changeId }) => [path, changeId]))
     for (const proposal of this.#proposals) {
+      // A large change is slow to fetch, and its values usually show that it has taken effect.
+      const paths = Object.keys(proposal.pairs)
+      if (paths.length > 0 && paths.every((path) => writers.get(path) === proposal.changeId)) {
+        this.#takeIn(proposal, paths)
+        continue
+      }
       const read = await client.getChange(proposal.changeId).catch((thrown: unknown) => {
         const { code } = CountersignError.from(thrown)
         if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') waiting.push(proposal)
@@ -81,15 +92,19 @@ export class FileBase {
       })
       if (read === undefined) continue
       const activatedAt = read.value.activation?.index
-      const hasActivated = activatedAt !== undefined && activatedAt <= revision
-      const written = new Set(hasActivated ? read.value.paths : [])
-      for (const [path, pair] of Object.entries(proposal.pairs)) {
-        if (written.has(path)) this.#set(path, pair)
-      }
-      if (hasActivated) this.#form = proposal.form ?? this.#form
+      if (activatedAt !== undefined && activatedAt <= revision)
+        this.#takeIn(proposal, read.value.paths)
       else if (isOpen(read.value) || activatedAt !== undefined) waiting.push(proposal)
     }
     this.#proposals = waiting
+  }
+
+  #takeIn({ pairs, form }: Proposal, written: readonly string[]): void {
+    for (const path of written) {
+      const pair = pairs[path]
+      if (pair !== undefined) this.#set(path, pair)
+    }
+    this.#form = form ?? this.#form
   }
 
   /** Returns the fingerprints of a path at which the two differ. A new base notes that they have never agreed. */

@@ -2,7 +2,7 @@
  * What imports remember on the user's machine (docs/reference/file-formats.md#what-an-import-remembers). It holds no value, only
  * fingerprints under a random key that never leaves the folder. All of it may be lost: commands then ask or warn more.
  */
-import { createHmac, randomBytes } from 'node:crypto'
+import { createHmac, createSecretKey, randomBytes, type KeyObject } from 'node:crypto'
 import { link, mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { writeFileSynced } from '../../base/durable-files.js'
@@ -13,7 +13,7 @@ const keyBytes = 32
 
 export class LocalState {
   readonly #folder: string | undefined
-  readonly #key: Uint8Array
+  readonly #key: KeyObject
   readonly #onFailure: (why: string) => void
   /** The records as they were last read or written, by file name. */
   readonly #texts = new Map<string, string>()
@@ -24,7 +24,7 @@ export class LocalState {
     onFailure: (why: string) => void,
   ) {
     this.#folder = folder
-    this.#key = key
+    this.#key = createSecretKey(key)
     this.#onFailure = onFailure
   }
 
