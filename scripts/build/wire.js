@@ -25,6 +25,7 @@ const flags = [
   'esm',
   '--dts',
   '--force-number',
+  '--no-create',
   '--no-verify',
   '--no-convert',
   '--no-delimited',
