@@ -127,13 +127,18 @@ function heldError({ changeId, revision, fault, unproven }: HeldChange): Counter
       ? ''
       : ` No earlier value of ${unproven} can be verified, so it is not set.`
   const message = `The service has refused the values of index ${revision}: ${why.replace(/\.?$/, '.')} It runs without change ${id}, and still gets other changes.${unset}`
-  const restart =
-    cause === 'CANNOT_OPEN'
-      ? 'If the service has got a new identity, restart it. Otherwise correct'
-      : 'Correct'
-  const next = `${restart} the value, or roll that change back. See: countersign show ${id}`
+  const advice = adviceOf(fault)
+  const correct = advice === undefined ? 'Correct' : `${advice} Otherwise correct`
+  const next = `${correct} the value, or roll that change back. See: countersign show ${id}`
   const details = { why, cause, changeId, next }
   return new CountersignError('VALUES_REFUSED', message, { details, cause: fault.error })
+}
+
+/** The value may be right, and the unit's identity or template wrong. */
+function adviceOf(fault: Fault): string | undefined {
+  const [cause, { next }] = [causeOf(fault), fault.error.details]
+  if (cause === 'CANNOT_OPEN') return 'If the service has got a new identity, restart it.'
+  return cause === 'INPUT_INVALID' && typeof next === 'string' ? next : undefined
 }
 
 export function revertedError(revision: number, before: number): CountersignError {
