@@ -6,18 +6,18 @@ const deadlineMs = 2_000
 
 /**
  * Reads who runs a change, or the last write of a path. Returns undefined on any failure, because an older node or an
- * edge cannot say.
+ * edge cannot say. With `mayWait`, the answer may take as long as any other.
  */
 export async function adoptionIfKnown(
   client: CountersignClient,
   changeIdOrPath: string,
-  { local = false }: { readonly local?: boolean } = {},
+  { local = false, mayWait = false }: { readonly local?: boolean; readonly mayWait?: boolean } = {},
 ): Promise<Adoption | undefined> {
   const of = changeIdOrPath.startsWith('/')
     ? { paths: [changeIdOrPath] }
     : { changeIds: [changeIdOrPath] }
   try {
-    return (await client.adoption(of, { local, deadlineMs })).value[0]
+    return (await client.adoption(of, { local, ...(!mayWait && { deadlineMs }) })).value[0]
   } catch {
     return undefined
   }

@@ -64,7 +64,8 @@ async function rollBack(
   const { output, environment } = session
   const [only] = awaited
   if (only === undefined || options.wait !== undefined || output.json) return awaited
-  const known = await adoptionIfKnown(await session.client(), only.changeId)
+  // The nodes may be slow during an incident, and only this answer says whether the rollback harms a unit.
+  const known = await adoptionIfKnown(await session.client(), only.changeId, { mayWait: true })
   if (known?.of !== 'rollback' || known.units === 0) return awaited
   const adoption = await afterFirstVerdict(session, known)
   const wait = `countersign incident show ${shortId(only.changeId)} --wait 2m${session.dirOption}`
