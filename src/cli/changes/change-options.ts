@@ -6,6 +6,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { pushAll } from '../../base/lists.js'
 import { readLevel, type ProposedOp } from '../../client/index.js'
 import { asJson, sha256Hex, type Json } from '../../signing/index.js'
+import { withDeletedParts } from './deleted-parts.js'
 import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
 import { endOf, splitFor } from './lasts-option.js'
@@ -178,7 +179,8 @@ export async function readRequest(
   options: ChangeOptions,
   session: Session,
 ): Promise<ChangeRequest> {
-  const request = await withPromoted(session, await readGiven(options, session), options)
+  const given = await withDeletedParts(session, await readGiven(options, session))
+  const request = await withPromoted(session, given, options)
   // Without operations, those of an earlier change are meant.
   if (request.ops.length > 0) {
     checkNotSecret(options.notSecret ?? [], [...request.ops, ...(request.rollback?.ops ?? [])])

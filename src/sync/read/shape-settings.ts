@@ -21,7 +21,7 @@ import {
 } from '../../formats/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
-import { settingsIn, type Setting } from './read-settings.js'
+import { plainOf, settingsIn, type Setting } from './read-settings.js'
 import { splitSecrets, type Splitting } from '../secrets/split-secrets.js'
 
 export type Stored = Pick<EntryView, 'path' | 'content'>
@@ -36,7 +36,12 @@ export function shapeSettings(
   entries: readonly Stored[],
   options: Shaping = {},
 ): readonly Setting[] {
-  const active = new Map(entries.map(({ path, content }) => [path, content]))
+  // What only stands for the shape of a deleted list is no value to compare with.
+  const active = new Map(
+    entries.flatMap(({ path, content }) =>
+      plainOf(content) === closedJson ? [] : [[path, content]],
+    ),
+  )
   const splitting = {
     ...options,
     waiting: new Set(Array.from(options.waiting ?? [], fieldPathOf)),

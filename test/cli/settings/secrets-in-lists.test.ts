@@ -28,7 +28,8 @@ const workingDirectory = t.testdir({ 'shop.yaml': file })
 const inFolder = (name: string): string => path.join(workingDirectory, name)
 await run(['init', '--example'], { workingDirectory })
 const client = await loneMachine(inFolder('.countersign'))
-const cs = (line: string) => run(line.split(' '), { workingDirectory, client })
+const environment = { XDG_STATE_HOME: inFolder('state') }
+const cs = (line: string) => run(line.split(' '), { workingDirectory, client, environment })
 
 /** Returns what the last approver has read. */
 async function activate(line: string): Promise<string> {
@@ -167,6 +168,22 @@ await t.test(
     t.same(await paths(), ['l'])
   },
 )
+
+for (const [name, list] of [
+  ['plain', '[a, b]'],
+  ['secret', `[{name: a, password: ${secret}}]`],
+] as const) {
+  await t.test(`a ${name} list that is deleted leaves nothing, and is pulled`, async (t) => {
+    const place = `${name}.yaml --below /prod/${name}/`
+    await writeFile(inFolder(`${name}.yaml`), `keep: 1\nl: ${list}\n`)
+    await activate(`import ${place} --seal-secrets shop`)
+    await activate(`propose --delete /prod/${name}/l`)
+    t.same([...(await stored(`/prod/${name}/l`))], [])
+    t.match((await cs(`drift ${place}`)).stderr, 'error DRIFTED')
+    const pulled = await cs(`pull ${place} --use-cluster /prod/${name}/ --yes`)
+    t.equal(await readFile(inFolder(`${name}.yaml`), 'utf8'), 'keep: 1\n', pulled.stderr)
+  })
+}
 
 await t.test('where older readers may follow, only its author splits a list', async (t) => {
   const read = await readSettings(inFolder('shop.yaml'), { below: '/prod/shop/', levels: Infinity })
