@@ -179,6 +179,7 @@ export {
   parseGlob,
   type ParsedGlob,
 } from './forms/path.js'
+export { pathAdvice } from './forms/path-advice.js'
 export { isId } from './forms/shape.js'
 export { durationMs, durationText, later, parseDuration } from './forms/duration.js'
 export { lengthInWords } from './forms/length-in-words.js'

@@ -50,6 +50,10 @@ await t.test('what a change still needs, and how long it waits', async (t) => {
 
 await t.test('a path with a typo leads to its neighbours', async (t) => {
   t.match((await cs('get /prod/payments/timeot')).stderr, /countersign list \/prod\/payments\n/)
+  t.match(
+    (await cs('propose --as alice --title x --set /prod/npm/@acme/*/access=all')).stderr,
+    '@ as ~40. See the paths: countersign list /prod/npm/\n',
+  )
   t.match((await cs('get prod/a')).stderr, /"prod\/a" is not a path\.\n.*Did you mean \/prod\/a\?/)
 })
 

@@ -4,6 +4,7 @@ import {
   hasFeature,
   isId,
   isPath,
+  pathAdvice,
   type ProposeBody,
   type Tier,
 } from '../../approval/index.js'
@@ -90,11 +91,7 @@ async function composeComplete(
     (text): boolean => !isPath(text),
   )
   if (bad !== undefined) {
-    throw failure(
-      'INPUT_INVALID',
-      `"${bad}" is not a path.`,
-      'A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
-    )
+    throw failure('INPUT_INVALID', `"${bad}" is not a path.`, pathAdvice(bad))
   }
   const reading = readCurrent(client, paths)
   const [notAfter, current, asserts, { askedBy, ...accountable }, rollback, rules] =

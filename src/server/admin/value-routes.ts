@@ -1,5 +1,5 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { isPath, limits } from '../../approval/index.js'
+import { isPath, pathAdvice, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
@@ -162,10 +162,7 @@ function* history(
 
 function requirePath(text: string): string {
   if (isPath(text)) return text
-  throw new CountersignError(
-    'INPUT_INVALID',
-    'This is not a path. A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
-  )
+  throw new CountersignError('INPUT_INVALID', `This is not a path. ${pathAdvice(text)}`)
 }
 
 function requirePrefix(given: string): string {

@@ -5,6 +5,7 @@ import {
   isId,
   isPath,
   limits,
+  pathAdvice,
   type ChangeState,
   type Label,
   type Reader,
@@ -18,13 +19,17 @@ const hex16 = /^[0-9a-f]{32}$/
 
 export function path(text: string): string {
   if (isPath(text)) return text
-  throw invalid('path', 'is not a path of the config tree, such as /prod/timeout_ms')
+  throw invalid(
+    'path',
+    'is not a path of the config tree, such as /prod/timeout_ms',
+    pathAdvice(text),
+  )
 }
 
 /** Accepts a path, a path with a trailing `/`, or `/` for everything. */
 export function prefix(text: string): string {
   if (text === '/' || isPath(text.endsWith('/') ? text.slice(0, -1) : text)) return text
-  throw invalid('prefix', 'is not a path, or a prefix that ends in "/"')
+  throw invalid('prefix', 'is not a path, or a prefix that ends in "/"', pathAdvice(text))
 }
 
 /** Returns `within` sorted and without overlaps, so that equal ranges share their prepared answers. */
@@ -121,6 +126,7 @@ export function atMost<T>(items: readonly T[], most: number, field: string): rea
   throw invalid(field, `has more than ${most} entries`)
 }
 
-function invalid(field: string, what: string): CountersignError {
-  return new CountersignError('INPUT_INVALID', `${field} ${what}.`, { details: { field } })
+function invalid(field: string, what: string, next?: string): CountersignError {
+  const details = { field, ...(next !== undefined && { next }) }
+  return new CountersignError('INPUT_INVALID', `${field} ${what}.`, { details })
 }
