@@ -550,7 +550,7 @@ const rows = {
     runbook: 'the-disk-is-full',
   }),
   VERSION_UNKNOWN: cannotRun(
-    'The log was written by a newer build. Start this node with that build.',
+    'The log was written by a newer build. Upgrade this node or command to that build.',
     { runbook: 'a-node-does-not-start' },
   ),
   ALREADY_INITIALISED: alreadyExists(
