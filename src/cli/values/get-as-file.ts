@@ -118,7 +118,7 @@ async function writeFile(
   identity: string | undefined,
 ): Promise<string> {
   const next =
-    'To print it with its secret, add --identity <file>. `countersign list` shows the values without secrets.'
+    'To print it with its secret, add --identity <file>. `countersign list` shows the values without secrets. To run a service on your own machine, see docs/guides/reading-configuration.md#run-it-on-your-own-machine.'
   const { values, secrets } = await new SecretOpener({
     identity,
     whyClosed: (path) =>

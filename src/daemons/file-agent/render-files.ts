@@ -32,7 +32,7 @@ export function openValues(
       ? null
       : badInput(
           `${path} is sealed (${sealed.keyReference}).`,
-          'Add the identity file of the service to the plan: identity: <file>. The value must be sealed for that service.',
+          'Add the identity file of the service to the plan: identity: <file>. The value must be sealed for that service. On your own machine, see docs/guides/reading-configuration.md#run-it-on-your-own-machine.',
         )
   return new SecretOpener({ identity: identities, service, whyClosed }).open(
     configuration.values,
