@@ -1,5 +1,6 @@
 # A deployment that waits for its approvals. Copy it to .github/workflows/deploy.yml (docs/guides/deployments.md).
 # To go through staging first, add a gate with --for staging/payments --then prod/payments (docs/guides/deployments.md#from-staging-to-production).
+# To deploy a file instead of an image, add --name payments to every gate. Without it, an older job can deploy over a newer one.
 #
 # It needs:
 #   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster

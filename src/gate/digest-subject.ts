@@ -1,5 +1,4 @@
 /** A single digest as what the gate asks for. */
-import type { Revision } from '../approval/index.js'
 import { ignoreFailure } from '../base/failures.js'
 import { shortId } from '../base/short-id.js'
 import {
@@ -15,7 +14,8 @@ import {
 import type { CountersignClient } from '../client/index.js'
 import { revocationIn, splitTag } from '../review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
-import type { Subject } from './subject.js'
+import { findProposedLater } from './other-artifacts.js'
+import type { Approved, Subject } from './subject.js'
 import { planTitle, titleFor } from './titles.js'
 
 export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): Claim {
@@ -35,7 +35,7 @@ export function digestSubject(deployment: Deployment, hasVersions: boolean): Sub
     status: (identity, expired) => readStatus(identity, deployment, expired),
     asksFor: (change, clusterId) => asksFor(change, clusterId, deployment),
     endedBy: revocationIn,
-    remarks: (client, approvedAt) => newerVersion(client, deployment, approvedAt),
+    remarks: (client, approval) => newerVersion(client, deployment, approval, hasVersions),
   }
 }
 
@@ -43,20 +43,37 @@ export function digestSubject(deployment: Deployment, hasVersions: boolean): Sub
 async function newerVersion(
   client: CountersignClient,
   { target, artifact, digest }: Deployment,
-  approvedAt: Revision,
+  { changeId, revision }: Pick<Approved, 'changeId' | 'revision'>,
+  hasVersions: boolean,
 ): Promise<readonly string[]> {
-  const listed = await client.list(`${deploymentsPrefix}${target}/`).catch(ignoreFailure)
+  const prefix = `${deploymentsPrefix}${target}/`
+  const listed = await client.list(prefix).catch(ignoreFailure)
   if (listed === undefined) return ['Could not check whether a newer version was approved since.']
-  const later = listed.value.filter(({ modRevision }) => modRevision > approvedAt)
-  for (const entry of later.sort((a, b) => b.modRevision - a.modRevision)) {
-    const other = approvedBy(entry)
-    if (other?.target !== target || other.digest === digest) continue
-    if (productOf(other.artifact) !== productOf(artifact)) continue
+  const others = [...listed.value]
+    .sort((a, b) => b.modRevision - a.modRevision)
+    .flatMap((entry) => {
+      const other = approvedBy(entry)
+      if (other?.target !== target || other.digest === digest) return []
+      const name = `${other.artifact} (${shortDigest(other.digest)})`
+      return { entry, name, isVersion: productOf(other.artifact) === productOf(artifact) }
+    })
+  if (others.length === 0) return []
+  const since = others.find(({ entry, isVersion }) => isVersion && entry.modRevision > revision)
+  if (since !== undefined) {
     return [
-      `A newer version was approved since: ${other.artifact} (${shortDigest(other.digest)}), in change ${shortId(entry.changeId)}. Deploying this one may go back.`,
+      `A newer version was approved since: ${since.name}, in change ${shortId(since.entry.changeId)}. Deploying this one may go back.`,
     ]
   }
-  return []
+  const later = await findProposedLater(client, prefix, changeId)
+  // The name of a file does not tell whether it is another thing, and nobody should undo a hotfix unawares.
+  const ahead = others.find(({ entry, isVersion }) => {
+    const found = later.get(entry.changeId)
+    return found !== undefined && (isVersion || !hasVersions || found.isEmergency)
+  })
+  if (ahead === undefined) return []
+  return [
+    `warning: ${ahead.name} was proposed later, and is already approved for ${target}, in change ${shortId(ahead.entry.changeId)}. Deploying this one may go back.`,
+  ]
 }
 
 /** The name without its registry and tag: `till` for `registry.example/till:7`. */

@@ -33,6 +33,7 @@ import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from '
 import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
 import { objectionFor } from './deployment-status.js'
 import { refuseUntriedImages, requireLinks } from './linking.js'
+import { findWaitingBeside } from './other-artifacts.js'
 import { findEndOfFirst, findNewerWaiting, findOvertaker, findStandIn } from './outdated.js'
 import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
 import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
@@ -294,7 +295,21 @@ export class Gate {
       await this.#context.propose({ ...status, obstacles: explained, changeId, subject, first })
     ) {
       await this.#follow(changeId, 'Proposed', '.')
+      if (!subject.hasVersions) await this.#warnOfWaiting()
     } else this.#racesLost += 1
+  }
+
+  /** A file without a name replaces nothing, which is right for migrations and wrong for builds. */
+  async #warnOfWaiting(): Promise<void> {
+    const { path, images } = this.#request.subject
+    const waiting = await findWaitingBeside(this.#context, path, await this.#context.signatory())
+    if (waiting.length === 0) return
+    this.#context.progress.say(
+      waiting.map((text) => `warning: ${escapeLine(text)}`),
+      images.some(({ plan }) => plan !== undefined)
+        ? []
+        : 'If these files are builds of one thing, give every gate the same --name. A newer build then replaces an older one that waits.',
+    )
   }
 
   /** Returns the change that a new proposal follows, and all that stands against it. */
@@ -358,7 +373,7 @@ export class Gate {
     const nowMs = this.#context.nowMs()
     const tooOld = maxAgeMs === undefined ? null : whyTooOld(approval, { nowMs, maxAgeMs })
     if (tooOld !== null) return { tooOld }
-    const remarks = await subject.remarks(client, approval.revision)
+    const remarks = await subject.remarks(client, { changeId, revision: approval.revision })
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval }, needs)
     if (remarks.length > 0) this.#context.progress.say(remarks.map(escapeLine))
     return { receipt, approval }

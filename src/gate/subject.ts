@@ -22,7 +22,10 @@ export interface Subject extends Claim {
   /** Words a later write that ended the approval. */
   readonly endedBy: (write: HistoryView, approving: Hex16) => Obstacle
   /** Returns unescaped sentences for a job that passes. */
-  readonly remarks: (client: CountersignClient, approvedAt: Revision) => Promise<readonly string[]>
+  readonly remarks: (
+    client: CountersignClient,
+    approval: Pick<Approved, 'changeId' | 'revision'>,
+  ) => Promise<readonly string[]>
 }
 
 export interface GateIdentity {

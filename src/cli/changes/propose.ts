@@ -18,7 +18,7 @@ import {
   type ChangeRequest,
   type ComposedChange,
 } from '../../changes/index.js'
-import { linkedLines, throwWithRuleAdvice } from '../deployments/hotfix-advice.js'
+import { linkedLines, throwWithRuleAdvice, warnOfWaiting } from '../deployments/hotfix-advice.js'
 import { throwWithEmergencyHint } from './emergency-hint.js'
 import { proposeChange } from './propose-change.js'
 import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
@@ -156,6 +156,7 @@ async function proposeEmergency(
     ...(await compose()),
     ...(mayRenew && { isRewrite: true }),
   })).catch((thrown: unknown) => throwWithRuleAdvice(session, thrown))
+  if (copied) await warnOfWaiting(session, copied)
   if (copied) session.output.note(await linkedLines(session, copied))
   return awaited
 }

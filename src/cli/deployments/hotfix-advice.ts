@@ -12,10 +12,12 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import { findWaitingBeside } from '../../gate/index.js'
 import { groupLinked } from '../../review/index.js'
 import { hotfixPolicy, hotfixPolicyName } from '../../provisioning/index.js'
 import type { ChangeSummary } from '../../queries/index.js'
 import { readGovernance } from '../../changes/governed-documents.js'
+import { createLog } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 
@@ -57,6 +59,13 @@ export async function linkedLines(session: Session, copied: ChangeSummary): Prom
       ({ changeId, title }) =>
         `The linked change "${escapeLine(title)}" still waits. To make it an emergency too: ${hotfixCommand(shortId(changeId))}`,
     )
+}
+
+/** A job that still waits can deploy over the hotfix. */
+export async function warnOfWaiting(session: Session, { paths }: ChangeSummary): Promise<void> {
+  const context = { client: await session.client(), clusterId: (await session.cluster()).clusterId }
+  for (const text of await findWaitingBeside(context, paths[0] ?? ''))
+    createLog(session.environment).warn(escapeLine(text))
 }
 
 /** The command comes last, so that it can be copied. */
