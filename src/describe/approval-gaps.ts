@@ -13,6 +13,8 @@ import {
   type Governed,
 } from '../approval/governed.js'
 import type { EffectiveRule, Line, PersonKey, Rule } from '../approval/documents/types.js'
+import { deploymentsPrefix } from '../approval/deployment-path.js'
+import { globsOverlap, parseGlob } from '../approval/forms/path.js'
 import type { Glob, Hex32, Id, Ms } from '../approval/types.js'
 import { asksForDeviceBound } from '../approval/rules/approvals.js'
 import { TrialMatching, mayBindTogether } from '../approval/rules/inspection.js'
@@ -41,8 +43,11 @@ export interface ApprovalGap {
   readonly rule: Id
   readonly paths: readonly Glob[]
   readonly need: readonly Line[]
-  /** `blocked`: changes cannot be approved for a while. `tight`: they can, but only if every approver is available. */
-  readonly kind: 'blocked' | 'tight'
+  /**
+   * `blocked`: changes cannot be approved for a while. `tight`: they can, but only if every approver is available.
+   * `pipelines-tight` says that of a job which an approver starts, and `pipelines-short` that it has too few approvers.
+   */
+  readonly kind: 'blocked' | 'tight' | 'pipelines-tight' | 'pipelines-short'
   /** The authors whose changes are affected, or `everybody`. */
   readonly authors: readonly Id[] | 'everybody'
   /** The authors whose changes can still be approved. */
@@ -66,11 +71,11 @@ export function findApprovalGaps(input: GapInput): readonly ApprovalGap[] {
       ?.rules.find(({ id }) => id === effective.rule.id)
     const was = old && { policy: effective.policy, rule: old }
     const [now, then] = [before.of(old ?? effective.rule), after.of(effective.rule)]
-    return (
+    return [
       blockedFor(effective, was, { now, then, steps, input }) ??
-      tightFor(effective, was, { now, then }) ??
-      []
-    )
+        tightFor(effective, was, { now, then }),
+      pipelinesFor(effective, was, { now, then }),
+    ].filter((gap) => gap !== undefined)
   })
 }
 
@@ -187,6 +192,41 @@ function tightFor(
   const kind = 'tight' as const
   return { ...aboutRule(effective), kind, authors: 'everybody', free: [], approvers, waiting: [] }
 }
+
+/** Finds a rule for deployments that is left with no spare approver, or too few, beside a sponsor and a job's starter. */
+function pipelinesFor(
+  effective: EffectiveRule,
+  was: EffectiveRule | undefined,
+  { now, then }: TimelinePair,
+): ApprovalGap | undefined {
+  const spare = pipelineSpareOf(then, effective.rule)
+  const before = was === undefined ? Infinity : pipelineSpareOf(now, was.rule)
+  if (spare > 0 || before === Infinity || before <= spare) return undefined
+  const approvers = approversOf(then, effective.rule, Infinity)
+  const kind = spare < 0 ? 'pipelines-short' : 'pipelines-tight'
+  return { ...aboutRule(effective), kind, authors: 'everybody', free: [], approvers, waiting: [] }
+}
+
+/** As {@link spareOf}, for the pipeline that is worst off. Returns Infinity if none deploys under the rule. */
+function pipelineSpareOf(moments: ApproverTimeline, rule: Rule): number {
+  const { governed } = moments
+  if (rule.propose?.agents !== 'sponsored') return Infinity
+  const deployed = rule.paths.filter((glob) => overlap(glob, `${deploymentsPrefix}**`))
+  const spare = [...governed.people()].flatMap(({ kind, status, sponsor, scope = [] }) => {
+    if (kind !== 'agent' || status !== 'active' || sponsor === undefined) return []
+    if (!scope.some((glob) => deployed.some((other) => overlap(glob, other)))) return []
+    return linesAt(rule, 'high').map(({ count, group }) => {
+      const able = ableIn(moments, group, Infinity)
+      // A sponsor who leaves is usually followed by one of the approvers.
+      const isApprover = able.includes(sponsor) || !isActiveHuman(governed.person(sponsor))
+      return count === 0 ? Infinity : able.length - count - (isApprover ? 2 : 1)
+    })
+  })
+  return minOf([Infinity, ...spare])
+}
+
+const overlap = (one: Glob, other: Glob): boolean =>
+  globsOverlap(parseGlob(one) ?? [], parseGlob(other) ?? [])
 
 function aboutRule({
   policy,

@@ -21,7 +21,8 @@ export function findApprovalGaps({
     const [first] = same
     if (first === undefined) return []
     const where = listed([...new Set(same.flatMap(({ paths }) => paths))], 'and')
-    return first.kind === 'tight' ? tight(first, where) : blocked(first, where, coolOff)
+    if (first.kind === 'blocked') return blocked(first, where, coolOff)
+    return first.kind === 'tight' ? tight(first, where) : pipelines(first, where)
   })
 }
 
@@ -49,6 +50,16 @@ function tight({ approvers, need }: ApprovalGap, where: string): Finding {
     severity: 'low',
     message: `Changes to ${where} will have no spare approver. ${needed(need)} Only ${listed(approvers, 'and')} are left, and an author cannot approve.`,
     advice: 'Add one more approver, so that one of them can be away.',
+  }
+}
+
+function pipelines({ kind, approvers, need }: ApprovalGap, where: string): Finding {
+  const isShort = kind === 'pipelines-short'
+  return {
+    ruleId: 'people.approvals-tight',
+    severity: isShort ? 'medium' : 'low',
+    message: `A pipeline's deployments to ${where} will have ${isShort ? 'too few approvers' : 'no spare approver'} if an approver other than its sponsor starts the job. ${needed(need)} Only ${listed(approvers, 'and')} are left, and neither the sponsor nor the starter can approve.`,
+    advice: 'Add an approver, or see docs/guides/deployments.md#how-many-people-you-need.',
   }
 }
 

@@ -14,6 +14,8 @@ import {
   minute,
   monday,
   person,
+  policy,
+  rule,
   signerOf,
   StateMachineHarness,
 } from '../support/state-machine/harness.js'
@@ -176,6 +178,22 @@ await t.test('no approver to spare', (t) => {
   const { findings } = foreseen(harness, removes(harness, 'erin', ['alice', 'bob', 'carol']))
   t.match(findings, [{ ruleId: 'people.approvals-tight', severity: 'low' }])
   t.match(findings[0]?.message, /Only alice, bob and carol are left, and an author cannot approve/)
+  t.end()
+})
+
+await t.test('a sponsor and a starter leave four people no approver to spare', (t) => {
+  const rest = ['alice', 'bob', 'carol', 'frank']
+  const propose = { groups: ['operators'], agents: 'sponsored' } as const
+  const document = policy(rule('deployments', ['/deployments/**'], { propose }))
+  const harness = new StateMachineHarness({
+    humans: [...rest, 'erin'],
+    policies: [{ name: 'deployments', document }],
+  })
+  const findings = () => foreseen(harness, removes(harness, 'erin', rest)).findings
+  t.same(findings(), [], 'no pipeline deploys yet')
+  const pipeline = person('ci', { kind: 'agent', sponsor: 'alice', scope: ['/deployments/**'] })
+  harness.carry({ by: 'alice', set: { '/sys/people/ci': json(pipeline) } }, ['bob', 'carol'])
+  t.match(findings(), [{ severity: 'low', message: /deployments .* will have no spare approver/ }])
   t.end()
 })
 
