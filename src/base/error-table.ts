@@ -141,7 +141,7 @@ const rows = {
     'The person is not in a group that may do this. Ask somebody who is: `countersign people` lists the groups.',
   ),
   SELF_APPROVAL: forbidden(
-    'The author or sponsor of a change cannot approve it. Ask somebody else.',
+    'The author or sponsor of a change cannot approve it, nor can the person who started its job. Ask somebody else.',
   ),
   AGENT_CANNOT_APPROVE: forbidden(
     'AI agents, pipelines and services cannot approve. Ask a human approver.',

@@ -1,6 +1,7 @@
 /** Says what blocks a change in one short sentence. The nodes' own message lists every path and terminal commands. */
 import type { Refusal } from '../base/errors.js'
 import { shortId } from '../base/short-id.js'
+import { timeText } from '../base/time-text.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import type { ChangeView } from '../queries/index.js'
 import { escapeLine } from './escape.js'
@@ -18,7 +19,14 @@ export function obstacleText({ message, details = {} }: Refusal): string {
 export function waitsFor({ explanation: { blocked } }: ChangeView): string {
   return blocked.length === 0
     ? 'It has its approvals, and is not activated yet.'
-    : blocked.map(({ message }) => plainWords(message)).join(' ')
+    : blocked.map((one) => plainWords(one.message) + endOfStanding(one)).join(' ')
+}
+
+function endOfStanding({ code, details = {} }: Refusal): string {
+  const { next } = details
+  return code === 'NOT_PROMOTED' && typeof next === 'number'
+    ? ` The wait ends at ${timeText(next)}.`
+    : ''
 }
 
 export function awaitedChanges({ details = {} }: Refusal): readonly string[] {

@@ -21,6 +21,10 @@ const approval = approvalText.templates
 const rule = ruleText.templates
 const field = fieldText.templates
 
+const digestNotPromoted = machine.notPromoted
+  .replace('{source}', '/deployments/{source}/sha256-{ourId}')
+  .replace('{path}', '/deployments/{target}/sha256-{id}')
+
 /** Whole messages of state-machine/, and the reasons that they embed. */
 // prettier-ignore
 export const machineWordings: readonly Wordings[] = [
@@ -43,6 +47,9 @@ export const machineWordings: readonly Wordings[] = [
   [machine.notInGroups, '{person} is not in any of these groups: {list}.'],
   [machine.tooManyRules, '{count} rules apply to the change, and the limit is {most}. Split the change.'],
   [machine.tooFewApprovers, 'Too few people can approve this change. {why}'],
+  [digestNotPromoted.replace('{text}', machine.notStoodYet), 'It goes to {target} after {stood} in {source}.'],
+  [digestNotPromoted, 'It goes to {target} after {stood} in {source}. {text}'],
+  [machine.notPromoted, '{path} takes only what has stood at {source} for {stood}. {text}'],
   [machine.baseMoved, 'Somebody changed {list} first.'],
   [machine.assertMoved, 'Somebody changed {list}, which this change relies on.'],
   [machine.wrongNextRevision, 'Change {id} is at revision {revision}. The next revision must be {next}.'],
@@ -169,7 +176,7 @@ export const approvalWordings: readonly Wordings[] = [
   [approval.notAge, 'The sealed value for {path} is not in the age format.'],
   [approval.sealedForOtherPath, 'The value for {path} was not sealed for this path.'],
   [approval.sealedForOthers, 'The value for {path} is sealed for other recipients than its key reference lists.'],
-  [approval.selfApproval, '{person} cannot approve this: it is their own change, or their agent\'s.'],
+  [approval.selfApproval, '{person} cannot approve this: they wrote it, sponsor its author, or started the job that proposed it.'],
   [approval.keyTooNew, 'The key is too new: its cool-off was not over when the change was proposed.'],
   [approval.contentChanged, 'The content of the change is not what was signed.'],
   [approval.rulesChanged, 'The rules for the change have changed since it was reviewed.'],

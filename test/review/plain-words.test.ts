@@ -60,7 +60,7 @@ const stories: readonly Story[] = [
     (w) => refused(w.propose({ by: 'dave' })),
   ],
   [
-    "alice cannot approve this: it is their own change, or their agent's.",
+    'alice cannot approve this: they wrote it, sponsor its author, or started the job that proposed it.',
     (w) => refused(w.approve('alice', opened(w))),
   ],
   [

@@ -25,6 +25,8 @@ export const machineText = /* @__PURE__ */ defineTexts({
   notInGroups: '{person} is in none of {list}.',
   tooManyRules: '{count} rules bind the change; at most {most} may. Split it.',
   tooFewApprovers: 'Nobody could approve this change to the end: {why}',
+  notPromoted: '{path} takes only what has stood at {source} for {stood}. {text}',
+  notStoodYet: 'It has not stood that long yet.',
   baseMoved: 'The base has moved: {list}.',
   assertMoved: 'An asserted path has moved: {list}.',
   wrongNextRevision: 'The change {id} is at revision {revision}; the next one is {next}.',

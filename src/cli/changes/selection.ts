@@ -1,8 +1,12 @@
 /** Chooses the changes that one decision covers: the named ones and what is proven to belong with them, or all that wait. */
-import { partOf, type Hex16, type Id } from '../../approval/index.js'
+import { findAccountOwners, partOf, type Hex16, type Id } from '../../approval/index.js'
+import { ignoreFailure } from '../../base/failures.js'
+import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
+import { readGovernance } from '../../changes/governed-documents.js'
 import type { OpenChange } from '../../changes/index.js'
+import { openRevision } from '../../client/index.js'
 import {
   groupLinked,
   groupSameEdits,
@@ -100,6 +104,8 @@ export async function selectNamed(
 
 /** Each is read, verified and shown whole. */
 const batchMax = 200
+/** Each is read whole. */
+const explainedMax = 20
 
 export async function selectWaiting({ session, person, read }: Selector): Promise<Selection> {
   const client = await session.client()
@@ -120,7 +126,29 @@ export async function selectWaiting({ session, person, read }: Selector): Promis
     )
   if (waiting.length > batchMax)
     notes.push(`${waiting.length - batchMax} more wait. Run the command again for them.`)
+  if (waiting.length === 0)
+    pushAll(notes, (await startedLines(session, person).catch(ignoreFailure)) ?? [])
   return { changes: groups.flat(), isGathered: true, leftOut, notes }
+}
+
+/** A pipeline's change does not look like one's own, so its sponsor and its starter are told why it is not offered. */
+async function startedLines(session: Session, person: Id): Promise<readonly string[]> {
+  const client = await session.client()
+  const { clusterId, genesis } = await session.cluster()
+  const { value: open } = await client.listChanges({ states: ['OPEN'], limit: explainedMax })
+  const sponsored = open.filter(({ sponsor }) => sponsor !== undefined)
+  if (sponsored.length === 0) return []
+  const { governed } = await readGovernance(client, genesis)
+  const lines: string[] = []
+  for (const { changeId, sponsor, author } of sponsored) {
+    const { value: change } = await client.getChange(changeId)
+    const { requestedBy = [] } = openRevision(change, { clusterId }).body
+    const why =
+      sponsor === person ? `you sponsor ${author}` : 'you started the job that proposed it'
+    if (sponsor === person || findAccountOwners(governed, requestedBy).includes(person))
+      lines.push(escapeLine(`You cannot approve ${shortId(changeId)}: ${why}.`))
+  }
+  return lines
 }
 
 const idOf = ({ change }: OpenChange): string => shortId(change.changeId)

@@ -1,5 +1,5 @@
 /** What founders are shown of a new cluster. */
-import { featureLevelMax, type Genesis, foundingLevelOf } from '../../approval/index.js'
+import { featureLevelMax, type Genesis, foundingLevelOf, hasFeature } from '../../approval/index.js'
 import {
   endpointsText,
   hasDefaultRollouts,
@@ -110,6 +110,9 @@ function ruleLines(rules: Rules): string[] {
     hasHotfixes(rules) && emergency,
     proposesSettings(rules) &&
       `pipelines may propose settings too, within their scope; at least ${approvalsMin} approvals`,
+    pipelines &&
+      hasFeature(rules.featureLevel, 'promotedDeployments') &&
+      'with `gate --then`, production waits until 15m after the approval for staging',
     `/sys/** (people, keys, policies, nodes)  ${others}`,
   ].filter((line) => typeof line === 'string')
 }

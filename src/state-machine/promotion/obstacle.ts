@@ -17,6 +17,7 @@ import { caches } from '../../base/caches.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import type { EntryContent } from '../events.js'
 import { onlyGoesBack } from '../rollback/exemption.js'
@@ -329,7 +330,7 @@ function notPromoted(unmet: readonly Standing[]): Refusal | null {
   const { path, source, promote, fault, lacks } = first
   const times = unmet.flatMap(({ at }) => at ?? [])
   const next = times.length === unmet.length ? maxOf(times) : undefined
-  const waits = lacks === undefined ? 'It has not stood that long yet.' : lackTexts[lacks]
+  const waits = lacks === undefined ? machineText.notStoodYet : lackTexts[lacks]
   const despite = isExcepted(promote, path)
     ? ' It is in `except`, but can change a promoted setting with a similar name.'
     : ''
@@ -344,7 +345,12 @@ function notPromoted(unmet: readonly Standing[]): Refusal | null {
       : ` ${others} more of its paths ${others === 1 ? 'is' : 'are'} not ready either.`
   return refusal(
     'NOT_PROMOTED',
-    `${path} takes only what has stood at ${source} for ${promote.stood}. ${fault ?? waits}${despite}${more}${wayOut}`,
+    machineText.notPromoted({
+      path,
+      source,
+      stood: promote.stood,
+      text: `${fault ?? waits}${despite}${more}${wayOut}`,
+    }),
     {
       paths: unmet.slice(0, pathsNamedMax).map((one) => ({ path: one.path, source: one.source })),
       waits: fault === undefined,

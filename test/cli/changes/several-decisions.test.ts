@@ -63,7 +63,7 @@ await t.test('when one of them cannot be signed, none is', async (t) => {
   t.match(ran.stderr, 'Nothing was signed: you cannot approve 2 of these 3 changes.')
   t.match(
     ran.stderr,
-    new RegExp(`${own.slice(0, 8)} "own": bob cannot approve this: it is their own change`),
+    new RegExp(`${own.slice(0, 8)} "own": bob cannot approve this: they wrote it`),
   )
   t.match(ran.stderr, new RegExp(`${gone.slice(0, 8)} "gone": .* is WITHDRAWN`))
   t.match(

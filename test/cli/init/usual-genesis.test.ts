@@ -59,6 +59,7 @@ await t.test('founders see that a pipeline may need one human, and can decline t
 await t.test('the summary promises hotfixes only if genesis has their rule', (t) => {
   const older = { ...usual, policies: usual.policies.filter(({ name }) => name !== 'hotfixes') }
   t.match(briefGenesisLines(usual).join('\n'), /revoke for 1h\n +in an emergency/)
+  t.match(briefGenesisLines(usual).join('\n'), 'production waits until 15m after')
   t.match(briefGenesisLines(older).join('\n'), /revoke for 1h\n +pipelines may/)
   t.end()
 })
