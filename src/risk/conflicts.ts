@@ -88,7 +88,7 @@ function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): F
     }
   }
   const waits = change.dependsOn.includes(other.changeId)
-  // A withdrawal can fail the job that waits, as for the deployment that a hotfix has copied.
+  // A withdrawal can fail the job that waits for that deployment.
   const choice = path?.startsWith(deploymentsPrefix)
     ? 'Approve only one of the two. If both deploy the same, the job that waits goes on with either.'
     : 'Withdraw one of the two, or revise the second once the first is active.'

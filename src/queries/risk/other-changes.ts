@@ -2,7 +2,7 @@
 import { isOpen, type Hex16, type Path } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { Steps } from '../../base/steps.js'
-import { weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
+import { isSame, weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { contentAfter, lastWriter, valueIn } from '../../state-machine/state/config-tree.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
@@ -72,6 +72,7 @@ export function* overlappingOpen(
     yield 0
   }
   const before = new Map(own.edits.map((edit) => [edit.path, edit.before]))
+  const written = new Map(own.edits.map((edit) => [edit.path, edit.after]))
   const found: OpenChange[] = []
   let left = openWeightMax
   for (const row of [...rows.values()].sort((a, b) => b.openedIndex - a.openedIndex)) {
@@ -79,6 +80,12 @@ export function* overlappingOpen(
     if (openRow(row.changeId)?.revision !== row.revision) continue
     const change = yield* readOpen(context, row, { footprint, before, room: left })
     if (change === undefined) continue
+    // It does not matter which of two equal changes takes effect, as for a hotfix and the change that it copies.
+    const isCopy =
+      !awaited.has(row.changeId) &&
+      [row.paths, change.edits, own.edits].every(({ length }) => length === footprint.paths.size) &&
+      change.edits.every(({ path, after }) => written.has(path) && isSame(after, written.get(path)))
+    if (isCopy) continue
     for (const edit of change.edits) left -= weightOfEdit(edit)
     found.push(change)
   }

@@ -108,7 +108,8 @@ await t.test('what is remembered of other changes is what a new machine reads', 
   harness.tick(minute)
   const set = (value: number) => ({ by: 'alice', set: { '/prod/a': value, '/prod/b': value } })
   const seen = (): Subject | undefined => {
-    const { changeId } = harness.propose({ by: 'bob', set: { '/prod/a/c': 1, '/prod/b/c': 1 } })
+    const below = { '/prod/a/c': harness.log.length, '/prod/b/c': 1 }
+    const { changeId } = harness.propose({ by: 'bob', set: below })
     const replayed = createMachine(harness.genesis, harness.clusterId)
     harness.log.forEach((command, at) => {
       if (command === null) replayed.skip(at + 1, 1)
@@ -148,5 +149,18 @@ await t.test('a secret that is replaced twice was not rolled back', (t) => {
     history.map(({ outcome }) => outcome),
     ['open', 'open', 'open'],
   )
+  t.end()
+})
+
+await t.test('a change that makes exactly the same writes is no rival', (t) => {
+  const harness = new StateMachineHarness()
+  harness.propose({ by: 'bob', set: { '/prod/a': 1, '/prod/b': 2 } })
+  const rivals = (set: Record<string, number>): number | undefined =>
+    atOnce(harness.machine.reads.proposedSubject(harness.proposeCommand({ by: 'alice', set })))
+      ?.open.length
+  t.equal(rivals({ '/prod/a': 1, '/prod/b': 2 }), 0)
+  t.equal(rivals({ '/prod/a': 1, '/prod/b': 3 }), 1)
+  t.equal(rivals({ '/prod/a': 1 }), 1)
+  t.equal(rivals({ '/prod/a': 1, '/prod/b': 2, '/prod/c': 3 }), 1)
   t.end()
 })
