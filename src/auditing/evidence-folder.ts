@@ -117,9 +117,10 @@ async function checkDifferences(folder: string, evidence: Evidence): Promise<Fin
 function checkAsked({ scope }: Evidence, reached: number, asked: Asked): Finding<string>[] {
   const { since = scope.since, until = 0, prefix = scope.prefix } = asked
   const end = scope.until ?? reached
+  const why = scope.until === null ? ', because it was exported before the period had ended' : ''
   const gaps = [
     since < scope.since && `it begins only at ${timeText(scope.since)}`,
-    until > end && `it ends at ${timeText(end)} already`,
+    until > end && `it ends at ${timeText(end)} already${why}`,
     !isUnder(prefix, scope.prefix) && `it covers only ${scope.prefix}`,
   ].filter((gap) => gap !== false)
   if (gaps.length > 0) return [finding('asked', 'invalid', gaps.join(', and '))]

@@ -162,8 +162,12 @@ function report(
   const isInvalid = verdict === 'invalid'
   output.note(findings.map(findingLine), evidence && !isInvalid ? cautionsOf(evidence) : [])
   const what = isInvalid ? 'is not valid' : 'cannot be verified'
+  const isOnlyShort = findings.every((one) => one.verdict === 'valid' || one.step === 'asked')
+  const ifInvalid = isOnlyShort
+    ? 'The list is genuine, but covers less than you asked for. Export it again with these --since, --until and --prefix, some minutes after the period has ended.'
+    : 'Do not rely on this list. Export it again, from another node if it fails again.'
   const next = isInvalid
-    ? 'Do not rely on this list. Export it again, from another node if it fails again.'
+    ? ifInvalid
     : 'Treat the list as not verified. Supply what is missing, or export it again.'
   throw new CountersignError(
     isInvalid ? 'PROOF_INVALID' : 'PROOF_UNDECIDED',

@@ -224,6 +224,10 @@ await t.test('the changes of a period', async (t) => {
     stderr: /begins only at 2026-01-08.*ends at 2026-01-08 12.*covers only \/prod\/cache\//,
   })
   await exporting('none', '--since', period.since, '--prefix', '/pro')
+  t.match(await verifying('none', ...trust, '--until', '2100-01-01'), {
+    exit: 9,
+    stderr: /exported before the period had ended[^]*next: The list is genuine, but covers less/,
+  })
   t.match(await verifying('none', ...trust, '--json'), { exit: 0, json: { result: { rows: 0 } } })
   const other = new ReceiptHarness({ genesis: { name: 'other' } })
   await writeFile(at('other.json'), encodeCanonical(json(other.genesis)))
