@@ -57,5 +57,5 @@ export function whyTooOld(
     throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
   }
   if (nowMs - signed.at <= maxAgeMs) return null
-  return `The approval is older than --max-age: it was given ${distanceText(signed.at, nowMs)}.`
+  return `The approval is older than --max-age: it took effect ${distanceText(signed.at, nowMs)}.`
 }

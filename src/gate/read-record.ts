@@ -6,6 +6,7 @@ import {
   approvedBy,
   deploymentAt,
   recordOf,
+  releaseRows,
   releasesOf,
   type RecordedDeployment,
   type TargetReleases,
@@ -19,9 +20,14 @@ interface Query {
   readonly local: boolean
 }
 
+/** Null for an ordinary approval. */
+export type Emergency = { readonly isRatified: boolean } | null
+
 interface DeploymentRecord {
   /** Newest first. */
   readonly deployments: readonly RecordedDeployment[]
+  /** By the id of the change, for those deployments and releases that were emergencies. */
+  readonly emergencies: ReadonlyMap<string, Emergency>
   /** Sorted by target. */
   readonly releases: readonly TargetReleases[]
   readonly waiting: readonly ChangeSummary[]
@@ -43,8 +49,21 @@ export async function readRecord(
   }
   const read = await mapInGroups(paths, (path) => approvalsAt(client, path, { local }))
   const deployments = read.flat().filter(({ state }) => !onlyActive || state === 'active')
+  const newest = deployments.sort((a, b) => b.revision - a.revision).slice(0, limit)
+  // The history of a path does not tell the kind of a change.
+  const ids = new Set([...newest, ...releaseRows(releases)].map(({ changeId }) => changeId))
+  const changes = await mapInGroups([...ids].filter(Boolean), (idPrefix) =>
+    client.listChanges({ idPrefix, local, limit: 1 }),
+  )
+  const urgent = changes.flatMap(({ value }) => value).filter(({ kind }) => kind === 'emergency')
   return {
-    deployments: deployments.sort((a, b) => b.revision - a.revision).slice(0, limit),
+    deployments: newest,
+    emergencies: new Map(
+      urgent.map(({ changeId, review }) => [
+        changeId,
+        { isRatified: review?.state === 'ratified' },
+      ]),
+    ),
     releases,
     waiting: open.value,
     revision: open.revision,

@@ -49,7 +49,8 @@ export function approvalLines(
   let approved = 'before the cluster was restored; the signed restore has it'
   if (restoredAt !== undefined) {
     approved = `earlier; the rollback of that change restored it, ${when(restoredAt)}`
-  } else if (signed !== null) approved = `by ${signed.approvers.join(', ')}, ${when(signed.at)}`
+  } else if (signed !== null)
+    approved = `by ${signed.approvers.join(', ')}, in effect since ${when(signed.at)}`
   const by = restoredAt === undefined ? signed?.emergency?.ratifiedBy.join(', ') : undefined
   const standing = signed?.standing
   return flatLines([

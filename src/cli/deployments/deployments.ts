@@ -12,7 +12,7 @@ import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
 import { readTarget } from './artifact.js'
 import { hotfixLines } from './hotfix-advice.js'
-import { readRecord } from '../../gate/read-record.js'
+import { readRecord, type Emergency } from '../../gate/read-record.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -27,6 +27,9 @@ interface Options {
   readonly local?: true
 }
 
+type Marked<Row> = Row & { readonly emergency: Emergency }
+type Mark = <Row extends Pick<RecordedDeployment, 'author' | 'changeId'>>(row: Row) => Marked<Row>
+
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[target]', 'only this target and those under it, e.g. prod')
@@ -37,18 +40,32 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output } = session
       const under = target === undefined ? '' : `${readTarget(target.replace(/\/$/, ''))}/`
-      const { deployments, releases, waiting, revision } = await readRecord(
-        await session.client(),
-        {
-          prefix: `${deploymentsPrefix}${under}`,
-          limit,
-          onlyActive: active === true,
-          local: local === true,
-        },
-      )
+      const {
+        deployments: approved,
+        emergencies,
+        releases,
+        waiting,
+        revision,
+      } = await readRecord(await session.client(), {
+        prefix: `${deploymentsPrefix}${under}`,
+        limit,
+        onlyActive: active === true,
+        local: local === true,
+      })
+      // What a rollback has restored has the id of the change that was undone.
+      const marked: Mark = (row) => ({
+        ...row,
+        emergency: (row.author === null ? null : emergencies.get(row.changeId)) ?? null,
+      })
+      const deployments = approved.map(marked)
       const named = waiting.map(({ changeId, title }) => ({ changeId, title }))
-      output.result({ deployments, releases, waiting: named, revision }, () => [
-        ...releaseLines(releases),
+      const targets = releases.map(({ target, current, previous }) => ({
+        target,
+        current: marked(current),
+        previous: previous && marked(previous),
+      }))
+      output.result({ deployments, releases: targets, waiting: named, revision }, () => [
+        ...releaseLines(releases, marked),
         ...(deployments.length === 0
           ? [
               `No deployment ${active === true ? 'is' : 'was ever'} approved${under && ` for ${under.slice(0, -1)}`}.`,
@@ -89,7 +106,7 @@ async function noteRevocations(
   }
 }
 
-function releaseLines(releases: readonly TargetReleases[]): string[] {
+function releaseLines(releases: readonly TargetReleases[], marked: Mark): string[] {
   if (releases.length === 0) return []
   const rows = releaseRows(releases).map((row) => [
     escapeLine(row.target),
@@ -99,14 +116,14 @@ function releaseLines(releases: readonly TargetReleases[]): string[] {
     timeText(row.at),
     escapeLine(row.approvers.join(', ')),
     escapeLine(shortId(row.changeId)),
-    row.state,
+    row.state + emergencyText(marked(row).emergency),
   ])
   const titles = ['TARGET', 'RELEASE', 'DIGEST', 'COMMIT', 'SINCE', 'BY', 'CHANGE', 'STATE']
   return [...table(titles, rows), '']
 }
 
 const head = [
-  'APPROVED',
+  'TOOK EFFECT',
   'TARGET',
   'ARTIFACT',
   'DIGEST',
@@ -116,7 +133,7 @@ const head = [
   'STATE',
 ]
 
-function rowOf(deployment: RecordedDeployment, style: Style): string[] {
+function rowOf(deployment: Marked<RecordedDeployment>, style: Style): string[] {
   const { at, target, artifact, digest, author, approvers, changeId } = deployment
   return [
     timeText(at),
@@ -126,8 +143,12 @@ function rowOf(deployment: RecordedDeployment, style: Style): string[] {
     escapeLine(author ?? '(rollback)'),
     escapeLine(approvers.join(', ')),
     escapeLine(shortId(changeId)),
-    stateText(deployment, style),
+    stateText(deployment, style) + emergencyText(deployment.emergency),
   ]
+}
+
+function emergencyText(emergency: Emergency): string {
+  return emergency === null ? '' : `, emergency, ${emergency.isRatified ? '' : 'not '}ratified`
 }
 
 function stateText({ state, ended }: RecordedDeployment, style: Style): string {

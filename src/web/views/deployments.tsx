@@ -153,7 +153,7 @@ const columns: readonly Column<RecordedDeployment>[] = [
     of: ({ author }) => (author === null ? 'a rollback' : escapeLine(author)),
   },
   { title: 'Approved by', of: ({ approvers }) => <Signatures signed={approvers} missing={[]} /> },
-  { title: 'When', of: ({ at }) => <Age ms={at} /> },
+  { title: 'Took effect', of: ({ at }) => <Age ms={at} /> },
   { title: 'State', of: (deployment) => <DeploymentState deployment={deployment} /> },
   { title: 'Receipt', of: ({ changeId }) => <ReceiptButton changeId={changeId} /> },
 ]
@@ -240,7 +240,7 @@ const releaseColumns: readonly Column<Release>[] = [
     of: ({ source: { commit = '' } }) => <code>{escapeLine(shortCommit(commit))}</code>,
   },
   { title: 'Approved by', of: ({ approvers }) => <Signatures signed={approvers} missing={[]} /> },
-  { title: 'When', of: ({ at }) => <Age ms={at} /> },
+  { title: 'Took effect', of: ({ at }) => <Age ms={at} /> },
   {
     title: 'State',
     of: ({ state }) =>
