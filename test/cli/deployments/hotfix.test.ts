@@ -10,7 +10,7 @@ import type { ChangeSummary } from '../../../src/queries/index.js'
 import { loneMachine, tick, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
-const workingDirectory = t.testdir({ 'shop.tar': 'mended' })
+const workingDirectory = t.testdir({ 'shop.tar': 'mended', 'old.tar': 'faulty' })
 const inFolder = (name: string): string => path.join(workingDirectory, name)
 const directory = inFolder('.countersign')
 const offline = (line: string): Promise<Ran> => run(line.split(' '), { workingDirectory })
@@ -321,4 +321,112 @@ await inNewCluster('no command is offered that would pass over a stricter rule',
   await twice('approve')
   await addRule({ need: [{ count: 3, group: 'operators' }] })
   t.match((await as('bob', 'deployments')).stderr, /Write one that fits your rules/)
+})
+
+const short = (at: number): string => id(at).slice(0, 8)
+
+for (const [kind, older, newer] of [
+  ['image', image(1), image(2)],
+  ['named file', 'old.tar --name shop', 'shop.tar --name shop'],
+] as const) {
+  for (const targets of [prod, both]) {
+    await inNewCluster(`a waiting job for an older ${kind} fails after a hotfix`, async (t) => {
+      await gate(both(older))
+      await twice('approve')
+      const job = await waitingJob(prod(older))
+      t.notMatch((await gate(targets(newer))).stderr, 'still waits')
+      await hotfix()
+      await pass(1)
+      t.match([await job.ended, await gate(prod(older))], [{ exit: 19 }, { exit: 19 }])
+      t.match(await gate(prod(newer)), passed)
+    })
+  }
+}
+
+await inNewCluster('a file without a name warns at each step towards going back', async (t) => {
+  t.notMatch((await gate(both('old.tar'))).stderr, 'warning')
+  await twice('approve')
+  const waits = `warning: Change ${short(1)} still waits to deploy old.tar to prod/shop.*countersign reject ${short(1)} `
+  const { stderr } = await gate(prod('shop.tar'))
+  t.match(stderr, new RegExp(waits))
+  t.match(stderr, 'the same --name')
+  t.match((await must('alice', hurry(id(2)))).stderr, new RegExp(waits))
+  await must('bob', `approve ${id(3)}`)
+  t.notMatch((await gate(prod('shop.tar'))).stderr, 'warning')
+  await pass(1)
+  t.match(await gate(prod('old.tar')), {
+    exit: 0,
+    stderr: new RegExp(`warning: shop.tar .* was proposed later.*${short(3)}`),
+  })
+})
+
+await inNewCluster('the advised rejection stops a job that has its approvals', async (t) => {
+  await gate(both('old.tar'))
+  await twice('approve')
+  await must('alice', `reject ${id(1)} --reason overtaken`)
+  await pass(1)
+  t.match(await gate(prod('old.tar')), { exit: 12 })
+})
+
+await inNewCluster('a gate says in plain words how long it waits for staging', async (t) => {
+  await gate(both('shop.tar'))
+  await twice('approve')
+  await pass(0.01)
+  const { stderr } = await gate(prod('shop.tar'))
+  t.match(
+    stderr,
+    /still open\. It goes to prod\/shop after 15m in staging\/shop\. The wait ends at 2/,
+  )
+  t.notMatch(stderr, 'sha256-')
+  await pass(1)
+  t.match((await gate(prod('shop.tar'))).stdout, 'by bob, carol, in effect since 2')
+})
+
+await inNewCluster('the list marks an emergency until and after it is ratified', async (t) => {
+  await gate(prod('shop.tar'))
+  const emergency = await hotfix()
+  t.match(
+    (await as('bob', 'deployments')).stdout,
+    /^TOOK EFFECT[^]*active, emergency, not ratified/,
+  )
+  await twice('ratify', emergency)
+  t.match((await as('bob', 'deployments')).stdout, 'active, emergency, ratified')
+  t.match((await as('bob', 'deployments --json')).json, {
+    result: { deployments: [{ emergency: { isRatified: true } }] },
+  })
+})
+
+await inNewCluster('the starter is told why, and the others have none to spare', async (t) => {
+  await gate(`${prod('shop.tar')} --requested-by github:bob`)
+  t.match((await as('bob', `approve ${id(0)}`)).stderr, /SELF_APPROVAL.* started the job/)
+  t.match((await as('bob', 'approve --all')).stderr, new RegExp(`${short(0)}.* started the job`))
+  t.match(
+    JSON.stringify((await must('bob', 'person remove dave --json')).json),
+    /deployments to \/deployments\/\*\* will have too few approvers/,
+  )
+})
+
+await inNewCluster('a sponsor who starts the job leaves one more approver', async (t) => {
+  await must('alice', 'person rename alice --account github:alice')
+  await twice('approve')
+  await gate(`${prod('shop.tar')} --requested-by github:alice`)
+  t.match((await gate(prod('shop.tar'))).stderr, 'can approve: bob, carol, dave')
+})
+
+await inNewCluster('so does a sponsor from a group that only proposes', async (t) => {
+  await must('alice', 'person groups alice --create owners')
+  await twice('approve')
+  const { content } = client.machine.reads.get('/sys/policies/deployments') ?? {}
+  const policy = JSON.stringify(content && 'value' in content && content.value).replace(
+    '"groups":["operators"]',
+    '"groups":["operators","owners"]',
+  )
+  await must('alice', `propose --title owners --set /sys/policies/deployments=${policy}`)
+  await twice('approve')
+  const { stderr } = await must('alice', 'person groups alice --leave operators')
+  t.notMatch(stderr, "A pipeline's deployments", 'the sponsor has never counted')
+  await twice('approve')
+  await gate(prod('shop.tar'))
+  await twice('approve')
+  t.match(await gate(prod('shop.tar')), { exit: 0 })
 })
