@@ -11,6 +11,8 @@ import { deploymentIn } from '../review/index.js'
 
 /** Each is read whole, and more warnings than these would not be read. */
 const namedMax = 10
+/** The newest come first, and a target can have years of deployments. */
+const laterMax = 100
 
 /** Returns a sentence for each other artifact that waits for the target of this path, with the command that stops it. */
 export async function findWaitingBeside(
@@ -51,7 +53,8 @@ export async function findProposedLater(
 ): Promise<ReadonlyMap<string, { readonly isEmergency: boolean }>> {
   // A restored cluster does not know the changes from before the restore.
   const own = await client.getChange(changeId).catch(ignoreFailure)
-  const listed = await client.listChanges({ prefix, states: ['ACTIVE'] }).catch(ignoreFailure)
+  const query = { prefix, states: ['ACTIVE'], limit: laterMax } as const
+  const listed = await client.listChanges(query).catch(ignoreFailure)
   return new Map(
     (listed?.value ?? [])
       .filter(({ openedIndex }) => openedIndex > (own?.value.openedIndex ?? Infinity))
