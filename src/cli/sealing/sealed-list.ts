@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { timeText } from '../../base/time-text.js'
 import type { SealStatus } from '../../changes/index.js'
-import { whoHasSeen, type Exposure } from '../../workflows/exposure/index.js'
+import { alikeSecretText, whoHasSeen, type Exposure } from '../../workflows/exposure/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
@@ -56,6 +56,12 @@ export function define(command: Command, open: OpenSession): void {
       )
       if (values.length === 0)
         output.note(`No sealed values under ${escapeLine(prefix)} that you may read.`)
+      if (values.some(({ maybeKnownTo = [] }) => maybeKnownTo.length > 0)) {
+        output.note(
+          `MAY ALSO KNOW IT: they had ${alikeSecretText}. That does not let them decrypt this one.`,
+          'If the two were made separately, there is nothing to do. If one may be a copy, replace it: countersign propose --seal PATH',
+        )
+      }
       if (values.some(({ state }) => state === 'seal-again')) {
         const words = [prefix, ...(wanted === undefined ? [] : ['--for', wanted])].map(shellWord)
         output.note(

@@ -1,3 +1,3 @@
 /** Tells from the history who has seen a secret. */
-export { whoHasSeen, type Exposure } from './who-has-seen.js'
+export { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
 export { findLeaverSecrets, type LeaverSecrets } from './leaver-secrets.js'

@@ -14,7 +14,7 @@ import type { AuthorAccess } from '../../changes/index.js'
 import { chooseRecipients } from '../../client/in-browser.js'
 import type { SealedContent } from '../../client/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../changes/governed-documents.js'
-import { whoHasSeen, type Exposure } from './who-has-seen.js'
+import { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
 
 type LeaverAccess = Pick<AuthorAccess, 'client' | 'cluster' | 'author'>
 
@@ -29,7 +29,7 @@ export interface Leaver {
 
 const reasons = {
   known: 'has seen it',
-  possible: 'may have seen it: the history cannot tell a new secret from one that was sealed again',
+  possible: `may have seen it: they had only ${alikeSecretText}. Rotate it unless you know that the two were made separately`,
   pipeline: 'sponsors a pipeline or AI agent that sealed it, now or earlier',
   plain: 'may have read it: the history has a plain value that may be the same',
   unknown: 'may have seen it: some of its history is restricted, or could not be read',

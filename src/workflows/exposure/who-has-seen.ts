@@ -40,6 +40,10 @@ export interface Exposure {
   readonly isHistoryComplete: boolean
 }
 
+/** What is known of those in `maybeKnownTo`. An author's tag cannot tell more, because it takes the plain secret. */
+export const alikeSecretText =
+  'another secret that could be the same text, such as one of equal length in another environment or an earlier version'
+
 interface Secret {
   readonly path: Path
   readonly content: SealedContent
