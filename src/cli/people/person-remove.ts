@@ -1,7 +1,8 @@
 import type { Command } from 'commander'
-import type { Person } from '../../approval/index.js'
+import type { Genesis, Person } from '../../approval/index.js'
 import { findLeaverSecrets } from '../../workflows/exposure/index.js'
 import { agentsOf, planRemoval } from '../../workflows/people/index.js'
+import { reporterId } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import type { Governance } from '../../changes/governed-documents.js'
@@ -30,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
         const report = async (): Promise<object> => {
           const leaver = { name: person.id, ids: [person.id], agents }
           const { lines, json } = await findLeaverSecrets(session, leaver)
-          session.output.note('', lines.map(escapeLine))
+          session.output.note('', lines.map(escapeLine), founderLines(found, genesis, person))
           return json
         }
         const plan = { ...planRemoval(found, genesis, person, readers, to), report }
@@ -46,6 +47,23 @@ one change. The id cannot be used again. For a temporary absence use
 \`countersign person suspend\`. If they sponsor pipelines or AI agents, a second
 change gives those a new sponsor. One command approves both. It then names the
 secrets that they have seen, which you should rotate.`
+
+/** Genesis names the founders, but not which of them ran `init`, nor where its files are now. */
+function founderLines({ governed }: Governance, genesis: Genesis, { id, kind }: Person): string[] {
+  if (kind !== 'human' || !genesis.people.some((one) => one.id === id)) return []
+  const hasFirstReporterKey = genesis.keys.some(
+    ({ person, keyId }) => person === reporterId && governed.key(keyId)?.status === 'active',
+  )
+  return [
+    `${id} is a founder. If ${id} ran \`init\`, replace the keys that it left in their folder (docs/guides/people.md#when-the-founder-leaves):`,
+    '  ca.key.pem can issue node certificates. Unless the CA was replaced since, begin with: countersign certificate new-ca',
+    ...(hasFirstReporterKey
+      ? [
+          `  ${reporterId}.key.pem can hold or roll back a rollout. If nothing reports with it: countersign key revoke ${reporterId}`,
+        ]
+      : []),
+  ]
+}
 
 function chooseSponsor(
   found: Governance,

@@ -94,6 +94,19 @@ await t.test('a secret is followed to other paths, but not to another service', 
   t.equal(await seen('/prod/till/b'), 'bob,till||')
 })
 
+await t.test('the list says what it means that somebody may also know a secret', async (t) => {
+  t.match(
+    (await cs('sealed list /prod/shop/d')).stderr,
+    /could be the same text.*does not let them decrypt.*nothing to do.*propose --seal/s,
+  )
+  t.notMatch((await cs('sealed list /prod/till/b')).stderr, 'could be the same text')
+})
+
+await t.test('the removal of a founder names the keys that init has left', async (t) => {
+  t.match((await cs('person remove carol --as bob')).stderr, /ca\.key\.pem.*certificate new-ca/)
+  t.notMatch((await cs('person remove dave --as bob')).stderr, 'ca.key.pem')
+})
+
 await t.test('a removal names the secrets, with a command that rotates them', async (t) => {
   await carry('propose --title Plain --set /prod/shop/f=kT9vq2Lm')
   await seal(sealing('bob', '/prod/shop/f'))
@@ -129,6 +142,7 @@ await t.test('what cannot be looked up is said, and holds up no removal', async 
   }
   const { stderr } = await cs('person remove alice --as bob')
   t.match(stderr, '/prod/till/b: alice may have seen it: some of its history is restricted')
+  t.match(stderr, /shop\/d: alice may have seen it: .*same text.*unless you know/)
   t.match(stderr, 'You may not read /prod/bank/**')
   t.match(stderr, 'Without a key, alice can still read')
   client.list = (prefix, read) =>
