@@ -39,7 +39,7 @@ export {
   countsOf,
   failureOf,
   filterEach,
-  hasLasted,
+  runningSince,
   isEvidence,
   lackOf,
   lacksUnit,

@@ -51,7 +51,10 @@ export function possibleActions(
     ...offered('ratify', canRatify),
     ...offered('pause', steers && (rollout === 'running' || rollout === 'held')),
     ...offered('resume', steers && rollout === 'paused'),
-    ...offered('waive', change.waiver?.candidates.includes(person) === true),
+    ...offered(
+      'waive',
+      rollout !== 'running' && change.waiver?.candidates.includes(person) === true,
+    ),
     ...offered('withdraw', change.mayEnd?.includes(person) === true),
     ...offered(
       'reject',

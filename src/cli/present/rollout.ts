@@ -83,7 +83,11 @@ export function rolloutLines(
   const next =
     state === 'ended' && change.end !== undefined
       ? 'ended before its last stage'
-      : nextText(rollout, options)
+      : // Just after a resume or a waiver, nothing holds it but the next tick.
+        nextText(
+          state === 'held' && holds.length === 0 ? { ...rollout, state: 'running' } : rollout,
+          options,
+        )
   const where =
     isBrief && !isOver && current !== undefined
       ? `${stageText(current)} (${stageNumberText(rollout)}); `

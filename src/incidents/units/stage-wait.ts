@@ -2,6 +2,7 @@
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
+import { timeText } from '../../base/time-text.js'
 import { isOnlySignalled, isTakingTurn } from './own-labels.js'
 import { hasUnheardPlaces } from './places.js'
 import { distinctReporters, type Reporter } from './reporters.js'
@@ -35,6 +36,8 @@ export interface StageTerms {
   readonly isWaivable?: boolean
   /** Why this node does not blame the change for failures. */
   readonly doubts?: readonly Doubt[]
+  /** When this node will pass the stage, if only time has to pass. */
+  readonly passesAt?: number | undefined
 }
 
 interface Reason {
@@ -59,6 +62,7 @@ export function* explainWait(
     isHeld = false,
     isWaivable = false,
     listensSince = 0,
+    passesAt,
   }: StageTerms,
 ): Steps<Pick<Adoption, 'waitsFor' | 'nextSteps'>> {
   const criteria = { delivery, applied, history }
@@ -72,9 +76,12 @@ export function* explainWait(
     })),
   ]
   if (reasons.length === 0) {
-    return isHeld
-      ? {}
-      : { waitsFor: 'its units have applied it, and must stay healthy for the time of the stage' }
+    if (isHeld) return {}
+    const time =
+      passesAt === undefined
+        ? 'for the time of the stage'
+        : `until about ${timeText(passesAt)}; a restart begins the time of the stage again`
+    return { waitsFor: `its units have applied it, and must stay healthy ${time}` }
   }
   const id = shortId(delivery.changeId)
   const nextSteps = [...new Set(reasons.flatMap(({ remedy }) => remedy ?? []))]

@@ -252,11 +252,15 @@ function leftText(units: readonly Standing[]): string {
   return `; ${names.slice(0, 3).join(', ')} stopped with it, and may have been harmed`
 }
 
-/** True if half of each reporter's units in the stage have run since then. Others may have been restarted unseen. */
-export function* hasLasted(reporters: Reporters, delivery: Delivery, since: Ms): Steps<boolean> {
-  return (yield* unitsOfStage(reporters, delivery)).every(
-    (all) => 2 * all.filter(({ unit }) => unit.startedAt <= since).length >= all.length,
-  )
+/** Returns since when half of each reporter's units in the stage have run. Others may have been restarted unseen. */
+export function* runningSince(reporters: Reporters, delivery: Delivery): Steps<Ms> {
+  let since = -Infinity
+  for (const all of yield* unitsOfStage(reporters, delivery)) {
+    const starts = Float64Array.from(all, ({ unit }) => unit.startedAt).sort()
+    since = Math.max(since, starts[Math.ceil(all.length / 2) - 1] ?? -Infinity)
+    yield 0
+  }
+  return since
 }
 
 function awaitedText(awaited: readonly Standing[]): string {

@@ -17,7 +17,7 @@ import {
   selectionOf,
   selectionOfPending,
   standingsOf,
-  hasLasted,
+  runningSince,
   hasUnheardPlaces,
   settled,
   survivorsOf,
@@ -71,9 +71,15 @@ const selectAgainAfterMs = 5000
 const afterRollback = -1
 const anyReporter = { from: [], applied: 100 }
 
+interface Evidence {
+  readonly step: number
+  readonly sinceMs: Ms
+  readonly passesAtMs?: Ms
+}
+
 export class Conclusions {
   /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
-  readonly #good = new Map<Hex16, { readonly step: number; readonly sinceMs: Ms }>()
+  readonly #good = new Map<Hex16, Evidence>()
   /** Since when the current stage of each change has lacked a unit. */
   readonly #emptySince = new Map<Hex16, Ms>()
   readonly #harmedAt = new Map<Hex16, Ms>()
@@ -85,6 +91,11 @@ export class Conclusions {
 
   doubtsAbout(changeId: Hex16): readonly Doubt[] {
     return this.#shown.get(changeId) ?? []
+  }
+
+  /** Returns when this node will pass the current stage. Undefined unless only time has to pass. */
+  passesAt(changeId: Hex16): Ms | undefined {
+    return this.#good.get(changeId)?.passesAtMs
   }
 
   /** Forgets all other changes. */
@@ -217,9 +228,15 @@ export class Conclusions {
 
   #goodSince(changeId: Hex16, step: number, nowMs: Ms): Ms {
     const known = this.#good.get(changeId)
-    const sinceMs = known?.step === step ? known.sinceMs : nowMs
-    this.#good.set(changeId, { step, sinceMs })
-    return sinceMs
+    if (known?.step === step) return known.sinceMs
+    this.#good.set(changeId, { step, sinceMs: nowMs })
+    return nowMs
+  }
+
+  #expectPass(changeId: Hex16, atMs: Ms): void {
+    const known = this.#good.get(changeId)
+    if (known === undefined) return
+    this.#good.set(changeId, { ...known, passesAtMs: Math.max(atMs, known.passesAtMs ?? 0) })
   }
 
   *#stage(
@@ -268,10 +285,13 @@ export class Conclusions {
       !(yield* isOutweighed(allOf(reporters).filter(isCured), reach, reporters, reads))
     const bakeMs = cured ? curedAfterMs : durationMs(stage.bake)
     const dueMs = sinceMs + bakeMs
+    const lastedMs = (yield* runningSince(reporters, delivery)) + bakeMs
+    // A stage that something else holds, such as a pause, cannot pass before that ends.
+    this.#expectPass(changeId, Math.max(dueMs, lastedMs, wants.includes('pass') ? 0 : nowMs))
     // Units must be heard after the stage's time, so that one that has just died cannot pass it.
     if (nowMs < dueMs || !wants.includes('pass')) return null
     if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
-    if (!(yield* hasLasted(reporters, delivery, nowMs - bakeMs))) return null
+    if (nowMs < lastedMs) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
     const selection = selects ? yield* selectionOf(reach, reporters, next.share, isByName) : null
     const tally = {

@@ -113,6 +113,10 @@ export class UnitResponder {
     return this.#conclusions.doubtsAbout(changeId)
   }
 
+  passesAt(changeId: Hex16): number | undefined {
+    return this.#conclusions.passesAt(changeId)
+  }
+
   *#untilStopped(steps: Steps<void>): Steps<void> {
     while (this.#subscription !== null && steps.next().done !== true) yield 0
   }

@@ -16,3 +16,4 @@ export {
   type Caller,
 } from './read-in-slices.js'
 export { reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'
+export { showingExpectedStages } from './expected-stages.js'

@@ -47,6 +47,8 @@ export interface Fleet extends UnitsPort {
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
   /** Returns why this node's detector does not blame the change for failures. */
   readonly doubts?: ((changeId: Hex16) => readonly Doubt[]) | undefined
+  /** Returns when this node's detector will pass the current stage, if only time has to pass. */
+  readonly passesAt?: ((changeId: Hex16) => number | undefined) | undefined
   /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
   /** Returns a recent verifying reader from before feature level 16, whichever node it used. */
@@ -171,6 +173,7 @@ function termsOf(
     reports: {
       applied: reports.applied,
       doubts: port.doubts?.(changeId) ?? [],
+      passesAt: port.passesAt?.(changeId),
       ...heard,
       ...stage,
     },

@@ -24,7 +24,7 @@ import { TurnQueues, type DeliveryReads } from './turn-queues.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
-  'deliveries' | 'doubts' | 'review' | 'signalProblems' | 'trials'
+  'deliveries' | 'doubts' | 'passesAt' | 'review' | 'signalProblems' | 'trials'
 > {
   readonly present: PresentState
   readonly reads: SurveyReads & FirstValuesReads & DeliveryReads & OlderReadersReads
@@ -59,6 +59,7 @@ export class NodeReports implements Fleet {
   readonly deliveries: Fleet['deliveries']
   readonly signalProblems: Fleet['signalProblems']
   readonly doubts: Fleet['doubts']
+  readonly passesAt: Fleet['passesAt']
   readonly review: Fleet['review']
   readonly trials: Fleet['trials']
   readonly incidents: IncidentSurvey
@@ -85,6 +86,7 @@ export class NodeReports implements Fleet {
     const { present, clock, key } = options
     this.#options = options
     this.doubts = options.doubts
+    this.passesAt = options.passesAt
     this.review = options.review
     this.trials = options.trials
     this.deliveries = options.deliveries

@@ -17,11 +17,12 @@ import type { Watching } from './watching.js'
 import { defaultLimits, logInTunnel, startApi } from '../grpc/index.js'
 import { Mailbox, Register, repeatWithdrawals } from '../invitations/index.js'
 import { Maintenance } from '../maintenance/index.js'
+import { showingExpectedStages } from '../reading/index.js'
 import type { StopOrder } from '../stop-order.js'
 
 export async function startPorts(
   parts: NodeParts,
-  { node, tracing }: Engine,
+  { node, machine, tracing }: Engine,
   { signals, notifier, units, responder }: Watching,
   stopOrder: StopOrder,
 ): Promise<{ readonly clientAddress: string; readonly statusUrl: string }> {
@@ -54,7 +55,10 @@ export async function startPorts(
   stopOrder.set('maintenance', disk, maintenance)
   const shared = {
     maintenance,
-    node,
+    node: showingExpectedStages(node, machine.reads, {
+      passesAt: (changeId) => units.passesAt?.(changeId),
+      wallMs: () => node.clock.wallMs(),
+    }),
     signals,
     units,
     callers,

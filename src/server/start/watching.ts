@@ -54,6 +54,7 @@ export async function startWatching(
     {
       signalProblems: (names) => findSignalProblems(names, signals, detector?.responder ?? null),
       doubts: (changeId) => detector?.unitResponder.doubtsAbout(changeId) ?? [],
+      passesAt: (changeId) => detector?.unitResponder.passesAt(changeId),
     },
     stopOrder,
   )
@@ -108,7 +109,7 @@ function findSignalProblems(
 async function startUnits(
   { config, genesis }: NodeParts,
   { node, machine }: Engine,
-  detected: Pick<Fleet, 'signalProblems' | 'doubts'>,
+  detected: Pick<Fleet, 'signalProblems' | 'doubts' | 'passesAt'>,
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
   // Units that wait for their turn ask for them many times at one index.

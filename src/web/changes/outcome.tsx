@@ -124,7 +124,7 @@ function Rollout({
       </ol>
       {selected !== undefined && <p>Selected units: {selected}</p>}
       {!isOver && <Obstacles change={change} obstacles={holds} />}
-      {change.waiver !== undefined && <p>{waiverNeedsText(change)}</p>}
+      {change.waiver !== undefined && state !== 'running' && <p>{waiverNeedsText(change)}</p>}
       {asked.length > 0 && (
         <p>
           {asked.map(escapeLine).join(', ')} asked to {state === 'paused' ? 'resume' : 'pause'} it.

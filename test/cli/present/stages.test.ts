@@ -109,6 +109,11 @@ await t.test('a stage that waits for reports is on hold only after its time', as
   ])
 })
 
+await t.test('a resumed rollout that nothing holds is not on hold', async (t) => {
+  const resumed = linesOf({ ...running, state: 'held', until: nowMs - 1 })
+  t.equal(resumed[0], 'Staged rollout: next stage any moment now')
+})
+
 await t.test('a paused one says who has paused it, and who wants it to go on', async (t) => {
   const paused: RolloutView = {
     ...running,

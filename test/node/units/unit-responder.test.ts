@@ -1,10 +1,11 @@
 /** One node's signer of tallies, on a real state machine. The simulator of rollouts runs three of them together. */
 import t from 'tap'
-import { limits, unitReportsTrigger } from '../../../src/approval/index.js'
+import { durationMs, limits, unitReportsTrigger } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit } from '../../../src/incidents/index.js'
 import type { AppliedListener, Statement } from '../../../src/node/ports/index.js'
 import { UnitResponder } from '../../../src/node/units/unit-responder.js'
+import { withExpectedStages } from '../../../src/server/reading/expected-stages.js'
 import { payloadWord } from '../../../src/signing/index.js'
 import type { Applied, Command } from '../../../src/state-machine/index.js'
 import { listed } from '../../incidents/units/fleet.js'
@@ -24,6 +25,7 @@ const roundMs = 500
 class Node extends StateMachineHarness {
   readonly clock = new ManualClock()
   readonly changeId: string
+  readonly responder: UnitResponder
   listensSince = 0
   hasOlderEdge = false
   #listener: AppliedListener | undefined
@@ -36,7 +38,7 @@ class Node extends StateMachineHarness {
     this.changeId = approved(this, { set: { '/prod/a': 2 }, stages })
     this.tick(second)
     this.clock.skewMs = this.now - startMs
-    new UnitResponder({
+    this.responder = new UnitResponder({
       nodeId: 'node-1',
       clusterId: this.clusterId,
       key: signerOf('detector-1'),
@@ -61,7 +63,8 @@ class Node extends StateMachineHarness {
       },
       timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
       log: { info: () => undefined, warn: () => undefined },
-    }).start()
+    })
+    this.responder.start()
   }
 
   override apply(command: Command): Applied {
@@ -159,3 +162,37 @@ await t.test(
     }
   },
 )
+
+await t.test('a stage whose healthy units were restarted runs on, and asks nobody', async (t) => {
+  const node = new Node(16)
+  const { changeId, responder, machine, clock } = node
+  for (const other of [2, 3]) tally(node, other, changeId, selecting(['shop-1'], 0))
+  const bakeMs = durationMs(stages[0]!.bake)
+  node.tick(second)
+  node.tick(bakeMs + minute)
+  clock.skewMs += node.now - clock.wallMs()
+  const reads = withExpectedStages(machine.reads, {
+    passesAt: (id) => responder.passesAt(id),
+    wallMs: () => clock.wallMs(),
+  })
+  const shown = () => ({
+    states: [
+      reads.change(changeId)?.rollout?.state,
+      reads.status().rollouts[0]?.state,
+      reads.changes({ limit: 1 })[0]?.rollout?.state,
+    ],
+    needs: reads.rolloutWaits(changeId).map(({ needs }) => needs),
+  })
+  const held = { states: ['held', 'held', 'held'], needs: ['waiver'] }
+  t.same(shown(), held, 'no unit has reported')
+
+  await node.hear('shop-1', { revision: node.index })
+  await node.hear('shop-1', { revision: node.index })
+  const startedAt = clock.wallMs()
+  await node.hear('shop-1', { revision: node.index, startedAt })
+  t.same(shown(), { states: ['running', 'running', 'running'], needs: [] })
+  t.equal(reads.change(changeId)?.rollout?.until, startedAt + bakeMs)
+
+  clock.pass(bakeMs + 2 * minute)
+  t.same(shown(), held, 'the other nodes have not agreed in time')
+})

@@ -1,0 +1,73 @@
+/**
+ * The state machine calls a stage held once its time is over. Only a detector knows that this time has begun again, as
+ * after a restart of healthy units. People are shown such a stage as running, and are not asked to waive its reports.
+ */
+import type { Hex16, Ms } from '../../approval/index.js'
+import type { ConfigReads, NodePort } from '../../node/ports/index.js'
+import type { RolloutSummary } from '../../queries/index.js'
+
+interface Expectations {
+  readonly passesAt: (changeId: Hex16) => Ms | undefined
+  readonly wallMs: () => Ms
+}
+
+/** After the expected time, the units must report once more, and a majority of the nodes must agree. */
+const graceMs = 60_000
+
+export function withExpectedStages(reads: ConfigReads, expectations: Expectations): ConfigReads {
+  const expectedAt = (changeId: Hex16): Ms | undefined => {
+    const at = expectations.passesAt(changeId)
+    if (at === undefined || expectations.wallMs() > at + graceMs) return undefined
+    return reads.delivered(changeId)?.wants.includes('pass') === true ? Math.ceil(at) : undefined
+  }
+  const shown = <T extends RolloutSummary>(changeId: Hex16, rollout: T): T => {
+    const until = rollout.state === 'held' ? expectedAt(changeId) : undefined
+    if (until === undefined) return rollout
+    return { ...rollout, state: 'running', ...('until' in rollout && { until }) }
+  }
+  const inChange = <T extends { changeId: Hex16; rollout?: RolloutSummary }>(change: T): T =>
+    change.rollout?.state === 'held'
+      ? { ...change, rollout: shown(change.changeId, change.rollout) }
+      : change
+  return {
+    ...reads,
+    change(...query) {
+      const change = reads.change(...query)
+      return change && inChange(change)
+    },
+    changes: (filter) => reads.changes(filter).map(inChange),
+    rolloutWaits: (changeId) =>
+      reads
+        .rolloutWaits(changeId)
+        .filter(({ needs }) => needs !== 'waiver' || expectedAt(changeId) === undefined),
+    status() {
+      const status = reads.status()
+      return { ...status, rollouts: status.rollouts.map((one) => shown(one.changeId, one)) }
+    },
+  }
+}
+
+/** Returns the node as its ports show it. `reads` are those that the node gives to its queries. */
+export function showingExpectedStages<Node extends NodePort>(
+  node: Node,
+  reads: ConfigReads,
+  expectations: Expectations,
+): Node {
+  const expected = withExpectedStages(reads, expectations)
+  const own: Pick<NodePort, 'read' | 'status'> = {
+    read: (consistency, query) => node.read(consistency, () => query(expected)),
+    status() {
+      const status = node.status()
+      const isAnyHeld = status.machine.rollouts.some(({ state }) => state === 'held')
+      if (!isAnyHeld) return status
+      return { ...status, machine: { ...status.machine, rollouts: expected.status().rollouts } }
+    },
+  }
+  return new Proxy(node, {
+    get(_, key) {
+      const member: unknown = Reflect.get(key in own ? own : node, key)
+      // The node's methods use private fields, which a proxy does not have.
+      return typeof member === 'function' ? (member.bind(node) as unknown) : member
+    },
+  })
+}
