@@ -5,7 +5,7 @@ import { atOnce } from '../../src/base/steps.js'
 import { readTrouble, type TroubleSource } from '../../src/changes/index.js'
 import { plainText } from '../../src/review/index.js'
 import type { OngoingIncident } from '../../src/queries/index.js'
-import { adoption } from '../support/adoptions.js'
+import { adoption, straggler } from '../support/adoptions.js'
 import { FleetScene } from '../support/fleet-scene.js'
 import { day, hour, outcome } from '../support/state-machine/harness.js'
 import { twoStages, usualRule } from '../support/state-machine/routine-scene.js'
@@ -141,6 +141,27 @@ await t.test('a rollback that has harmed nobody is not offered for undoing', asy
   const { text, withOthers } = await ask(scene, 'dave')
   t.match(text, 'as bob asked')
   t.same(withOthers, ['emergency'])
+})
+
+await t.test('a unit that is silent since a rolled-back change is to be started', async (t) => {
+  const scene = shop()
+  scene.set({ 'shop/other': 2 }, { stages: twoStages })
+  const bad = scene.set({ 'shop/pool': 2 })
+  scene.harness.askRollback('bob', bad)
+  const { at, index } = scene.harness.change(bad).activation!
+  const silentSince = (since: number) => {
+    const silent = { ...straggler('shop-1', 'silent'), revision: index, since }
+    return ask(scene, 'dave', {
+      adoption: async (id) =>
+        id === bad ? adoption(2, [silent], { of: 'rollback' }) : adoption(1),
+    })
+  }
+  const after = await silentSince(at + 1)
+  t.match(after.text, /shop-1 has been silent since \w{8}, which is rolled back\. Start it again/)
+  t.same(after.alone, [], 'the healthy rollout is not offered for undoing')
+  const before = await silentSince(at - 1)
+  t.notMatch(before.text, 'Start it again')
+  t.same(before.alone, ['rollback', 'pause'])
 })
 
 await t.test('reasons of nodes and units are shown as given, and stay text', async (t) => {

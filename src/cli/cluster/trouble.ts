@@ -97,6 +97,7 @@ export function troubleJson({ symptoms, sections, ...rest }: Trouble): object {
     symptoms: symptoms.map(plainText),
     changed: linesOf('changed'),
     response: linesOf('response'),
+    ...(linesOf('first').length > 0 && { first: linesOf('first') }),
     steps: sections.flatMap(({ steps }) => steps),
     obstacles: linesOf('alone'),
   }

@@ -7,6 +7,7 @@ import { quotedText, wordText } from '../rollout-texts.js'
 import { healthReasonText, unitStateText } from '../service-texts.js'
 import { responseLines } from './response.js'
 import { findSteps } from './steps.js'
+import { strandedLines } from './stranded-units.js'
 import type {
   ChangeFacts,
   Circumstances,
@@ -45,6 +46,7 @@ export function explainTrouble(facts: TroubleFacts, circumstances: Circumstances
   const sections: readonly TroubleSection[] = [
     { kind: 'changed', title: 'What changed', steps: [], lines: changedLines(facts, nowMs) },
     { kind: 'response', title: 'What Countersign did', steps: [], lines: response },
+    { kind: 'first', title: 'What to do first', steps: [], lines: strandedLines(facts) },
     // While a rollback does harm, undoing it matters more than any switch.
     ...(steps.some(({ kind }) => kind === 'undo-rollback') ? choices.toReversed() : choices),
   ]

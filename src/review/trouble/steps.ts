@@ -17,6 +17,7 @@ import { rolloutCommand } from '../next-commands.js'
 import { plainWords } from '../plain-words.js'
 import { possibleActions } from '../possible-actions.js'
 import { canRollBack, isRollbackHarmful, isRollbackInVain } from './response.js'
+import { isBystander } from './stranded-units.js'
 import { namesText, switchStep, whoText } from './switch-step.js'
 import type { ChangeFacts, Circumstances, TroubleFacts, TroubleStep } from './types.js'
 
@@ -32,7 +33,9 @@ export function findSteps(
   if (circumstances.policies === undefined)
     return { steps: [], obstacles: ['The rules could not be read. Try again.'] }
   const found = [
-    ...facts.changes.flatMap((one) => [...stepsOfChange(one, facts, circumstances)]),
+    ...facts.changes
+      .filter((one) => !isBystander(one, facts))
+      .flatMap((one) => [...stepsOfChange(one, facts, circumstances)]),
     ...facts.switches.flatMap((one) => switchStep(one, circumstances) ?? []),
     ...(facts.hasMoreSwitches ? ['There are more switches: countersign allow'] : []),
   ]

@@ -84,7 +84,7 @@ export interface TroubleStep {
 }
 
 export interface TroubleSection {
-  readonly kind: 'changed' | 'response' | 'alone' | 'with-others'
+  readonly kind: 'changed' | 'response' | 'first' | 'alone' | 'with-others'
   readonly title: string
   readonly steps: readonly TroubleStep[]
   readonly lines: readonly Phrase[]
