@@ -304,7 +304,10 @@ await t.test('only the word of a service raises the tier', async (t) => {
   watched.watching.push({ prefix: '/prod/', readMode: 'environment' })
   human.hear(exec, 'bob')
   relayed.hear(exec, 'analyser', '/prod/shop/', { relays: 1 })
-  t.match(await unknown.said(bad), /^No unit has said how shop reads. Under exec/)
+  t.match(await unknown.said(bad), /^No unit has said how shop reads. If it runs under exec/)
+  const several = await unknown.said(put({ a: null, b: null }))
+  t.equal(several.match(/could not start/g)?.length, 1, 'a mere condition is said once')
+  t.notMatch(several, 'Change it')
   for (const { said, rated } of [unknown, watched, human, relayed]) {
     t.match(await said(bad), /^(?!High).*could not start/)
     t.same(await rated(bad), [])

@@ -71,7 +71,13 @@ const adviceLengthMax = 4000
 /** Returns one finding for each cause, the high ones first. */
 export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
   const causes = new Map<string, { readonly fault: Fault; readonly names: Set<string> }>()
+  const unknown = new Set<string>()
   for (const fault of faults) {
+    // A nested file has many names that are no variables, and its service probably does not run under exec.
+    if (fault.certainty === 'if-environment') {
+      if (unknown.has(fault.who)) continue
+      unknown.add(fault.who)
+    }
     const key = `${fault.certainty} ${fault.why}`
     const cause = causes.get(key) ?? { fault, names: new Set() }
     causes.set(key, cause)
@@ -93,7 +99,7 @@ function findingOf(
   const head = {
     certain: `${who} could not start with ${what}`,
     likely: `${who} might not start with ${what}`,
-    'if-environment': `No unit has said how ${who} reads. Under exec, it could not start with ${what}`,
+    'if-environment': `No unit has said how ${who} reads. If it runs under exec, it could not start with ${what}`,
     'if-running': `Units of ${who} still run, and must stop before this is activated`,
     name: twice,
     'name-note': twice,
@@ -104,6 +110,9 @@ function findingOf(
     severity: ['certain', 'likely', 'name', 'name-choice'].includes(certainty) ? 'high' : 'low',
     ...(path !== undefined && { path }),
     message: fitted(isUnused ? `${who} would not get this secret: ${why}` : `${head}: ${why}`),
-    advice: fitted(advice, adviceLengthMax),
+    advice:
+      certainty === 'if-environment'
+        ? 'If it reads in another way, ignore this.'
+        : fitted(advice, adviceLengthMax),
   }
 }
