@@ -32,6 +32,7 @@ import {
   rollbackWrites,
   endorses,
   shownTrials,
+  trialWarning,
   type RollbackWrites,
   type ShownDiff,
   type Signatory,
@@ -230,10 +231,23 @@ export async function decide(
     })
   else if (only.result instanceof CountersignError) throw only.result
   else await reportOne(decider, only.found, only.result)
+  if (word === 'approve') repeatTrialWarnings(session, outcomes)
   return [...outcomes.map(({ found }) => found), ...active].map(({ change: { changeId } }) => ({
     changeId,
     of: word === 'rollback' ? 'rollback' : 'change',
   }))
+}
+
+/** With `--yes`, no question has named the trial, and the review may have scrolled away. */
+function repeatTrialWarnings({ output, dirOption }: Session, outcomes: readonly Outcome[]): void {
+  for (const { found } of outcomes) {
+    const warning = trialWarning(shownTrials(found.change))
+    if (warning === undefined) continue
+    const id = shortId(found.change.changeId)
+    output.note(
+      `${output.remarkStyle.yellow(warning)}, and you have approved ${id} all the same. See: countersign show ${id}${dirOption}`,
+    )
+  }
 }
 
 async function checkParts(

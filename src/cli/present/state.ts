@@ -17,6 +17,7 @@ import {
   plainText,
   plainWords,
   rejectersOf,
+  shownTrials,
   steeringAdvice,
   undoAdvice,
   whyRulesApply,
@@ -75,7 +76,7 @@ export function explanationLines(
         const people = isBrief ? peopleToAsk(change) : undefined
         if (people === undefined)
           return [head, ...approvals, ...limits, approverLine(change, obstacle)]
-        const ask = `Ask ${people} to run: countersign approve ${shortId(changeId)}`
+        const ask = `${askText(change)} ${people} to run: countersign approve ${shortId(changeId)}`
         return [`${reasonText(obstacle, style)} ${ask}`, ...limits]
       }),
     whyRulesApply(change),
@@ -142,15 +143,22 @@ function reasonText({ code, message }: Refusal, style: Style, text?: string): st
   return `${text ?? escapeLine(plainWords(message))} ${style.dim(`(${escapeLine(code)})`)}`
 }
 
-function approverLine({ changeId, explanation }: ChangeView, { details }: Refusal): string {
+/** A trial that fails would waste the approvers' time, so its verdict comes first. */
+function askText(change: ChangeView): string {
+  const isTried = shownTrials(change).some(({ state }) => state === 'running')
+  return isTried ? 'If the trial passes, ask' : 'Ask'
+}
+
+function approverLine(change: ChangeView, { details }: Refusal): string {
+  const { changeId, explanation } = change
   const command = `countersign approve ${shortId(changeId)}`
   const missing = explanation.seats.filter(({ filledBy }) => filledBy === undefined)
   if (missing.some(({ candidates }) => candidates.length > 0))
-    return `  Ask them to run: ${command}`
+    return `  ${askText(change)} them to run: ${command}`
   // If the rules are met but the cluster's minimum is not, any additional approver helps.
   const others = missing.length === 0 ? textsIn(details?.['candidates']) : []
   return others.length > 0
-    ? `  Ask one of ${others.map(escapeLine).join(', ')} to run: ${command}`
+    ? `  ${askText(change)} one of ${others.map(escapeLine).join(', ')} to run: ${command}`
     : '  See whose key is not ready: countersign people'
 }
 

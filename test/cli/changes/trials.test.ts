@@ -180,6 +180,23 @@ await t.test('the pass of one program is no verdict while another is still tryin
   t.match(await show(id), 'Trial of web is running')
 })
 
+await t.test('the last line of an approval repeats that a trial has failed', async (t) => {
+  const [one, two] = [
+    await propose('--set', '/prod/web/one=1'),
+    await propose('--set', '/prod/web/two=1'),
+  ]
+  for (const id of [one, two]) await answer(id, 'web', 'fail', failed)
+  const last = /The trial of web failed, and you have approved \w{8} all the same\..*\n$/
+  t.match((await cs('approve', one, two, '--as', 'bob', '--yes')).stderr, last)
+  t.match((await cs('approve', one, '--as', 'carol', '--yes')).stderr, last)
+})
+
+await t.test('approvers are to be asked only after a running trial', async (t) => {
+  const id = await propose('--set', '/prod/web/port=7')
+  runners.set('web', 'ready')
+  t.match(await show(id), /To see its verdict later.*If the trial passes, ask .* to run: /s)
+})
+
 await t.test('many services are folded, and a failure comes first', async (t) => {
   const id = await propose('--set', '/prod/all/x=1')
   runners.set('a5', 'no-isolation')
