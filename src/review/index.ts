@@ -157,6 +157,8 @@ export {
 } from './rollout-texts.js'
 export {
   describeRollback,
+  levelStaysText,
+  raisesLevel,
   isDependedOn,
   isRollbackFrozen,
   rollbackNeedsText,

@@ -3,7 +3,7 @@ import { machineText, blockedText } from '../base/refusals/machine-texts.js'
 import { isText } from '../base/refusals/read-texts.js'
 import { shortId } from '../base/short-id.js'
 import type { ChangeView, RolloutNeed } from '../queries/index.js'
-import { isDependedOn, isRollbackFrozen } from './rollback-texts.js'
+import { isDependedOn, isRollbackFrozen, levelStaysText, raisesLevel } from './rollback-texts.js'
 
 const commands: Readonly<Record<RolloutNeed, string>> = {
   rollback: 'rollback',
@@ -51,6 +51,7 @@ export function blockedUndoAdvice({
   wayBack: rollback,
 }: Pick<ChangeView, 'wayBack'>): string | undefined {
   if (rollback === undefined) return undefined
+  if (raisesLevel(rollback)) return levelStaysText
   if (isRollbackFrozen(rollback)) return 'A freeze stops its rollback. See: countersign freeze list'
   const instead = 'To undo it, propose a new change with the values that you want.'
   const [latest] = rollback.first

@@ -1,5 +1,5 @@
 /** How a change can be undone. Approving the change also approves this rollback. */
-import { unitReportsTrigger, type ProposeBody } from '../approval/index.js'
+import { featureLevelPath, unitReportsTrigger, type ProposeBody } from '../approval/index.js'
 import type { ErrorCode } from '../base/error-table.js'
 import { readRollbackCode } from '../base/refusals/read-texts.js'
 import { lengthText } from '../base/time-text.js'
@@ -20,6 +20,7 @@ export function describeRollback(
   options: Options,
 ): { readonly head: Phrase; readonly details: readonly Phrase[] } {
   const { state, why, steps, stays, triggers, by, asked, first, expectedMs = 0 } = rollback
+  if (raisesLevel(rollback)) return { head: levelStaysText, details: [] }
   if (state === 'none') return { head: `${byAnotherChange}${whyNoRollback(why)}`, details: [] }
   const later = joinPhrases(first.map((id) => changeMark(id)))
   const before = first.length === 0 ? [] : [phrase`roll back these later changes first: ${later}`]
@@ -76,6 +77,11 @@ export const isRollbackFrozen = (rollback: RollbackView): boolean => codeOf(roll
 
 /** Unlike a later write, a dependent change does not stop a proposed rollback. */
 export const isDependedOn = (rollback: RollbackView): boolean => codeOf(rollback) === 'DEPENDED_ON'
+
+export const raisesLevel = ({ stays, by }: RollbackView): boolean =>
+  by.length === 0 && stays.includes(featureLevelPath)
+
+export const levelStaysText = 'This cannot be undone, because the feature level never falls.'
 
 const byAnotherChange = 'To undo this, a new change has to be approved.'
 

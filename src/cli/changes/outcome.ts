@@ -9,7 +9,9 @@ import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import {
   blockedUndoAdvice,
   endText,
+  levelStaysText,
   movedSince,
+  raisesLevel,
   plainWords,
   isDependedOn,
   isRollbackFrozen,
@@ -313,6 +315,10 @@ export function refuseRollback(change: ChangeView, person: string): void {
     if (rollback !== undefined && isRollbackFrozen(rollback)) {
       const next = 'See `countersign freeze list`. Wait, or propose `countersign freeze lift NAME`.'
       throw failure('FROZEN', 'A freeze stops this rollback.', next, { changeId })
+    }
+    if (rollback !== undefined && raisesLevel(rollback)) {
+      const next = 'Upgrade the programs that cannot follow this level.'
+      throw failure('NO_GRANT', levelStaysText, next, { changeId })
     }
     const next = blockedUndoAdvice(change) ?? `countersign rollback ${id} --propose`
     if (rollback !== undefined && isDependedOn(rollback))

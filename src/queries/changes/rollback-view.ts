@@ -1,3 +1,4 @@
+import { featureLevelPath } from '../../approval/bodies/features.js'
 import { standingWrittenBy, type Hex16, type Id, type Ms, type Path } from '../../approval/index.js'
 import { isMember, isOpen, possibleApprovers, replacesPath } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -28,11 +29,12 @@ import { hasEnded, isTemporary } from '../../state-machine/state/change-index.js
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
+  const level = change.paths.filter((path) => path === featureLevelPath)
   if (isOpen(change)) {
     if (standingWrittenBy(context.reader.body(change).ops))
       return { ...nothing, state: 'none', why: 'standing' }
     const found = decideGrant(context, change)
-    if (found.kind === 'none') return { ...nothing, state: 'none', why: found.why }
+    if (found.kind === 'none') return { ...nothing, stays: level, state: 'none', why: found.why }
     const { grant } = found
     return { ...shown(context, change, grant), state: 'planned', why: '' }
   }
@@ -64,7 +66,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
     return {
       ...nothing,
       steps: withSkips(context.state, steps, ending),
-      stays: spared,
+      stays: [...spared, ...level],
       state,
       ...cause,
       first,
