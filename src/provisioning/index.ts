@@ -159,3 +159,4 @@ export {
   hotfixPolicyName,
   withExampleEmergencies,
 } from './default-emergencies.js'
+export { standingAtRestore, type StandingAtRestore } from './restore/standing-at-restore.js'

@@ -21,6 +21,7 @@ import {
   restoreFileOf,
   restoreJson,
   restoreLines,
+  standingAtRestore,
   unsigned,
   writeClusterFiles,
   writeRestoreFile,
@@ -28,6 +29,7 @@ import {
   type NodeAt,
   type SourceOptions,
 } from '../../provisioning/index.js'
+import { restoreMachine } from '../../queries/index.js'
 import { readClusterDirectory } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -153,13 +155,15 @@ export function define(command: Command, open: OpenSession): void {
           `the old cluster's time was ${aheadText(continued.logTime, at)} ahead of this machine's clock. The new cluster starts at ${momentText(at)}. Check that this time is correct.`,
         )
       }
+      const { reads } = restoreMachine(ended.genesis, ended.clusterId, ended.records)
+      const standing = standingAtRestore(reads, body.logTime)
       const signed = unsigned(body)
       const file = restoreFileOf(session)
       await writeRestoreFile(file, signed)
       await noteSource(session, options)
       const need = ended.genesis.floor.sys
       output.result({ file, from: ended.from, needed: need, ...restoreJson(body, signed) }, () => [
-        ...restoreLines(body, signed, { nowMs: at }),
+        ...restoreLines(body, signed, { nowMs: at, standing }),
         `  document      ${file}`,
       ])
       output.note(

@@ -16,9 +16,11 @@ import {
   restoreFileOf,
   restoreJson,
   restoreLines,
+  standingAtRestore,
   unsigned,
   writeRestoreFile,
   type SourceOptions,
+  type StandingAtRestore,
 } from '../../provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
@@ -71,8 +73,8 @@ export function define(command: Command, open: OpenSession): void {
       }
       refuseFuture(body, session.environment.wallMs())
       const { lines, ...replayed } = await verifyState(session, restore, options)
-      const times = { ...replayed, nowMs: session.environment.wallMs() }
-      output.note(restoreLines(body, signed, times), lines, '')
+      const known = { ...replayed, nowMs: session.environment.wallMs() }
+      output.note(restoreLines(body, signed, known), lines, '')
       await session.confirm(`Sign this restore as ${person}?`)
       const signature = await signer.sign(pae(signed.type, signed.body))
       const now = await readRestoreFile(path)
@@ -109,6 +111,7 @@ interface StateVerification {
   /** Output lines that describe how the state was verified. */
   readonly lines: readonly string[]
   readonly replayedMs?: number
+  readonly standing?: StandingAtRestore
 }
 
 /** Replays the source and checks that it leads to the restored state. Throws CONTENT_MISMATCH or USAGE. */
@@ -146,8 +149,8 @@ async function verifyState(
   const { replayedMs } = ended
   invariant(replayedMs !== null, 'A verified source was not replayed.')
   // A surviving node's stored log time (the cluster's clock) is not in the state root, and advances without new leaves.
-  const stored = restoreMachine(ended.genesis, ended.clusterId, ended.records).status().logTime
-  const logTime = Math.max(stored, replayedMs)
+  const machine = restoreMachine(ended.genesis, ended.clusterId, ended.records)
+  const logTime = Math.max(machine.status().logTime, replayedMs)
   const lines = [
     `  state         verified: the audit log of ${from} leads to it`,
     ...(ended.older === null
@@ -162,7 +165,7 @@ async function verifyState(
       ? [`  CLOCK         set back: the cluster's time was ${timeText(logTime)}`]
       : []),
   ]
-  return { lines, replayedMs }
+  return { lines, replayedMs, standing: standingAtRestore(machine.reads, body.logTime) }
 }
 
 const remarks = `

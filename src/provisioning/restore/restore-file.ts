@@ -26,6 +26,7 @@ import { badInput, unlessRefused } from '../../base/failures.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { lengthText, timeText } from '../../base/time-text.js'
+import type { StandingAtRestore } from './standing-at-restore.js'
 
 interface RestoreFile extends RestoreDocument {
   readonly file: string
@@ -55,18 +56,20 @@ export async function readRestoreFile(file: string): Promise<RestoreFile> {
   return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
 }
 
-/** Times that the signer can rely on. The document's own `at` and `logTime` can be forged by its preparer. */
-interface KnownTimes {
+/** What the signer can rely on. The document's own `at` and `logTime` can be forged by its preparer. */
+interface Known {
   readonly nowMs: number
   /** The log time after replaying the audit log. Absent if the state was not verified. */
   readonly replayedMs?: number
+  /** Absent if the state was not read. */
+  readonly standing?: StandingAtRestore
 }
 
 /** Returns the text that people review before they sign a restore. It covers every field of the document. */
 export function restoreLines(
   body: RecoverBody,
   signed: JointEnvelope,
-  { nowMs, replayedMs = body.logTime }: KnownTimes,
+  { nowMs, replayedMs = body.logTime, standing }: Known,
 ): readonly string[] {
   const { epoch, revision, logTime, size, at, nodes, featureLevel, index, term } = body
   const { reason, old } = readOldCluster(body.reason)
@@ -89,6 +92,7 @@ export function restoreLines(
           '  rolled back   all rollouts that had not reached everybody',
           '  kept          unratified emergencies; at their deadline they raise an alarm, and stay',
         ]),
+    ...(hasFeature(featureLevel, 'standingApprovals') ? standingLines(standing) : []),
     ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
     '  removed       all old nodes; their ids cannot be used again',
     `  old nodes     ${old === null ? 'the document says nothing about them' : oldNodesText[old]}`,
@@ -99,6 +103,23 @@ export function restoreLines(
     `  begins at     index ${index}, term ${term}, feature level ${featureLevel}`,
     `  name          ${restoreName(signed, body)}`,
     `  short code    ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
+  ]
+}
+
+function standingLines(standing: StandingAtRestore | undefined): readonly string[] {
+  const listed = (head: string, names: readonly string[] | undefined): readonly string[] =>
+    names?.length === 0
+      ? []
+      : [head, ...(names ?? []).map((name) => ' '.repeat(18) + escapeLine(name))]
+  return [
+    ...listed(
+      '  SUSPENDED     all standing approvals, kill switches too, until they are renewed and approved',
+      standing?.suspended,
+    ),
+    ...listed(
+      '  PERMANENT     all temporary values that still run: they stay until you change them',
+      standing?.kept,
+    ),
   ]
 }
 

@@ -3,6 +3,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../../src/approval/index.js'
 import { restoreLines, unsigned } from '../../../src/provisioning/restore/restore-file.js'
+import { standingAtRestore } from '../../../src/provisioning/restore/standing-at-restore.js'
+import { FleetScene } from '../../support/fleet-scene.js'
 import { nodeCode } from '../../../src/review/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { planned } from '../../support/state-machine/restores.js'
@@ -43,6 +45,23 @@ await t.test('the preparer does not choose how much is lost', (t) => {
     const lines = restoreLines(body, unsigned(body), { nowMs, replayedMs: honest.logTime })
     t.match(lines.join('\n'), /LOST +all that took effect in the 30d .*\n +UNDONE +all revocations/)
   }
+  t.end()
+})
+
+await t.test('signers see the standing approvals and temporary values that it affects', (t) => {
+  const body = { ...planned(new ReceiptHarness({}, 8)), featureLevel: 16 }
+  const scene = new FleetScene()
+  const shown = (isKnown = true): string => {
+    const standing = standingAtRestore(scene.reads, scene.harness.now)
+    const known = { nowMs: body.at, ...(isKnown && { standing }) }
+    return restoreLines(body, unsigned(body), known).join('\n')
+  }
+  t.notMatch(shown(), /SUSPENDED|PERMANENT/)
+  t.match(shown(false), /SUSPENDED +all standing approvals.*PERMANENT +all temporary values/s)
+  scene.set({ flag: true })
+  scene.allow({ choices: [[{ path: scene.at('flag'), values: [false, true] }]] })
+  scene.use({ flag: false }, { lasts: '1h' })
+  t.match(shown(), /SUSPENDED .*\n {18}\S+\n +PERMANENT .*\n {18}\/prod\/flag\n/)
   t.end()
 })
 
