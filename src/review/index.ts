@@ -40,7 +40,6 @@ export {
   wholeContent,
   type ContentDifference,
 } from './compare-contents.js'
-export { withoutSecrets } from './secrets-in-line.js'
 export { differenceLine, type LineWrite } from './difference-line.js'
 export type { DiffLine, DiffPart, LeftOut } from './compare-lines.js'
 export {

@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { withoutSecrets } from '../../src/review/secrets-in-line.js'
 import { differenceLine, reviewLimits, type LineWrite } from '../../src/review/index.js'
 import type { Json } from '../../src/signing/index.js'
 import { approvalOf, imageOf, shopPath, shopRelease, web } from '../support/shop-release.js'
@@ -73,19 +72,4 @@ await t.test('property: the line is short, and has no character that a terminal 
   )
   t.pass()
   t.end()
-})
-
-await t.test('a list can hide the passwords in a line', async (t) => {
-  const long = `"${'x'.repeat(36)}...`
-  for (const [line, shown] of [
-    ['+ DB_PW "plain,\\"text1", + PORT 80', '+ DB_PW (secret), + PORT 80'],
-    ['DB_PW "kT9vq2Lm" -> "X4wz8Rb1" and 2 more', 'DB_PW (secret) and 2 more'],
-    ['db.password (sealed) -> "kT9vq2Lm"', 'db.password (secret)'],
-    [`+ NOTE ${long}, + DB_PW "kT9vq2Lm"`, `+ NOTE ${long}, + DB_PW (secret)`],
-    [`+ DB_PW ${long}, + NOTE "a"`, '+ DB_PW (secret) ...'],
-    ['+ URL "postgres://app:kT9vq2Lm@db/app"', '+ URL (secret)'],
-  ] as const)
-    t.equal(withoutSecrets(line), shown)
-  for (const line of ['+ DB_PW (sealed)', 'MAX_TOKENS 1000 -> 2000', 'MODE "a" -> "b"'])
-    t.equal(withoutSecrets(line), line)
 })

@@ -1,7 +1,6 @@
 /** The rows of `changes`: facts in columns, then the title and what the change does. */
 import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary } from '../../queries/index.js'
-import { withoutSecrets } from '../../review/index.js'
 import { cut, table } from '../columns.js'
 import type { Session } from '../session.js'
 import { escapeLine, escapeSentence } from '../terminal-text.js'
@@ -32,7 +31,7 @@ export function changeRowLines(
   rows: readonly ListedRow[],
   { titleMayMove = false }: { readonly titleMayMove?: boolean } = {},
 ): string[] {
-  const differences = rows.map(({ difference = '' }) => escapeSentence(withoutSecrets(difference)))
+  const differences = rows.map(({ difference = '' }) => escapeSentence(difference))
   const lines = (titleColumns: number, last?: (at: number) => string): string[] =>
     table(
       [...head, 'TITLE', ...(last ? ['DIFFERENCE'] : [])],
