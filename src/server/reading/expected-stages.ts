@@ -48,13 +48,26 @@ export function withExpectedStages(reads: ConfigReads, expectations: Expectation
 }
 
 /** Returns the node as its ports show it. `reads` are those that the node gives to its queries. */
-export function showingExpectedStages<Node extends NodePort>(
-  node: Node,
+export function showingExpectedStages(
+  node: NodePort,
   reads: ConfigReads,
   expectations: Expectations,
-): Node {
+): NodePort {
   const expected = withExpectedStages(reads, expectations)
-  const own: Pick<NodePort, 'read' | 'status'> = {
+  const { present, versions, removal, audit } = node
+  return {
+    present,
+    versions,
+    removal,
+    audit,
+    refuseClients: node.refuseClients.bind(node),
+    submit: node.submit.bind(node),
+    watch: node.watch.bind(node),
+    onApplied: node.onApplied.bind(node),
+    onLatency: node.onLatency.bind(node),
+    receipt: node.receipt.bind(node),
+    previewRisk: node.previewRisk.bind(node),
+    leaderSilent: node.leaderSilent.bind(node),
     read: (consistency, query) => node.read(consistency, () => query(expected)),
     status() {
       const status = node.status()
@@ -63,11 +76,4 @@ export function showingExpectedStages<Node extends NodePort>(
       return { ...status, machine: { ...status.machine, rollouts: expected.status().rollouts } }
     },
   }
-  return new Proxy(node, {
-    get(_, key) {
-      const member: unknown = Reflect.get(key in own ? own : node, key)
-      // The node's methods use private fields, which a proxy does not have.
-      return typeof member === 'function' ? (member.bind(node) as unknown) : member
-    },
-  })
 }
