@@ -307,7 +307,7 @@ await t.test('only the word of a service raises the tier', async (t) => {
   t.match(await unknown.said(bad), /^No unit has said how shop reads. If it runs under exec/)
   const several = await unknown.said(put({ a: null, b: null }))
   t.equal(several.match(/could not start/g)?.length, 1, 'a mere condition is said once')
-  t.notMatch(several, 'Change it')
+  t.match(several, 'ignore this. Otherwise: ')
   for (const { said, rated } of [unknown, watched, human, relayed]) {
     t.match(await said(bad), /^(?!High).*could not start/)
     t.same(await rated(bad), [])

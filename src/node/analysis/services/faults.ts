@@ -110,9 +110,11 @@ function findingOf(
     severity: ['certain', 'likely', 'name', 'name-choice'].includes(certainty) ? 'high' : 'low',
     ...(path !== undefined && { path }),
     message: fitted(isUnused ? `${who} would not get this secret: ${why}` : `${head}: ${why}`),
-    advice:
+    advice: fitted(
       certainty === 'if-environment'
-        ? 'If it reads in another way, ignore this.'
-        : fitted(advice, adviceLengthMax),
+        ? `With the file agent or the library, ignore this. Otherwise: ${advice}`
+        : advice,
+      adviceLengthMax,
+    ),
   }
 }
