@@ -24,7 +24,7 @@ const frozenTrials = 3
 export async function measureChanges(
   sizes: {
     readonly changes: number
-    /** The nodes settle for this long after the load, and are then measured for the same time. */
+    /** Idle nodes are measured for this long. */
     readonly idleSeconds: number
     readonly failovers: number
   },
@@ -81,6 +81,9 @@ async function entriesOfChange(cluster: BenchCluster, client: CountersignClient)
   return (await committed()) - before
 }
 
+/** For over a minute after a load, nodes have short bursts of work. A short measurement catches one or not, by chance. */
+const settlingFactor = 4
+
 /** Measures the idle processor use of all clusters at the same time. */
 async function measureIdle(
   { running }: BenchCluster,
@@ -94,7 +97,7 @@ async function measureIdle(
   }
   try {
     for (const name of installed) clusters.set(name, await peers[name].startCluster())
-    await delay(seconds * 1000)
+    await delay(settlingFactor * seconds * 1000)
     const [value, beside, vault] = await Promise.all([
       idlePercent(running.nodes, seconds),
       measurePeer('etcd'),

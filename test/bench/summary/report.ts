@@ -17,7 +17,7 @@ const full = {
   approvals: 20,
   restarts: 3,
   changes: 400,
-  idleSeconds: 15,
+  idleSeconds: 30,
   failovers: 7,
   peerFailovers: 5,
   agentRounds: 7,
