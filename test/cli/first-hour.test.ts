@@ -42,7 +42,10 @@ await t.test('what a change still needs, and how long it waits', async (t) => {
     /Needs 2 more approvals from operators\. \(NOT_APPROVED\) Ask bob, carol to run: countersign approve [0-9a-f]{8}\n/,
   )
   const id = stdout.split(' ')[1] ?? ''
-  t.match((await cs(`approve ${id} --as alice --yes`)).stderr, /alice cannot approve this: it is/)
+  t.match(
+    (await cs(`approve ${id} --as alice --yes`)).stderr,
+    /alice cannot approve this: they wrote it/,
+  )
   const manual = await cs('propose --as alice --set /prod/m=1 --title m --manual --yes')
   const early = await cs(`activate ${manual.stdout.split(' ')[1] ?? ''} --as alice --yes`)
   t.match(early.stderr, /NOT_APPROVED: Needs 2 more approvals from operators\.\n/)
