@@ -177,6 +177,8 @@ function conflictText(conflict: Conflict): string {
   if (one.verdict === 'file')
     return `The file has a placeholder or a reference at ${path}, which would replace the sealed secret.`
   if (one.verdict !== 'unknown') return `${path} was changed both in the file and by ${writer}.`
+  if (one.item.before === undefined)
+    return `The file has ${one.item.path}, which ${writer} has deleted, and it is not known which is newer.`
   return one.isUncertain
     ? `The secret at ${one.item.path} cannot be compared with the sealed value of ${writer}.`
     : `The file has another value at ${path} than ${writer}, and it is not known which is newer.`

@@ -103,7 +103,7 @@ async function pull(session: Session, place: string, options: Options): Promise<
   throw failure(
     'SECRET_NOT_COMPARED',
     `The files may have other secrets than the cluster at ${namesOf(closed)}. These settings are left as they are.`,
-    'To pull them too, add --identity with the identity file of the service.',
+    "If the files do not need these secrets, there is nothing to do. To pull them too, run this with --identity where the service's identity file is.",
     result,
   )
 }

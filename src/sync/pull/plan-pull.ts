@@ -8,6 +8,7 @@ import { chooseSides, type Choosing, type Side } from '../compare/choose-sides.j
 import { spellerOf } from './choose-spelling.js'
 import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { foldersOver, withDoubts } from './find-doubts.js'
+import { findLostSecrets } from './lost-secrets.js'
 import { writesLayouts, type OrderChoice } from '../layouts/plan-layouts.js'
 import { mayHold, type LeftOut } from '../read/read-folder.js'
 import type { Setting } from '../read/read-settings.js'
@@ -67,11 +68,10 @@ export async function planPull(
   const fileOf = placer(settings, elsewhere, pulling)
   const byFile = groupedBy(traced, ({ item }) => fileOf(item.path))
   const { examined, setBy } = await examine(client, pulling, comparison, { byFile, elsewhere })
+  const lost = await findLostSecrets(examined, base.secrets, (one) => openValue(one, copy))
   const choices = await chooseSides(comparison, examined, choosing, (one) => {
     const side = usualSide(one)
-    // The file may have the only copy of a secret that its author can read.
-    const losesSecret = side === 'cluster' && !one.item.before && base.secrets.has(one.item.path)
-    return losesSecret && listOfPart(one.item.path) === undefined ? undefined : side
+    return side === 'cluster' && lost.has(one.item.path) ? undefined : side
   })
   const pulled: Pulled[] = []
   const closed: Traced[] = []

@@ -1,6 +1,6 @@
 // @integration
 /** A list with secrets, from its import to each kind of reader. */
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { LiveConfig } from '../../../src/library/config.js'
@@ -180,10 +180,41 @@ for (const [name, list] of [
     await activate(`propose --delete /prod/${name}/l`)
     t.same([...(await stored(`/prod/${name}/l`))], [])
     t.match((await cs(`drift ${place}`)).stderr, 'error DRIFTED')
+    t.match(
+      await cs(`pull ${place} --yes`),
+      name === 'secret' ? { stderr: /EDIT_CONFLICT.*only copy/ } : { exit: 0 },
+    )
     const pulled = await cs(`pull ${place} --use-cluster /prod/${name}/ --yes`)
     t.equal(await readFile(inFolder(`${name}.yaml`), 'utf8'), 'keep: 1\n', pulled.stderr)
   })
 }
+
+await t.test('pull asks before a list loses a secret, and not when it only moves', async (t) => {
+  const place = 'e.yaml --below /prod/e/'
+  const item = (port: number, password: string): string => `{port: ${port}, password: ${password}}`
+  const fileOf = (...items: string[]): string => `l: [${items.join(', ')}]\n`
+  const other = 'Qm7-xT2v-b93Lw'
+  const theirs = async (text: string): Promise<void> => {
+    await writeFile(inFolder('theirs/e.yaml'), text)
+    await activate('import theirs/e.yaml --below /prod/e/ --identity shop.identity')
+  }
+  const mine = (): Promise<string> => readFile(inFolder('e.yaml'), 'utf8')
+  await writeFile(inFolder('e.yaml'), fileOf(item(1, secret), item(2, other)))
+  await activate(`import ${place} --seal-secrets shop`)
+  await mkdir(inFolder('theirs'))
+  await writeFile(inFolder('theirs/e.yaml'), await mine())
+  await cs('pull theirs/e.yaml --below /prod/e/ --identity shop.identity')
+
+  await theirs(fileOf(item(1, secret), item(3, other)))
+  t.match(await cs(`pull ${place} --identity shop.identity`), { exit: 0 })
+  t.match(await mine(), new RegExp(`port: 3,\\s+password: ${other}`))
+
+  await theirs(fileOf(item(1, secret)))
+  t.match((await cs(`pull ${place}`)).stderr, /EDIT_CONFLICT.*only copy/)
+  t.match(await mine(), other)
+  t.match(await cs(`pull ${place} --use-cluster l`), { exit: 0 })
+  t.notMatch(await mine(), other)
+})
 
 await t.test('where older readers may follow, only its author splits a list', async (t) => {
   const read = await readSettings(inFolder('shop.yaml'), { below: '/prod/shop/', levels: Infinity })
