@@ -39,7 +39,7 @@ export async function findWaitingBeside(
       ? `countersign reject ${id} --reason "..."`
       : `countersign withdraw ${id} --as ${change.author}`
     said.push(
-      `Change ${id} still waits to deploy ${deployment.artifact} to ${target}, and its job may do so after this one. To stop it: ${stop}`,
+      `Change ${id} still waits to deploy ${deployment.artifact} to ${target}, and can still take effect after this one. To stop it: ${stop}`,
     )
   }
   return said

@@ -12,6 +12,7 @@ import {
   type TargetReleases,
 } from '../deployments/index.js'
 import type { CountersignClient, ReadOptions } from '../client/index.js'
+import { productOf } from '../review/index.js'
 
 interface Query {
   readonly prefix: string
@@ -28,6 +29,8 @@ interface DeploymentRecord {
   readonly deployments: readonly RecordedDeployment[]
   /** By the id of the change, for those deployments and releases that were emergencies. */
   readonly emergencies: ReadonlyMap<string, Emergency>
+  /** By the id of an active deployment's change, the change of a version that was proposed later and took effect earlier. */
+  readonly overtakers: ReadonlyMap<string, string>
   /** Sorted by target. */
   readonly releases: readonly TargetReleases[]
   readonly waiting: readonly ChangeSummary[]
@@ -55,7 +58,8 @@ export async function readRecord(
   const changes = await mapInGroups([...ids].filter(Boolean), (idPrefix) =>
     client.listChanges({ idPrefix, local, limit: 1 }),
   )
-  const urgent = changes.flatMap(({ value }) => value).filter(({ kind }) => kind === 'emergency')
+  const summaries = changes.flatMap(({ value }) => value)
+  const urgent = summaries.filter(({ kind }) => kind === 'emergency')
   return {
     deployments: newest,
     emergencies: new Map(
@@ -64,10 +68,32 @@ export async function readRecord(
         { isRatified: review?.state === 'ratified' },
       ]),
     ),
+    overtakers: overtakersAmong(newest, summaries),
     releases,
     waiting: open.value,
     revision: open.revision,
   }
+}
+
+/** `deployments` has the newest first. */
+function overtakersAmong(
+  deployments: readonly RecordedDeployment[],
+  changes: readonly ChangeSummary[],
+): ReadonlyMap<string, string> {
+  const opened = new Map(changes.map(({ changeId, openedIndex }) => [changeId, openedIndex]))
+  const overtakers = new Map<string, string>()
+  const latest = new Map<string, { readonly changeId: string; readonly openedIndex: Revision }>()
+  for (const { target, artifact, changeId, state, author } of deployments.toReversed()) {
+    const openedIndex = opened.get(changeId)
+    // What a rollback has restored has the id of another change.
+    if (state !== 'active' || author === null || openedIndex === undefined) continue
+    const thing = `${target} ${productOf(artifact)}`
+    const ahead = latest.get(thing)
+    if (ahead !== undefined && ahead.openedIndex > openedIndex)
+      overtakers.set(changeId, ahead.changeId)
+    else latest.set(thing, { changeId, openedIndex })
+  }
+  return overtakers
 }
 
 const isRelease = (path: Path): boolean => releaseTargetAt(path) !== null

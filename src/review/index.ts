@@ -14,6 +14,7 @@ export {
   areDifferentBuilds,
   buildIn,
   deploymentIn,
+  productOf,
   replacementOf,
   strandedComment,
   hasLowerVersion,

@@ -65,7 +65,7 @@ export function hasLowerVersion(one: Build, other: Build): boolean {
 }
 
 /** The variants of an image wait side by side: `shop:1.4-arm64` is `shop:1.5-arm64`, but not `shop:1.5-amd64`. */
-function productOf(artifact: string): string {
+export function productOf(artifact: string): string {
   const { name, tag } = splitTag(artifact)
   const words = tag
     .split(/[-_.]/)

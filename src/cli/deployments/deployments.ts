@@ -28,6 +28,7 @@ interface Options {
 }
 
 type Marked<Row> = Row & { readonly emergency: Emergency }
+type Listed = Marked<RecordedDeployment> & { readonly overtakenBy?: string }
 type Mark = <Row extends Pick<RecordedDeployment, 'author' | 'changeId'>>(row: Row) => Marked<Row>
 
 export function define(command: Command, open: OpenSession): void {
@@ -43,6 +44,7 @@ export function define(command: Command, open: OpenSession): void {
       const {
         deployments: approved,
         emergencies,
+        overtakers,
         releases,
         waiting,
         revision,
@@ -57,7 +59,10 @@ export function define(command: Command, open: OpenSession): void {
         ...row,
         emergency: (row.author === null ? null : emergencies.get(row.changeId)) ?? null,
       })
-      const deployments = approved.map(marked)
+      const deployments = approved.map((row): Listed => {
+        const overtakenBy = row.author === null ? undefined : overtakers.get(row.changeId)
+        return { ...marked(row), ...(overtakenBy !== undefined && { overtakenBy }) }
+      })
       const named = waiting.map(({ changeId, title }) => ({ changeId, title }))
       const targets = releases.map(({ target, current, previous }) => ({
         target,
@@ -133,7 +138,7 @@ const head = [
   'STATE',
 ]
 
-function rowOf(deployment: Marked<RecordedDeployment>, style: Style): string[] {
+function rowOf(deployment: Listed, style: Style): string[] {
   const { at, target, artifact, digest, author, approvers, changeId } = deployment
   return [
     timeText(at),
@@ -151,7 +156,9 @@ function emergencyText(emergency: Emergency): string {
   return emergency === null ? '' : `, emergency, ${emergency.isRatified ? '' : 'not '}ratified`
 }
 
-function stateText({ state, ended }: RecordedDeployment, style: Style): string {
+function stateText({ state, ended, overtakenBy }: Listed, style: Style): string {
+  if (ended === null && overtakenBy !== undefined)
+    return style.yellow(`${state}, but overtaken by ${escapeLine(shortId(overtakenBy))}`)
   if (ended === null) return style.green(state)
   const by = ended.by.length === 0 ? '' : ` by ${escapeLine(ended.by.join(', '))}`
   return `${(state === 'revoked' ? style.red : style.dim)(state)} ${timeText(ended.at)}${by}`

@@ -35,6 +35,8 @@ export interface Approval {
   readonly path: Path
   /** When people approved it. Neither a revocation nor a rollback makes it newer. */
   readonly revision: Revision
+  /** When it was proposed. One that has waited for staging can take effect after a newer version. */
+  readonly openedIndex: Revision
   readonly deployment: ServiceDeployment
   /** Set for a release. */
   readonly images?: readonly Deployment[]
@@ -137,7 +139,9 @@ export function approvalAt(state: State, target: string, path: Path): Approval |
     state: isGone ? endings[originOf(state, last.changeId, last.modRevision).of] : 'approved',
     changeId: (isGone ? last : approving).changeId,
   }
-  return { path, revision: approving.modRevision, deployment, ...(images && { images }) }
+  const revision = approving.modRevision
+  const openedIndex = state.changes.get(approving.changeId)?.openedIndex ?? revision
+  return { path, revision, openedIndex, deployment, ...(images && { images }) }
 }
 
 function writeBefore(state: State, { path, modRevision }: WriteRow): WriteRow | undefined {

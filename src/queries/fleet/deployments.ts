@@ -48,6 +48,7 @@ const holds = ({ deployment }: Approval): boolean => deployment.state === 'appro
 /** A version whose approval is gone may still run, so it is named until a newer one is approved. */
 function newestVersions(artifacts: readonly Approval[]): readonly ServiceDeployment[] {
   return [...groupedBy(artifacts, ({ deployment }) => withoutVersion(deployment.name)).values()]
+    .map((versions) => versions.toSorted((a, b) => b.openedIndex - a.openedIndex))
     .flatMap((versions) => [...new Set([versions.find(holds), versions[0]])])
     .flatMap((one) => one?.deployment ?? [])
 }

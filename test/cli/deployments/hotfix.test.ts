@@ -335,10 +335,12 @@ for (const [kind, older, newer] of [
       await twice('approve')
       const job = await waitingJob(prod(older))
       t.notMatch((await gate(targets(newer))).stderr, 'still waits')
-      await hotfix()
+      const emergency = await hotfix()
       await pass(1)
       t.match([await job.ended, await gate(prod(older))], [{ exit: 19 }, { exit: 19 }])
       t.match(await gate(prod(newer)), passed)
+      const { stdout } = await as('bob', 'deployments prod')
+      t.same(stdout.match(/overtaken by \w+/g), [`overtaken by ${emergency.slice(0, 8)}`])
     })
   }
 }

@@ -77,6 +77,17 @@ await t.test('the approved image follows approvals, rollbacks, revocations and e
   t.end()
 })
 
+await t.test('an older version that takes effect after a newer one is not named', (t) => {
+  const shop = new Shop()
+  const older = shop.ask(image('shop:v1'))
+  const hotfix = shop.deploy(image('shop:v2'))
+  shop.approve(older)
+  t.equal(shop.production(), 'shop:v2 is approved')
+  shop.rollBack(hotfix)
+  t.equal(shop.production(), 'shop:v1 is approved; shop:v2 was rolled back')
+  t.end()
+})
+
 await t.test('each image of its own target counts, and nothing that the gate refuses', (t) => {
   const shop = new Shop()
   for (const name of ['worker:v1', 'web:v1', 'web:v2']) shop.deploy(image(name))
