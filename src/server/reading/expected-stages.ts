@@ -1,6 +1,7 @@
 /**
  * The state machine calls a stage held once its time is over. Only a detector knows that this time has begun again, as
- * after a restart of healthy units. People are shown such a stage as running, and are not asked to waive its reports.
+ * after a restart of healthy units. People are shown such a stage as running until the later time, and are not asked to
+ * waive its reports.
  */
 import type { Hex16, Ms } from '../../approval/index.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
@@ -13,6 +14,8 @@ interface Expectations {
 
 /** After the expected time, the units must report once more, and a majority of the nodes must agree. */
 const graceMs = 60_000
+/** Units take a change a little after its stage begins. That is no reason for each node to show a time of its own. */
+const usualDelayMs = 30_000
 
 export function withExpectedStages(reads: ConfigReads, expectations: Expectations): ConfigReads {
   const expectedAt = (changeId: Hex16): Ms | undefined => {
@@ -20,15 +23,20 @@ export function withExpectedStages(reads: ConfigReads, expectations: Expectation
     if (at === undefined || expectations.wallMs() > at + graceMs) return undefined
     return reads.delivered(changeId)?.wants.includes('pass') === true ? Math.ceil(at) : undefined
   }
-  const shown = <T extends RolloutSummary>(changeId: Hex16, rollout: T): T => {
-    const until = rollout.state === 'held' ? expectedAt(changeId) : undefined
+  const shown = <T extends RolloutSummary & { readonly until?: Ms }>(
+    changeId: Hex16,
+    rollout: T,
+  ): T => {
+    const isHeld = rollout.state === 'held'
+    const until = isHeld || rollout.state === 'running' ? expectedAt(changeId) : undefined
     if (until === undefined) return rollout
+    if (!isHeld && until <= (rollout.until ?? Infinity) + usualDelayMs) return rollout
     return { ...rollout, state: 'running', ...('until' in rollout && { until }) }
   }
   const inChange = <T extends { changeId: Hex16; rollout?: RolloutSummary }>(change: T): T =>
-    change.rollout?.state === 'held'
-      ? { ...change, rollout: shown(change.changeId, change.rollout) }
-      : change
+    change.rollout === undefined
+      ? change
+      : { ...change, rollout: shown(change.changeId, change.rollout) }
   return {
     ...reads,
     change(...query) {
@@ -71,8 +79,7 @@ export function showingExpectedStages(
     read: (consistency, query) => node.read(consistency, () => query(expected)),
     status() {
       const status = node.status()
-      const isAnyHeld = status.machine.rollouts.some(({ state }) => state === 'held')
-      if (!isAnyHeld) return status
+      if (status.machine.rollouts.length === 0) return status
       return { ...status, machine: { ...status.machine, rollouts: expected.status().rollouts } }
     },
   }

@@ -196,3 +196,26 @@ await t.test('a stage whose healthy units were restarted runs on, and asks nobod
   clock.pass(bakeMs + 2 * minute)
   t.same(shown(), held, 'the other nodes have not agreed in time')
 })
+
+await t.test('a restart in the middle of a stage moves its time at once', async (t) => {
+  const node = new Node(16)
+  const { changeId, responder, machine, clock } = node
+  for (const other of [2, 3]) tally(node, other, changeId, selecting(['shop-1'], 0))
+  const bakeMs = durationMs(stages[0]!.bake)
+  node.tick(second)
+  const reads = withExpectedStages(machine.reads, {
+    passesAt: (id) => responder.passesAt(id),
+    wallMs: () => clock.wallMs(),
+  })
+  const times = () => [reads.change(changeId)?.rollout?.until, reads.status().rollouts[0]?.until]
+  const planned = times()
+  await node.hear('shop-1', { revision: node.index })
+  await node.hear('shop-1', { revision: node.index })
+  t.same(times(), planned, 'not for the seconds that a unit needs to take the change')
+
+  node.tick(bakeMs / 2)
+  clock.skewMs += node.now - clock.wallMs()
+  const startedAt = clock.wallMs()
+  await node.hear('shop-1', { revision: node.index, startedAt })
+  t.same(times(), [startedAt + bakeMs, startedAt + bakeMs])
+})
