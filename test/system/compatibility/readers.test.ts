@@ -149,7 +149,14 @@ for (const how of level > releasedLevel ? ['founded at', 'raised to'] : ['founde
       t.match(await old(`audit verify ${page}.json --genesis=genesis.json`), /ended at index/)
     }
     t.match(await old(`exec ${prefix} -- printenv MODE`), /^on$/m, 'a new reader starts')
-    const sheet = await own(`propose --set=${prefix}MODE=off --as=bob --yes`)
+    const switchOff = `--set=${prefix}MODE=off --as=bob`
+    // A unit runs a value some seconds before its turn ends, and only a whole turn is timed.
+    await stage.until(
+      'the turns to end',
+      () => own(`preview ${switchOff}`),
+      (said) => said.includes('restarts or reloads') && !said.includes('are not over'),
+    )
+    const sheet = await own(`propose ${switchOff} --yes`)
     t.match(sheet, /because a turn took[^]*Units: /, 'the nodes time the turns of older units too')
     await runExamples(t, stage.directory)
 
