@@ -1,5 +1,6 @@
 /** Composes a request as the use of a standing approval if one covers it, and otherwise as an ordinary change. */
 import type { ErrorCode } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import { failure, ignoreFailure } from '../base/failures.js'
 import { pushAll } from '../base/lists.js'
 import { shortId } from '../base/short-id.js'
@@ -90,15 +91,13 @@ async function composeUnderApproval(
   if (remarks.length === 0) pushAll(remarks, found.misses)
   // An author who gives no title counts on a use, and a script must not take a waiting change for one.
   if (remarks.length > 0 && (titleOf(request) ?? request.promoted) === undefined) {
-    const isAllowed = await mayPropose(client, request, author, next)
-    const advice = isAllowed
-      ? 'To propose it for the usual approvals, add --title "...".'
-      : 'You may not propose it for the usual approvals. Ask somebody who may: `countersign policy show` names their groups.'
+    const obstacle = await whyNotProposable(client, request, author, next)
+    const advice = obstacle ?? 'To propose it for the usual approvals, add --title "...".'
     throw failure(
       code,
       remarks.join('\n'),
       `Nothing was changed. ${advice}`,
-      isAllowed ? { missingOption: 'title' } : {},
+      obstacle === undefined ? { missingOption: 'title' } : {},
     )
   }
   return { ...(await composeChange(client, request, author, next)), remarks }
@@ -116,17 +115,28 @@ async function isSettled(client: CountersignClient, use: ComposedChange): Promis
   )
 }
 
-/** Returns true unless the nodes say otherwise. */
-async function mayPropose(
+const obstacleTexts: Readonly<Partial<Record<ErrorCode, string>>> = {
+  AUTHOR_NOT_ALLOWED:
+    'You may not propose it for the usual approvals. Ask somebody who may: `countersign policy show` names their groups.',
+  PERSON_INACTIVE: 'You are suspended or removed, and can propose nothing. Ask somebody else.',
+  KEY_REVOKED: 'Your key has been revoked, and can propose nothing. Sign with an active key.',
+}
+
+/** Returns undefined unless the nodes say that this author could not propose the change with a title either. */
+async function whyNotProposable(
   client: CountersignClient,
   request: ChangeRequest,
   { rate: _rate, isAccepted: _isAccepted, ...author }: Author,
   next: Next,
-): Promise<boolean> {
-  const preview = await composeChange(client, { ...request, title: 'Preview' }, author, next)
-    .then(({ message }) => author.previewUse?.(message))
-    .catch(ignoreFailure)
-  return preview?.result.kind !== 'refused' || preview.result.refusal.code !== 'AUTHOR_NOT_ALLOWED'
+): Promise<string | undefined> {
+  try {
+    const { message } = await composeChange(client, { ...request, title: 'Preview' }, author, next)
+    const result = (await author.previewUse?.(message))?.result
+    return result?.kind === 'refused' ? obstacleTexts[result.refusal.code] : undefined
+  } catch (thrown) {
+    if (!(thrown instanceof CountersignError)) throw thrown
+    return obstacleTexts[thrown.code]
+  }
 }
 
 /** A choice takes effect when it is proposed. The use of a form waits for one human. */

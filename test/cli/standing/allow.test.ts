@@ -90,6 +90,20 @@ await t.test('a proposal that is no use says why, and is ordinary only with a ti
   )
 })
 
+await t.test('somebody who was removed is told so, and not to add a title', async (t) => {
+  const { carry, cs, json, pass } = await shopTeam(t)
+  await carry(scale)
+  await cs('key new --as dave')
+  await carry('person add dave --group operators')
+  await cs('key ack --as dave')
+  await pass(1000)
+  await carry('person remove alice')
+  const { error } = await json('propose --set /prod/shop/replicas=5')
+  t.match(error, { code: 'NOT_COVERED' })
+  t.match(JSON.stringify(error), 'can propose nothing')
+  t.notMatch(JSON.stringify(error), '--title')
+})
+
 await t.test('one person suspends it, and a renewal brings it back', async (t) => {
   const { carry, json, said } = await shopTeam(t)
   await carry(scale)
