@@ -107,7 +107,12 @@ export function define(command: Command, open: OpenSession): void {
         ...verdictLines(verdict, output.style),
         '',
         !hasLeader && trouble.map((one) => troubleLines(one, session)),
-        ...humanLines(answers, names, output.style, environment.wallMs()),
+        ...humanLines(answers, names, {
+          style: output.style,
+          nowMs: environment.wallMs(),
+          // Where there is trouble, its steps say which rollback would help.
+          offersRollback: hasLeader && trouble.length === 0,
+        }),
         servicesLine(services),
         verdict.lastBackup !== undefined &&
           `last backup: ${escapeLine(lastBackupText(verdict.lastBackup))}`,
@@ -129,12 +134,17 @@ function failureWord(error: CountersignError | undefined): string {
   return error === undefined || error.code === 'UNREACHABLE' ? 'no answer' : error.code
 }
 
+interface Shown {
+  readonly style: Style
+  readonly nowMs: number
+  readonly offersRollback: boolean
+}
+
 /** `names` has the node of each address, for those that do not answer. */
 function humanLines(
   answers: readonly NodeAnswer<StatusView>[],
   names: ReadonlyMap<string, string>,
-  style: Style,
-  nowMs: number,
+  { style, nowMs, offersRollback }: Shown,
 ): string[] {
   const known = answers.flatMap(({ answer }) => answer ?? [])
   const first = [...known].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]
@@ -185,6 +195,7 @@ function humanLines(
   for (const { changeId, title, ...rollout } of first?.rollouts ?? []) {
     const name = `change ${shortId(changeId)} "${escapeLine(title)}"`
     lines.push(`${name} ${rolloutText(rollout, { style, nowMs })}`)
+    if (offersRollback) lines.push(`  If it does harm: countersign rollback ${shortId(changeId)}`)
   }
   for (const peer of leader?.peers ?? []) {
     const lacks = promotionText(peer)

@@ -182,7 +182,7 @@ function textOf(
   const who = by.join(', ')
   switch (what) {
     case 'activated':
-      return `activated, approved by ${who}`
+      return by.length === 0 ? 'activated' : `activated, approved by ${who}`
     case 'staged':
       return `stage ${stage + 1} begins`
     case 'paused':

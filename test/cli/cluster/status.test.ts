@@ -15,6 +15,7 @@ const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
 
 let options: readonly string[] = []
 let ongoingIncidents: StatusView['ongoingIncidents'] = []
+let rollouts: StatusView['rollouts'] = []
 let joined: readonly string[] = []
 let featureLevel: number = featureLevelMax
 let builds: readonly Pick<StatusView, 'version' | 'commit'>[] = []
@@ -47,6 +48,7 @@ function statusWith(...roles: readonly StatusView['role'][]) {
       health: [],
       badSignals: [],
       ongoingIncidents,
+      rollouts,
       timeHeldBack: null,
       clockProblem: null,
       setBack: [],
@@ -152,6 +154,17 @@ await t.test('nodes with different builds are named, and the cluster stays healt
     { version: '0.4.0', commit, nodes: ['node-1', 'node-3'] },
     { version: '0.2.0', commit: null, nodes: ['node-2'] },
   ])
+})
+
+await t.test('a rollout comes with its rollback, unless no command can work', async (t) => {
+  rollouts = [
+    { changeId: 'b'.repeat(32), title: 'Pool', state: 'running', stage: 0, stages: 2, share: 10 },
+  ]
+  t.teardown(() => {
+    rollouts = []
+  })
+  t.match((await statusWith('leader', 'follower')).stdout, 'countersign rollback bbbbbbbb')
+  t.notMatch((await statusWith('preCandidate')).stdout, 'countersign rollback')
 })
 
 await t.test(
