@@ -45,10 +45,15 @@ function* deploymentsOf(
 
 const holds = ({ deployment }: Approval): boolean => deployment.state === 'approved'
 
-/** A version whose approval is gone may still run, so it is named until a newer one is approved. */
+/**
+ * A version whose approval is gone may still run, so it is named until a newer one is approved. If an older version
+ * takes effect after a hotfix, either may run.
+ */
 function newestVersions(artifacts: readonly Approval[]): readonly ServiceDeployment[] {
   return [...groupedBy(artifacts, ({ deployment }) => withoutVersion(deployment.name)).values()]
-    .map((versions) => versions.toSorted((a, b) => b.openedIndex - a.openedIndex))
-    .flatMap((versions) => [...new Set([versions.find(holds), versions[0]])])
+    .flatMap((versions) => {
+      const proposedLast = versions.toSorted((a, b) => b.openedIndex - a.openedIndex).find(holds)
+      return [...new Set([proposedLast, versions.find(holds), versions[0]])]
+    })
     .flatMap((one) => one?.deployment ?? [])
 }

@@ -77,14 +77,14 @@ await t.test('the approved image follows approvals, rollbacks, revocations and e
   t.end()
 })
 
-await t.test('an older version that takes effect after a newer one is not named', (t) => {
+await t.test('an older version that takes effect after a newer one does not hide it', (t) => {
   const shop = new Shop()
   const older = shop.ask(image('shop:v1'))
   const hotfix = shop.deploy(image('shop:v2'))
   shop.approve(older)
-  t.equal(shop.production(), 'shop:v2 is approved')
+  t.equal(shop.production(), 'shop:v2 is approved; shop:v1 is approved')
   shop.rollBack(hotfix)
-  t.equal(shop.production(), 'shop:v1 is approved; shop:v2 was rolled back')
+  t.equal(shop.production(), 'shop:v1 is approved')
   t.end()
 })
 
