@@ -1,5 +1,6 @@
 /** Lets the author choose between the file's value and the cluster's: with an option, or at the terminal. */
 import type { Command } from 'commander'
+import { listOfPart } from '../../formats/index.js'
 import { cancelled, failure, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import {
@@ -170,8 +171,13 @@ function conflictText(conflict: Conflict): string {
   const lost = conflict.find(
     ({ item }) => item.before?.kind === 'sealed' && item.after === undefined,
   )
-  if (lost !== undefined && one.verdict !== 'both')
-    return `The file's value at ${path} would delete the secret at ${lost.item.path}.`
+  if (lost !== undefined && one.verdict !== 'both') {
+    const dropped = conflict.find(({ item }) => !item.before && listOfPart(item.path) !== undefined)
+    const other = dropped
+      ? ` The cluster's lacks the one at ${dropped.item.path}, and the file may have the only copy that you can read.`
+      : ''
+    return `The file's value at ${path} would delete the secret at ${lost.item.path}.${other}`
+  }
   if (conflict.every(({ verdict }) => verdict === 'cluster'))
     return `A secret at ${path} was deleted by ${writer}. The file may have the only copy that you can read.`
   if (one.verdict === 'file')

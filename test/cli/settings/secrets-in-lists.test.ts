@@ -216,6 +216,21 @@ await t.test('pull asks before a list loses a secret, and not when it only moves
   t.notMatch(await mine(), other)
 })
 
+await t.test(
+  'the question names the loss on both sides if items cannot be told apart',
+  async (t) => {
+    const both = `l: [{password: ${secret}}, {password: Qm7-xT2v-b93Lw}]\n`
+    for (const name of ['f.yaml', 'theirs/f.yaml']) await writeFile(inFolder(name), both)
+    await activate('import f.yaml --below /prod/f/ --seal-secrets shop')
+    await cs('pull theirs/f.yaml --below /prod/f/ --identity shop.identity')
+    await writeFile(inFolder('theirs/f.yaml'), 'l: [{password: Qm7-xT2v-b93Lw}]\n')
+    await activate('import theirs/f.yaml --below /prod/f/ --identity shop.identity')
+    const { stderr } = await cs('pull f.yaml --below /prod/f/ --identity shop.identity')
+    t.match(stderr, /EDIT_CONFLICT.*would delete the secret.*only copy/)
+    t.equal(await readFile(inFolder('f.yaml'), 'utf8'), both)
+  },
+)
+
 await t.test('where older readers may follow, only its author splits a list', async (t) => {
   const read = await readSettings(inFolder('shop.yaml'), { below: '/prod/shop/', levels: Infinity })
   const sealFor = () => Promise.resolve([{ name: 'shop', recipient: '' }])
