@@ -91,17 +91,19 @@ export type {
 } from './types.js'
 export { featureLevelMax } from '../approval/index.js'
 export type {
-  AuditLogStatusView,
   ListSignalsResponse,
-  NodeClockView,
-  NodeHealthView,
-  PeerStatusView,
   SampleOutcome,
   SignalStatusView,
   SourceStatusView,
-  StatusView,
   UnitsComparisonView,
 } from '../wire/index.js'
+export type {
+  AuditLogStatusView,
+  NodeClockView,
+  NodeHealthView,
+  PeerStatusView,
+  StatusView,
+} from '../queries/index.js'
 export { readKeyFile } from '../signing/key-file.js'
 export type { AsyncSigner, Signer } from '../signing/index.js'
 export { CountersignError } from '../base/errors.js'

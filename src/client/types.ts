@@ -28,6 +28,7 @@ import type {
   PendingEnd,
   StandingList,
   WaitingFor,
+  StatusView,
 } from '../queries/index.js'
 import type { WrittenPath } from '../state-machine/index.js'
 import type { ReadAs } from './read-token.js'
@@ -38,7 +39,6 @@ import type {
   ListSignalsResponse,
   ReportRequest,
   SampleOutcome,
-  StatusView,
   LeaseAnswer,
   LeaseRequest,
 } from '../wire/index.js'

@@ -1,7 +1,7 @@
 /** The part of the cluster's verdict that is about its backups (docs/operating/monitoring.md#backups). */
 import { maxOf } from '../base/lists.js'
 import { lengthText } from '../base/time-text.js'
-import type { BackupRecord, MaintenanceView } from '../wire/index.js'
+import type { BackupRecord, MaintenanceView } from '../queries/index.js'
 import type { Concern } from './reader-verdict.js'
 
 export interface LastBackup {

@@ -1,7 +1,7 @@
 /** Whether the cluster works, and if not, why. It names no title, path or value, so every reader may see it. */
 import { features, hasFeature, noiseAcknowledgedPath } from '../approval/index.js'
 import { lengthText } from '../base/time-text.js'
-import type { ReaderFinding, StatusView } from '../wire/index.js'
+import type { ReaderFinding, StatusView } from '../queries/index.js'
 import type { LastBackup } from './backup-verdict.js'
 import { findShortage } from './disk-verdict.js'
 import { evaluateMaintenance } from './maintenance-verdict.js'

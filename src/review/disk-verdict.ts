@@ -1,5 +1,5 @@
 /** When a disk counts as too full (docs/operating/monitoring.md#disks). */
-import type { DiskUsage } from '../wire/index.js'
+import type { DiskUsage } from '../queries/index.js'
 
 const notedPercent = 90
 const faultPercent = 95

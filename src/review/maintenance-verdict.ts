@@ -1,5 +1,5 @@
 /** The part of the verdict about what an operator must do soon, although the cluster still takes changes. */
-import type { NodeWarning, StatusView } from '../wire/index.js'
+import type { NodeWarning, StatusView } from '../queries/index.js'
 import {
   findBackupConcerns,
   findLastBackup,

@@ -2,8 +2,7 @@
 import { shortId } from '../base/short-id.js'
 import { timeText } from '../base/time-text.js'
 import { ongoingText } from '../describe/index.js'
-import type { OngoingIncident } from '../queries/index.js'
-import type { StatusView } from '../wire/index.js'
+import type { OngoingIncident, StatusView } from '../queries/index.js'
 import type { Reason } from './reader-verdict.js'
 
 /** A node that has just started, or is older, knows of none. One that is cut off would call every unit silent. */

@@ -1,6 +1,6 @@
 /** The part of the cluster's verdict that is about its readers (docs/operating/monitoring.md#readers-that-cannot-follow). */
 import { hasFeature } from '../approval/index.js'
-import type { ReaderFinding } from '../wire/index.js'
+import type { ReaderFinding } from '../queries/index.js'
 import { findShortage } from './disk-verdict.js'
 import { escapeLine } from './escape.js'
 

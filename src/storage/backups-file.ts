@@ -1,7 +1,7 @@
 /** Stores what a node knows of backups. An unreadable file counts as empty, because the other nodes know it too. */
 import { join } from 'node:path'
 import { membersOf } from '../base/unknown-json.js'
-import type { BackupRecord } from '../wire/index.js'
+import type { BackupRecord } from '../queries/index.js'
 import { dataFiles } from './keys.js'
 import { keepText, readList } from './small-files.js'
 

@@ -1,7 +1,7 @@
 /** Measures in the background how full a folder's file system is, so that a disk that hangs delays no caller. */
 import { statfs } from 'node:fs/promises'
 import { pause } from '../base/backoff.js'
-import type { DiskUsage } from '../wire/index.js'
+import type { DiskUsage } from '../queries/index.js'
 
 const measureEveryMs = 2000
 

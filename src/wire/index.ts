@@ -92,18 +92,12 @@ export {
   type NumberedMessage,
 } from './api/changes.js'
 export type {
-  AuditLogStatusView,
   GetCheckpointResponse,
   ListSignalsResponse,
-  NodeClockView,
-  NodeHealthView,
-  PeerStatusView,
-  ReaderFinding,
   SampleOutcome,
   SignalStatusView,
   SignedMessage,
   SourceStatusView,
-  StatusView,
   UnitsComparisonView,
 } from './api/types.js'
 export { trialsMethods, troubledTrialsMax } from './api/trials.js'
@@ -115,13 +109,5 @@ export type {
   TrialProgram,
   TriedRevision,
 } from './api/trials.js'
-export {
-  backupAgeMsMax,
-  backupAudienceOf,
-  type BackupRecord,
-  type BackupReport,
-  type DiskUsage,
-  type MaintenanceView,
-  type NodeWarning,
-} from './api/maintenance.js'
+export { backupAgeMsMax, backupAudienceOf, type BackupReport } from './api/maintenance.js'
 export { digestOfMembers } from './members-digest.js'

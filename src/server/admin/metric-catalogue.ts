@@ -12,10 +12,9 @@ import type {
   WebhookFacts,
 } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
-import type { BackupRecord, MaintenanceView } from '../../wire/index.js'
+import type { BackupRecord, MaintenanceView, StandingView } from '../../queries/index.js'
 import type { Callers } from '../access/index.js'
 import type { NodeReports } from '../reports/index.js'
-import type { StandingView } from '../../queries/index.js'
 
 /** What is gathered once for each scrape. */
 export interface Scrape extends NodeStatus {

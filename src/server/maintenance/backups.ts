@@ -4,12 +4,8 @@ import { CountersignError } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
 import { mergeBackups } from '../../review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
-import {
-  backupAgeMsMax,
-  backupAudienceOf,
-  type BackupRecord,
-  type BackupReport,
-} from '../../wire/index.js'
+import { backupAgeMsMax, backupAudienceOf, type BackupReport } from '../../wire/index.js'
+import type { BackupRecord } from '../../queries/index.js'
 import { Callers, isActivePerson, RateLimit } from '../access/index.js'
 
 export interface BackupsOptions {

@@ -2,7 +2,7 @@
 import { definedFields } from '../../base/defined-fields.js'
 import { ignoreFailure } from '../../base/failures.js'
 import type { PeerLink } from '../../node/ports/index.js'
-import type { DiskUsage, MaintenanceView, StatusView } from '../../wire/index.js'
+import type { DiskUsage, MaintenanceView, StatusView } from '../../queries/index.js'
 import { Backups, type BackupsOptions } from './backups.js'
 import { Warnings, type WarningFacts } from './warnings.js'
 

@@ -2,7 +2,7 @@
 import { shortId } from '../../base/short-id.js'
 import type { WarningKind } from '../../review/index.js'
 import type { NodeStatus, WebhookFacts } from '../../node/ports/index.js'
-import type { NodeWarning } from '../../wire/index.js'
+import type { NodeWarning } from '../../queries/index.js'
 
 export interface WarningFacts {
   readonly status: NodeStatus

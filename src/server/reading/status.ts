@@ -2,8 +2,12 @@
 import { commit } from '../../base/version.js'
 import { silentAfterMs } from '../../review/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
-import type { OngoingIncident } from '../../queries/index.js'
-import type { MaintenanceView, ReaderFinding, StatusView } from '../../wire/index.js'
+import type {
+  OngoingIncident,
+  MaintenanceView,
+  ReaderFinding,
+  StatusView,
+} from '../../queries/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 
 export interface ViewClock {

@@ -16,8 +16,7 @@ import {
   type TurnTimes,
 } from '../../incidents/index.js'
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
-import type { DeliveredChange } from '../../queries/index.js'
-import type { ReaderFinding } from '../../wire/index.js'
+import type { DeliveredChange, ReaderFinding } from '../../queries/index.js'
 import type { TrialDispatcher } from '../trials/index.js'
 import { explainDoubts } from './doubt-texts.js'
 import type { FirstValuesCheck } from './first-values.js'

@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import { isId, isPath, readersLevel } from '../../approval/index.js'
 import { selectFindings } from '../../review/index.js'
 import { sha256OfText } from '../../signing/index.js'
-import type { ReaderFinding } from '../../wire/index.js'
+import type { ReaderFinding } from '../../queries/index.js'
 import {
   attemptsKeptMax,
   olderReadersMax,

@@ -3,7 +3,7 @@ import { deploymentsPrefix, readModeTextIn, stoppedLabel } from '../../approval/
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { isRestartDue, type KnownUnit } from '../../incidents/index.js'
-import type { ReaderFinding } from '../../wire/index.js'
+import type { ReaderFinding } from '../../queries/index.js'
 import { behindMsMax, sightingsPerSourceMax } from './limits.js'
 
 /** The units of one service that lack a change, and have the same revision. */

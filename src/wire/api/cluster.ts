@@ -1,5 +1,5 @@
 import { asJson, decodeCanonical, encodeCanonical } from '../../signing/index.js'
-import type { HealingView } from '../../queries/index.js'
+import type { HealingView, StatusView } from '../../queries/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { waitingReview } from './change-view.js'
 import {
@@ -28,7 +28,6 @@ import { ongoingIncident } from './incidents.js'
 import { maintenance, reportBackup } from './maintenance.js'
 import { readerFinding } from './readers.js'
 import { runningRollout } from './rollout.js'
-import type { StatusView } from './types.js'
 import { isChangeState } from './values.js'
 
 const v1 = countersign.v1

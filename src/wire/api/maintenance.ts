@@ -1,4 +1,5 @@
 /** The messages about disks, backups and warnings. cluster.proto and audit.proto explain their fields. */
+import type { BackupRecord, DiskUsage, MaintenanceView } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import { countersign } from '../protobuf.js'
 import {
@@ -14,39 +15,6 @@ import {
   word,
   type Converts,
 } from './message.js'
-
-export interface DiskUsage {
-  readonly usedBytes: number
-  readonly freeBytes: number
-  readonly usedInodes: number
-  readonly freeInodes: number
-}
-
-/** What one person or service has reported of its backups. A time of 0 means never. */
-export interface BackupRecord {
-  readonly person: string
-  readonly copiedAt: number
-  readonly verifiedAt: number
-  /** When `maxAgeMs` and `failure` were reported. */
-  readonly reportedAt: number
-  /** 0 without a schedule. */
-  readonly maxAgeMs: number
-  /** An error code, or empty. */
-  readonly failure: string
-}
-
-export interface NodeWarning {
-  readonly kind: string
-  readonly subject: string
-}
-
-export interface MaintenanceView {
-  readonly now: number
-  readonly disk?: DiskUsage
-  readonly backups: readonly BackupRecord[]
-  readonly warnings: readonly NodeWarning[]
-  readonly isExample: boolean
-}
 
 export interface BackupReport extends Pick<BackupRecord, 'maxAgeMs' | 'failure'> {
   readonly outcome: 'copied' | 'verified' | 'failed'

@@ -6,13 +6,13 @@ import { evaluateCluster } from '../../../src/review/index.js'
 import { statusView } from '../../../src/server/admin/status-view.js'
 import { reportStatus } from '../../../src/server/reading/index.js'
 import { Sightings } from '../../../src/server/reports/index.js'
-import {
-  clusterMethods,
-  type BackupRecord,
-  type DiskUsage,
-  type MaintenanceView,
-  type StatusView,
-} from '../../../src/wire/index.js'
+import { clusterMethods } from '../../../src/wire/index.js'
+import type {
+  BackupRecord,
+  DiskUsage,
+  MaintenanceView,
+  StatusView,
+} from '../../../src/queries/index.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 import { fakeSignals } from '../../support/fake-signals.js'
 
