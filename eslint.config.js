@@ -21,16 +21,16 @@ const pureFolders = [
 const pureFiles = [
   ...pureFolders.map((folder) => `src/${folder}/**/*.ts`),
   // Everything that signing/index.ts exports runs inside apply. Only the files in the next list may do I/O.
-  'src/signing/**/*.ts',
+  'src/core/signing/**/*.ts',
 ]
 const signingWithIo = [
-  'src/signing/key-file.ts',
-  'src/signing/sealed-key.ts',
-  'src/signing/ssh/*.ts',
-  'src/signing/async-signer.ts',
-  'src/signing/key-file-access.ts',
+  'src/core/signing/key-file.ts',
+  'src/core/signing/sealed-key.ts',
+  'src/core/signing/ssh/*.ts',
+  'src/core/signing/async-signer.ts',
+  'src/core/signing/key-file-access.ts',
   // This stands in for node:crypto in a browser, so it also provides randomness.
-  'src/signing/in-browser/crypto.ts',
+  'src/core/signing/in-browser/crypto.ts',
 ]
 
 /** Files whose job is to read sentences. */
@@ -38,9 +38,9 @@ const sentenceReaders = [
   // Our own, which are frozen because logs hold them.
   'src/base/refusals/read-texts.ts',
   'src/base/stored-marks.ts',
-  'src/review/plain-reason.ts',
+  'src/domain/wording/review/plain-reason.ts',
   // Those of grpc-js and OpenSSL.
-  'src/client/attempt.ts',
+  'src/client/api/attempt.ts',
   // Those of a program in a trial.
   'src/daemons/trial/messages.ts',
   // Those of Helm.

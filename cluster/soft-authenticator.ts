@@ -15,8 +15,8 @@ import {
   type AuthenticatorAlgorithm,
   type KeyDescription,
   type Signer,
-} from '../src/signing/index.js'
-import { signerFromSeed } from '../src/signing/key-file.js'
+} from '../src/core/signing/index.js'
+import { signerFromSeed } from '../src/core/signing/key-file.js'
 
 export const softOrigin = 'https://ops.example.com'
 

@@ -10,7 +10,7 @@ import {
   readClusterFile,
   runCluster,
   type ClusterFile,
-} from '../src/provisioning/launcher/index.js'
+} from '../src/tasks/provisioning/launcher/index.js'
 import { isExample, proposeFirstChange } from './example/first-change.js'
 import { startService } from './example/service.js'
 import { runProgram } from './testing/harness/program.js'

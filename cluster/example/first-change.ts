@@ -1,9 +1,9 @@
 /** The change that waits in a new example cluster, so that there is something to approve at once. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { connect } from '../../src/client/index.js'
-import { exampleKeys } from '../../src/node/config/index.js'
-import type { ClusterFile } from '../../src/provisioning/launcher/index.js'
+import { connect } from '../../src/client/api/index.js'
+import { exampleKeys } from '../../src/server/node/config/index.js'
+import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
 import { runProgram } from '../testing/harness/program.js'
 
 /** It leaves /prod/payments/ alone, which the README has its reader change. */

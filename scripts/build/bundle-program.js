@@ -3,7 +3,7 @@
  * (docs/decisions/074-one-package.md). Commands start several times faster, and users install a single package. Code
  * that only some commands need is in chunks that load on demand.
  */
-import { renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { rolldown } from 'rolldown'
 import { isInPackage, packageOf } from './bundled-packages.js'
@@ -12,10 +12,17 @@ import { declareBuiltins, libraryOutput, peer, writeLibraryEntries } from './lib
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-/** Programs that are started by path. At that path the build writes a short script that loads the bundled program. */
+/** The sources of the programs that are started by path. */
 const programs = {
   countersign: 'src/cli/main.ts',
-  'analysis-worker': 'src/node/analysis/analysis-worker.ts',
+  'analysis-worker': 'src/server/node/analysis/analysis-worker.ts',
+  'scanner-worker': 'src/server/node/analysis/scanner-worker.js',
+}
+
+/** At these paths in dist/ the build writes a short script that loads the program. They are released, so they stay. */
+const starters = {
+  countersign: 'src/cli/main.js',
+  'analysis-worker': 'src/node/analysis/analysis-worker.js',
   'scanner-worker': 'src/node/analysis/scanner-worker.js',
 }
 
@@ -26,11 +33,11 @@ const programs = {
  */
 const chunkGroups = [
   { name: 'command-line', test: /[\\/]src[\\/]cli[\\/](program|process-environment)\.ts$/ },
-  { name: 'connection', test: /[\\/]src[\\/]client[\\/](client|cluster-directory)\.ts$/ },
+  { name: 'connection', test: /[\\/]src[\\/]client[\\/]api[\\/](client|cluster-directory)\.ts$/ },
   { name: 'session', test: /[\\/]src[\\/]cli[\\/](local-files|node-news|people[\\/]own-key)\.ts$/ },
   { name: 'values', test: /[\\/]src[\\/]cli[\\/]values[\\/]get\.ts$/ },
   { name: 'unit', test: /[\\/]src[\\/]cli[\\/]daemons[\\/]exec\.ts$/ },
-  { name: 'client', test: /[\\/]src[\\/]client[\\/]index\.ts$/ },
+  { name: 'client', test: /[\\/]src[\\/]client[\\/]api[\\/]index\.ts$/ },
   { name: 'presentation', test: /[\\/]src[\\/]cli[\\/]present[\\/]/ },
 ].map((group, i, all) => ({ ...group, priority: all.length - i }))
 
@@ -108,8 +115,9 @@ export async function bundleProgram(dist, changes) {
   // `npm run chaos -- --without-sync` edits compiled files, and runs them through this entry point.
   const main = path.join(dist, 'src', 'cli', 'main')
   renameSync(`${main}.js`, `${main}.unbundled.js`)
-  for (const [name, source] of Object.entries(programs)) {
-    const started = path.join(dist, source.replace(/\.ts$/, '.js'))
+  for (const [name, file] of Object.entries(starters)) {
+    const started = path.join(dist, file)
+    mkdirSync(path.dirname(started), { recursive: true })
     writeFileSync(started, starterOf(name, slashed(path.relative(path.dirname(started), dir))))
   }
   return [...ofPrograms, ...ofLoader, ...ofLibrary].flatMap(({ moduleIds = [] }) => moduleIds)

@@ -38,7 +38,7 @@ const withEd25519From = (file) => ({
 const dist = path.resolve(process.argv[2] ?? 'dist')
 const changes = new PackageChanges()
 const out = path.join(dist, 'src')
-const signing = path.join(root, 'src', 'signing')
+const signing = path.join(root, 'src', 'core', 'signing')
 const common = {
   absWorkingDir: root,
   bundle: true,

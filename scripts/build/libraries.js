@@ -1,6 +1,6 @@
 /** The entry points of the package: the source of each `dist/bundle/NAME.js` that package.json exports. */
 export const libraries = {
-  consumer: 'src/library/index.ts',
-  client: 'src/client/index.ts',
-  openfeature: 'src/library/openfeature/index.ts',
+  consumer: 'src/client/library/index.ts',
+  client: 'src/client/api/index.ts',
+  openfeature: 'src/client/library/openfeature/index.ts',
 }

@@ -1,7 +1,7 @@
 /** Keeps the size of the core in docs/internals/core.md true. */
 
 /** The validator of schemas is loaded with the core, but can only refuse. */
-const validator = 'src/approval/schemas/'
+const validator = 'src/core/approval/schemas/'
 
 /** Returns the page with the present figures. They are rounded, so that a small edit does not outdate them. */
 export function corePage(page, read) {

@@ -190,7 +190,7 @@ try {
   const project = await app.convert()
   if (project === undefined) throw new Error('The site could not be made; it says above why.')
   for (const module of project.children ?? []) {
-    module.name = entries.get(`src/${module.name}/index.ts`) ?? module.name
+    module.name = entries.get(`src/client/${module.name}/index.ts`) ?? module.name
   }
   await app.generateDocs(project, site)
   const broken = [...new Set(brokenLinks())]

@@ -1,5 +1,5 @@
 /** Hands a workflow the cluster and the key of a command, without its options or its terminal. */
-import type { AuthorAccess } from '../changes/index.js'
+import type { AuthorAccess } from '../client/changes/index.js'
 import type { Session } from './session.js'
 
 export function accessOf({

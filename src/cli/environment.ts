@@ -1,6 +1,6 @@
 /** The command line's access to its process, as an interface that tests can replace. */
 import type { TextSink } from '../base/standard-streams.js'
-import type { ConnectOptions, CountersignClient } from '../client/index.js'
+import type { ConnectOptions, CountersignClient } from '../client/api/index.js'
 import type { Screen, ScreenEvents } from './top/screen.js'
 
 export type { TextSink }

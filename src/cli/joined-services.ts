@@ -5,13 +5,13 @@
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isFolderGlob } from '../approval/index.js'
+import { isFolderGlob } from '../core/approval/index.js'
 import { replaceFile } from '../base/replace-file.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
-import type { ClusterDirectory } from '../client/index.js'
-import { readTextFile } from '../formats/index.js'
+import type { ClusterDirectory } from '../client/api/index.js'
+import { readTextFile } from '../domain/formats/index.js'
 
-export { listJoinedServices } from '../client/joined-folder.js'
+export { listJoinedServices } from '../client/api/joined-folder.js'
 
 export interface CachedScope {
   readonly prefixes: readonly string[]
@@ -106,7 +106,7 @@ async function readJsonOrYaml(file: string): Promise<unknown> {
   try {
     return JSON.parse(text)
   } catch {
-    const { readDocument } = await import('../formats/documents/read-document.js')
+    const { readDocument } = await import('../domain/formats/documents/read-document.js')
     return readDocument(file)
   }
 }

@@ -12,8 +12,8 @@ import {
   keepNodes,
   readNodes,
   type NamedMember,
-} from '../client/follow/kept-nodes.js'
-import type { ClusterDirectory, ClusterNode } from '../client/index.js'
+} from '../client/api/follow/kept-nodes.js'
+import type { ClusterDirectory, ClusterNode } from '../client/api/index.js'
 import type { CliEnvironment } from './environment.js'
 import { listFolder } from './known-clusters.js'
 

@@ -5,16 +5,16 @@ import path from 'node:path'
 import { writeFileSynced } from '../base/durable-files.js'
 import { systemCodeOf } from '../base/errors.js'
 import { decodeText, decodeLeniently } from '../base/text.js'
-import type { Signer } from '../signing/index.js'
+import type { Signer } from '../core/signing/index.js'
 import {
   keyFileBytesMax,
   needsPassphrase,
   readKeyFile,
   type Passphrase,
-} from '../signing/key-file.js'
-import { readClusterDirectory, type ClusterDirectory } from '../client/index.js'
+} from '../core/signing/key-file.js'
+import { readClusterDirectory, type ClusterDirectory } from '../client/api/index.js'
 import { badInput, cancelled, failure, outputFailure, readFailure } from '../base/failures.js'
-import { readBytes, readTextFile } from '../formats/index.js'
+import { readBytes, readTextFile } from '../domain/formats/index.js'
 import type { CliEnvironment } from './environment.js'
 import { escapeLine, shellWord, shortPath } from './terminal-text.js'
 

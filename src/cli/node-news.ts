@@ -1,6 +1,6 @@
 /** Decides when a command learns which nodes have joined, moved or left. */
-import type { Upstreams } from '../client/follow/index.js'
-import type { ClusterDirectory, CountersignClient } from '../client/index.js'
+import type { Upstreams } from '../client/api/follow/index.js'
+import type { ClusterDirectory, CountersignClient } from '../client/api/index.js'
 import type { CliEnvironment } from './environment.js'
 import { LearnedNodes } from './learned-nodes.js'
 import type { Output } from './output.js'
@@ -57,7 +57,7 @@ export class NodeNews {
   }
 
   async upstreams(file: string | undefined): Promise<Upstreams> {
-    const { Upstreams } = await import('../client/follow/index.js')
+    const { Upstreams } = await import('../client/api/follow/index.js')
     const { folder, files, via } = this.source
     const { address: addresses } = this.#session.options
     const learning = addresses
@@ -85,7 +85,7 @@ export class NodeNews {
   async #learn(): Promise<boolean> {
     const { environment, eachNodeMs } = this.#session
     const { cluster } = this.#known
-    const { learnNodes } = await import('../client/follow/index.js')
+    const { learnNodes } = await import('../client/api/follow/index.js')
     const nodes = await learnNodes(cluster.nodes, {
       ca: cluster.caNow,
       trust: { genesis: cluster.genesisBytes, restores: cluster.restores },

@@ -6,7 +6,7 @@ import { badInput, readFailure, toExitCode } from '../base/failures.js'
 import { onStopSignal, runUnattended } from '../base/process-signals.js'
 import { StandardStreams } from '../base/standard-streams.js'
 import { version } from '../base/version.js'
-import type { Tracing } from '../node/ports/index.js'
+import type { Tracing } from '../server/node/ports/index.js'
 import type { CliEnvironment, Role } from './environment.js'
 import { fitLines } from './layout/fit-lines.js'
 import { createLog } from './output.js'
@@ -71,7 +71,7 @@ export function processEnvironment(): ProcessEnvironment {
     },
     wallMs: () => Date.now(),
     async connect(options) {
-      const { connect } = await import('../client/client.js')
+      const { connect } = await import('../client/api/client.js')
       const tracing = await traces.begin()
       return connect({ ...options, ...(tracing && { tracing }) })
     },
@@ -121,7 +121,7 @@ class Traces {
   begin(): Promise<Tracing> | undefined {
     const url = this.#url
     if (url === undefined) return undefined
-    this.#tracing ??= import('../node/tracing/index.js').then(({ startTracing }) =>
+    this.#tracing ??= import('../server/node/tracing/index.js').then(({ startTracing }) =>
       startTracing({
         url,
         share: 100,

@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { invariant } from '../base/invariant.js'
-import type { Upstreams } from '../client/follow/index.js'
+import type { Upstreams } from '../client/api/follow/index.js'
 import type {
   ClusterDirectory,
   ConnectOptions,
   CountersignClient,
   ReadAs,
-} from '../client/index.js'
-import type { AsyncSigner } from '../signing/index.js'
+} from '../client/api/index.js'
+import type { AsyncSigner } from '../core/signing/index.js'
 import { escapeLine, shellWord } from './terminal-text.js'
 import { cancelled, usage } from '../base/failures.js'
 import { findCluster, type FolderUse, type FoundCluster } from './find-cluster.js'
@@ -21,7 +21,7 @@ import { Route } from './route.js'
 import { lengthText, parseTime } from '../base/time-text.js'
 import type { SharedOptions, TextOptions } from './shared-options.js'
 import type { CliEnvironment } from './environment.js'
-import type { Author } from '../changes/index.js'
+import type { Author } from '../client/changes/index.js'
 
 export interface Session {
   /** Its `connect` follows `route`. */
@@ -170,7 +170,7 @@ export function createSession(
       // Read the cluster folder first, so that its absence is reported before a missing key.
       const known = await session.cluster()
       const { person, signer } = await (await ownKey()).signatory()
-      const { signerFor } = await import('../changes/drill.js')
+      const { signerFor } = await import('../client/changes/drill.js')
       return { person, signer: signerFor(known, signer) }
     },
     async author() {

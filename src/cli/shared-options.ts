@@ -1,6 +1,6 @@
 /** The options that every command accepts, before or after its name. */
 import { Option, type Command } from 'commander'
-import type { Label, Reader, Stage } from '../approval/index.js'
+import type { Label, Reader, Stage } from '../core/approval/index.js'
 import { splitList, normalizeSigns } from '../base/text.js'
 import { usage } from '../base/failures.js'
 import { parseDurationText } from '../base/time-text.js'

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import type { CliEnvironment, TextSink } from './environment.js'
 
-export { escapeLine, escapeLines, escapeSentence } from '../review/index.js'
+export { escapeLine, escapeLines, escapeSentence } from '../domain/wording/review/index.js'
 
 /** Text colours. They do nothing if the output is piped or NO_COLOR is set. */
 export interface Style {

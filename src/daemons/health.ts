@@ -1,7 +1,7 @@
 /** Finds out when a program has started, and whether it stays healthy. `exec` and the file agent share this. */
 import { pause } from '../base/backoff.js'
 import { systemCodeOf } from '../base/errors.js'
-import type { DatedProblem } from '../unit/index.js'
+import type { DatedProblem } from '../client/replica/index.js'
 import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js'
 
 /** Time for one health check. Exceeded: the check has failed. See docs/reference/limits.md#exec. */

@@ -1,7 +1,7 @@
 /** Turns the output of a check's command into text that may be stored for ever and shown to everybody. */
 import { stripVTControlCharacters } from 'node:util'
-import { maskedValue } from '../sync/index.js'
-import type { Json } from '../signing/index.js'
+import { maskedValue } from '../tasks/file-sync/index.js'
+import type { Json } from '../core/signing/index.js'
 
 export function plainText(output: string): string {
   return stripVTControlCharacters(output)

@@ -4,8 +4,8 @@
  * and needs no queue for a sleeping tab. An unchanged part stays the same object.
  */
 import { membersOf } from '../base/unknown-json.js'
-import type { IncidentSummary } from '../queries/index.js'
-import type { ChangeRow, OtherNode, StatusView } from '../server/admin/index.js'
+import type { IncidentSummary } from '../domain/queries/index.js'
+import type { ChangeRow, OtherNode, StatusView } from '../server/api/admin/index.js'
 import { addressOf } from './addresses.js'
 import { createState } from './state.js'
 

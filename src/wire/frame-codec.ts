@@ -1,5 +1,5 @@
 /** Codecs for the frames of the peer stream. Decoders throw only MALFORMED_REQUEST, whatever the input. */
-import type { Message } from '../raft/index.js'
+import type { Message } from '../core/raft/index.js'
 import {
   as,
   custom,

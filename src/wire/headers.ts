@@ -6,7 +6,7 @@
  * stored in the entry would make the log depend on tracing. One sent beside it would be lost when a follower catches
  * up.
  */
-import { messageDigest, type Envelope } from '../signing/index.js'
+import { messageDigest, type Envelope } from '../core/signing/index.js'
 
 /** The header's name, in both gRPC and HTTP. */
 export const traceparentHeader = 'traceparent'

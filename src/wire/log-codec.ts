@@ -7,7 +7,7 @@
  * - a format or field of a newer build. The node halts, because another node may understand it.
  */
 import { CountersignError } from '../base/errors.js'
-import type { Command } from '../state-machine/index.js'
+import type { Command } from '../core/state-machine/index.js'
 import {
   countersign,
   decodeBytes,

@@ -1,4 +1,4 @@
-import { sha256Hex } from '../signing/index.js'
+import { sha256Hex } from '../core/signing/index.js'
 
 /** Returns `members_digest` of config.proto. */
 export function digestOfMembers(

@@ -1,5 +1,5 @@
 /** The kinds of fields that the messages between nodes share. */
-import type { LogIndex, Term } from '../raft/index.js'
+import type { LogIndex, Term } from '../core/raft/index.js'
 import {
   bytes,
   custom,

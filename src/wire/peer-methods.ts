@@ -1,4 +1,4 @@
-import { decodeCanonical, encodeCanonical, type Json } from '../signing/index.js'
+import { decodeCanonical, encodeCanonical, type Json } from '../core/signing/index.js'
 import { answer, as, custom, flag, named, orNull, request } from './api/message.js'
 import { sender, shortText, term } from './peer-fields.js'
 import { countersign, decodeBytes, encodeView, malformed } from './protobuf.js'

@@ -10,7 +10,7 @@
 import './without-long.js'
 import protobuf from 'protobufjs/minimal.js'
 import { CountersignError } from '../base/errors.js'
-import type { Envelope } from '../signing/index.js'
+import type { Envelope } from '../core/signing/index.js'
 import type { countersign } from './generated/countersign.js'
 
 export { countersign, google, opentelemetry } from './generated/countersign.js'

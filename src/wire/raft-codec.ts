@@ -1,4 +1,11 @@
-import type { Configuration, Entry, LogIndex, Message, SnapshotMeta, Term } from '../raft/index.js'
+import type {
+  Configuration,
+  Entry,
+  LogIndex,
+  Message,
+  SnapshotMeta,
+  Term,
+} from '../core/raft/index.js'
 import { configurationIdsMax, wordLengthMax } from './limits.js'
 import { type countersign, malformed, ownBytes, safeInteger } from './protobuf.js'
 

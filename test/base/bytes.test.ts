@@ -1,6 +1,6 @@
 import t from 'tap'
 import { isSameBytes } from '../../src/base/bytes.js'
-import { Buffer as PageBuffer } from '../../src/signing/in-browser/buffer.js'
+import { Buffer as PageBuffer } from '../../src/core/signing/in-browser/buffer.js'
 
 await t.test('a difference in any byte is found, in short and in long views', (t) => {
   const inPage = (a: Uint8Array, b: Uint8Array): boolean => PageBuffer.from(a).equals(b)

@@ -5,7 +5,7 @@ import {
   issueNodeCertificate,
   makeAuthority,
   type Authority,
-} from '../../src/provisioning/authority.js'
+} from '../../src/tasks/provisioning/authority.js'
 
 export const dayMs = 24 * 3_600_000
 

@@ -1,14 +1,14 @@
 import t from 'tap'
 import { hintsAtAccess, isCertainSecretName, isSecretName } from '../../src/base/secret-names.js'
-import { maskSecrets, pathsWithSecrets } from '../../src/sync/index.js'
+import { maskSecrets, pathsWithSecrets } from '../../src/tasks/file-sync/index.js'
 import { credentialKindOf, wordsOf } from '../../src/daemons/made-up/index.js'
 import { inheritedStandIns } from '../../src/daemons/trial/stand-ins/index.js'
-import type { DiffView } from '../../src/queries/index.js'
-import { shown } from '../../src/risk/changes/wording.js'
-import { checkSecrets, withoutPlainSecrets } from '../../src/risk/index.js'
-import { findSecurityFaults } from '../../src/risk/rules.js'
-import { shownValue } from '../../src/risk/values/setting.js'
-import type { Json } from '../../src/signing/index.js'
+import type { DiffView } from '../../src/domain/queries/index.js'
+import { shown } from '../../src/domain/risk/changes/wording.js'
+import { checkSecrets, withoutPlainSecrets } from '../../src/domain/risk/index.js'
+import { findSecurityFaults } from '../../src/domain/risk/rules.js'
+import { shownValue } from '../../src/domain/risk/values/setting.js'
+import type { Json } from '../../src/core/signing/index.js'
 
 const namesIn = (text: string): readonly string[] => text.split(/\s+/)
 const certain = namesIn(

@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { stringify } from 'yaml'
-import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
+import { launch, type RunningCluster } from '../../src/tasks/provisioning/launcher/launch.js'
 import { runProgram } from '../../cluster/testing/harness/program.js'
-import { connect, type CountersignClient } from '../../src/client/index.js'
-import { toBase64, type Signer } from '../../src/signing/index.js'
-import { generateSigner } from '../../src/signing/key-file.js'
+import { connect, type CountersignClient } from '../../src/client/api/index.js'
+import { toBase64, type Signer } from '../../src/core/signing/index.js'
+import { generateSigner } from '../../src/core/signing/key-file.js'
 
 /** Seven processes that start at once on two cores are slow to get ready. */
 const readyWithinMs = 120_000

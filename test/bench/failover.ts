@@ -1,5 +1,5 @@
 /** Measures failover: the time from the signal that stops the leader to the next commit. */
-import type { CountersignClient } from '../../src/client/index.js'
+import type { CountersignClient } from '../../src/client/api/index.js'
 import type { BenchCluster } from './bench-cluster.js'
 import { freshPath, proposal, withdrawal } from './messages.js'
 

@@ -1,6 +1,6 @@
 /** `npm run bench -- --load`: measures rates and latencies by the number of clients, and the machine's limits. */
 import { startBenchCluster, type BenchCluster } from './bench-cluster.js'
-import type { CountersignClient } from '../../src/client/index.js'
+import type { CountersignClient } from '../../src/client/api/index.js'
 import { cores, residentMiB } from './cost.js'
 import { progress, type BenchFlags } from './command-line.js'
 import { durableWritesPerSecond, verificationsPerSecond } from './machine-limits.js'

@@ -1,5 +1,5 @@
 /** Closed-loop load: each client sends its next command when the previous one is answered. */
-import type { CountersignClient, SignedMessage } from '../../src/client/index.js'
+import type { CountersignClient, SignedMessage } from '../../src/client/api/index.js'
 import type { BenchCluster, BenchPeople } from './bench-cluster.js'
 import { cores, cpuSeconds, percentile } from './cost.js'
 import { approval, freshPath, proposal, rulesDigestOf, withdrawal } from './messages.js'

@@ -2,10 +2,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { logIndex, term } from '../../src/raft/index.js'
-import { rawPublicKey, verifyStrict } from '../../src/signing/index.js'
-import { generateSigner } from '../../src/signing/key-file.js'
-import { initialiseDataDirectory, openStores } from '../../src/storage/index.js'
+import { logIndex, term } from '../../src/core/raft/index.js'
+import { rawPublicKey, verifyStrict } from '../../src/core/signing/index.js'
+import { generateSigner } from '../../src/core/signing/key-file.js'
+import { initialiseDataDirectory, openStores } from '../../src/server/storage/index.js'
 
 const runMs = 1500
 /** About the size of a signed proposal in the log. */

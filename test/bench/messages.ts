@@ -1,8 +1,14 @@
 /** Builds signed messages ahead of a measurement, so that signing is not part of the figures. */
 import { randomBytes } from 'node:crypto'
-import { rulesDigest, type EffectiveRule } from '../../src/approval/index.js'
-import { composePropose, sign, type SignedMessage } from '../../src/client/index.js'
-import { encodeCanonical, pae, payloadType, sha256Hex, type Json } from '../../src/signing/index.js'
+import { rulesDigest, type EffectiveRule } from '../../src/core/approval/index.js'
+import { composePropose, sign, type SignedMessage } from '../../src/client/api/index.js'
+import {
+  encodeCanonical,
+  pae,
+  payloadType,
+  sha256Hex,
+  type Json,
+} from '../../src/core/signing/index.js'
 import type { BenchPeople, BenchPerson } from './bench-cluster.js'
 import { nextChangeId } from '../../cluster/testing/harness/change-ids.js'
 

@@ -10,7 +10,7 @@ import {
   rememberCluster,
 } from '../../src/cli/known-clusters.js'
 import type { Session } from '../../src/cli/session.js'
-import { readClusterDirectory } from '../../src/client/index.js'
+import { readClusterDirectory } from '../../src/client/api/index.js'
 import { loneMachine } from './lone-machine.js'
 import { run } from './terminal.js'
 

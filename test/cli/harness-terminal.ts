@@ -3,9 +3,9 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import type { CountersignClient, SignedMessage } from '../../src/client/index.js'
-import { encodeCanonical, verifyStrict } from '../../src/signing/index.js'
-import { writeKeyFile } from '../../src/signing/key-file.js'
+import type { CountersignClient, SignedMessage } from '../../src/client/api/index.js'
+import { encodeCanonical, verifyStrict } from '../../src/core/signing/index.js'
+import { writeKeyFile } from '../../src/core/signing/key-file.js'
 import { day, json, signerOf, type StateMachineHarness } from '../support/state-machine/harness.js'
 import { loneMachine } from './lone-machine.js'
 import { run, type TerminalOptions } from './terminal.js'

@@ -2,8 +2,8 @@ import path from 'node:path'
 import t from 'tap'
 import type { CliEnvironment } from '../../src/cli/environment.js'
 import { LearnedNodes } from '../../src/cli/learned-nodes.js'
-import type { ClusterDirectory, ClusterNode } from '../../src/client/index.js'
-import { a, b, c, d } from '../client/follow/servers.js'
+import type { ClusterDirectory, ClusterNode } from '../../src/client/api/index.js'
+import { a, b, c, d } from '../client/api/follow/servers.js'
 
 await t.test('what was learned is kept outside the folder, until cluster.json changes', (t) => {
   const home = t.testdir({ file: '' })

@@ -1,28 +1,28 @@
 /** A client backed by one real state machine in this process, without a network or timers. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { decodeGenesis } from '../../src/approval/index.js'
+import { decodeGenesis } from '../../src/core/approval/index.js'
 import type {
   CountersignClient,
   SignedMessage,
   SubmitResult,
   WatchEvent,
-} from '../../src/client/index.js'
-import { notAfterBy } from '../../src/client/signing-time.js'
+} from '../../src/client/api/index.js'
+import { notAfterBy } from '../../src/client/api/signing-time.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { atOnce } from '../../src/base/steps.js'
-import { waitingList } from '../../src/server/grpc/waiting-list.js'
+import { waitingList } from '../../src/server/api/grpc/waiting-list.js'
 import {
   differenceOf,
   listStanding,
   timelinePage,
   readForAll,
   type WaitingReader,
-} from '../../src/server/reading/index.js'
-import { createMachine, type Machine } from '../../src/queries/machine.js'
-import { payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
-import { readKeyFile } from '../../src/signing/key-file.js'
-import { receiptOnDemand } from '../audit/receipt/receipts-on-demand.js'
+} from '../../src/server/api/reading/index.js'
+import { createMachine, type Machine } from '../../src/domain/queries/machine.js'
+import { payloadType, signBody, verifyStrict } from '../../src/core/signing/index.js'
+import { readKeyFile } from '../../src/core/signing/key-file.js'
+import { receiptOnDemand } from '../core/audit/receipt/receipts-on-demand.js'
 
 export interface LoneMachine extends CountersignClient {
   readonly machine: Machine

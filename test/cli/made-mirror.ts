@@ -1,7 +1,7 @@
 /** Writes a mirror of a log whose entries are `entry 0`, `entry 1`, ... */
-import { parseCheckpoint } from '../../src/audit/index.js'
-import type { Note } from '../../src/signing/index.js'
-import { LogMirror } from '../../src/storage/index.js'
+import { parseCheckpoint } from '../../src/core/audit/index.js'
+import type { Note } from '../../src/core/signing/index.js'
+import { LogMirror } from '../../src/server/storage/index.js'
 import { utf8 } from '../support/example-log.js'
 
 export async function madeMirror(directory: string, note: Note, size: number): Promise<void> {

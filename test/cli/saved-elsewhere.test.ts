@@ -3,7 +3,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { encodeCanonical, type Json } from '../../src/signing/index.js'
+import { encodeCanonical, type Json } from '../../src/core/signing/index.js'
 import { secretIn } from '../../src/cli/sealing/seal-ops.js'
 import { savedForms } from '../support/saved-forms.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'

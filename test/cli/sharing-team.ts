@@ -1,7 +1,7 @@
 /** The example team, with services that have a scope and an identity. */
 import type { Test } from 'tap'
-import { readSealedFor, readsOfDefaultPrefixes } from '../../src/approval/index.js'
-import { generateIdentity, valueOf } from '../../src/client/index.js'
+import { readSealedFor, readsOfDefaultPrefixes } from '../../src/core/approval/index.js'
+import { generateIdentity, valueOf } from '../../src/client/api/index.js'
 import { exampleTeam } from './example-team.js'
 
 export async function sharingTeam(t: Test) {

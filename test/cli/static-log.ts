@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { encodeBundle, leafHash, parsePath } from '../../src/audit/index.js'
+import { encodeBundle, leafHash, parsePath } from '../../src/core/audit/index.js'
 
 export type Misbehaviour = (path: string, response: ServerResponse, bytes: Buffer) => boolean
 

@@ -1,6 +1,6 @@
 /** Runs the command line in this process, recording its output and answering its prompts. */
 import { Readable } from 'node:stream'
-import { connect, type CountersignClient } from '../../src/client/index.js'
+import { connect, type CountersignClient } from '../../src/client/api/index.js'
 import { runCommandLine } from '../../src/cli/program.js'
 import type { Screen, ScreenEvents } from '../../src/cli/top/screen.js'
 import type { CliEnvironment } from '../../src/cli/environment.js'

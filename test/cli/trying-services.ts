@@ -1,14 +1,14 @@
 /** Adds services to an example cluster, and plays their units: it signs their trials, and says whether they are ready. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { trialName, type CheckOutcome } from '../../src/approval/index.js'
-import { composeCheck, sign, composeAck } from '../../src/client/index.js'
-import type { TrialView } from '../../src/queries/index.js'
-import { writeKeyFile } from '../../src/signing/key-file.js'
+import { trialName, type CheckOutcome } from '../../src/core/approval/index.js'
+import { composeCheck, sign, composeAck } from '../../src/client/api/index.js'
+import type { TrialView } from '../../src/domain/queries/index.js'
+import { writeKeyFile } from '../../src/core/signing/key-file.js'
 import { keyOf, person, signerOf } from '../support/state-machine/harness.js'
 import { tick, type LoneMachine } from './lone-machine.js'
 import { run } from './terminal.js'
-import { envelopeToJson } from '../../src/signing/index.js'
+import { envelopeToJson } from '../../src/core/signing/index.js'
 
 /** `scopes` has the glob of each service. The cluster's folder is `c`. */
 export async function tryingServices(

@@ -18,7 +18,7 @@ await t.test('all of our own code in it comes from src/', (t) => {
     .flatMap((map) => (JSON.parse(map) as { readonly sources: readonly string[] }).sources)
     .filter((source) => !source.includes('node_modules'))
     .map((source) => path.relative(repositoryRoot, path.resolve(folder, source)))
-  t.ok(own.includes('src/storage/disk.ts'))
+  t.ok(own.includes('src/server/storage/disk.ts'))
   t.same(
     own.filter((file) => !file.startsWith('src/')),
     [],

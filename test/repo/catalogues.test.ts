@@ -1,8 +1,8 @@
 /** What a catalogue or a page names exists in the program: codes, settings, metrics, variables, options. */
 import t from 'tap'
-import { environmentName, settingKeys } from '../../src/node/config/schema.js'
+import { environmentName, settingKeys } from '../../src/server/node/config/schema.js'
 import { errorTable } from '../../src/base/error-table.js'
-import { metricCatalogue } from '../../src/server/admin/metric-catalogue.js'
+import { metricCatalogue } from '../../src/server/api/admin/metric-catalogue.js'
 import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
 
 const textOf = (files: readonly string[]): string => files.map(readRepositoryFile).join('\n')
@@ -41,7 +41,7 @@ await t.test('every error code is returned by something, or reserved', (t) => {
 })
 
 await t.test('every setting is read', (t) => {
-  const words = wordsBeside('src/node/config/')
+  const words = wordsBeside('src/server/node/config/')
   t.same(
     settingKeys.filter((key) => !words.has(key.split('.').at(-1) ?? '')),
     [],

@@ -103,6 +103,6 @@ await t.test(
     const tested = ['quick', 'integration'].flatMap((set) =>
       selectFiles(testFiles, { words: [], set }),
     )
-    t.ok(tested.includes('test/state-machine/recorded-log.test.ts'))
+    t.ok(tested.includes('test/core/state-machine/recorded-log.test.ts'))
   },
 )

@@ -29,12 +29,12 @@ async function findLoaded(
 }
 
 const parts = {
-  apply: await findLoaded('src/state-machine/machine.ts'),
-  restore: await findLoaded('src/state-machine/epoch/begin-epoch.ts'),
+  apply: await findLoaded('src/core/state-machine/machine.ts'),
+  restore: await findLoaded('src/core/state-machine/epoch/begin-epoch.ts'),
   verifier: await findLoaded(
-    'src/client/proven-reads.ts',
-    'src/client/proofs.ts',
-    'src/client/proven-cursor.ts',
+    'src/client/api/proven-reads.ts',
+    'src/client/api/proofs.ts',
+    'src/client/api/proven-cursor.ts',
   ),
 }
 const coreFiles = [...new Set(Object.values(parts).flatMap(({ files }) => files))].sort()
@@ -74,16 +74,16 @@ await t.test('the core keeps nothing between calls, except in its caches', async
   t.same(
     found,
     [
-      'src/approval/forms/shape.ts parts',
-      'src/approval/schemas/patterns/match-pattern.ts pending',
-      'src/approval/schemas/patterns/match-pattern.ts waiting',
-      'src/audit/state-map-proof.ts scratch',
+      'src/core/approval/forms/shape.ts parts',
+      'src/core/approval/schemas/patterns/match-pattern.ts pending',
+      'src/core/approval/schemas/patterns/match-pattern.ts waiting',
+      'src/core/audit/state-map-proof.ts scratch',
       'src/base/caches.ts isOn',
       'src/base/caches.ts WeakMap',
       'src/base/pacing.ts current',
-      'src/signing/canonical-writer.ts out',
-      'src/signing/ed25519-library.cjs chosen',
-      'src/signing/hash.ts scratch',
+      'src/core/signing/canonical-writer.ts out',
+      'src/core/signing/ed25519-library.cjs chosen',
+      'src/core/signing/hash.ts scratch',
     ],
     'get a cache from base/caches.ts, or explain in docs/internals/core.md#caches why this is none',
   )
@@ -105,7 +105,7 @@ await t.test('values are written only in the ways that docs/internals/core.md li
   const findCalls = (call: RegExp): readonly string[] =>
     sources.flatMap((file) =>
       [...readRepositoryFile(file).matchAll(call)].map(() =>
-        file.replace('src/state-machine/', ''),
+        file.replace('src/core/state-machine/', ''),
       ),
     )
   t.same(findCalls(/\.entries\.(put|delete)\(/g), ['authority.ts', 'authority.ts'])

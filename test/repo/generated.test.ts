@@ -116,10 +116,13 @@ await t.test('an unlisted limit is left out, and the next can refer to its outco
 })
 
 await t.test('a limit in a limits.ts needs a description, unless users do not meet it', (t) => {
-  const file = 'src/approval/limits.ts'
+  const file = 'src/core/approval/limits.ts'
   const withField = (field: string) => () =>
     findLimits(file, readRepositoryFile(file).replace('  opsMax: 256,', `$&\n${field}`))
-  t.throws(withField('subtitleBytesMax: 1,'), /subtitleBytesMax of src\/approval\/limits\.ts needs/)
+  t.throws(
+    withField('subtitleBytesMax: 1,'),
+    /subtitleBytesMax of src\/core\/approval\/limits\.ts needs/,
+  )
   t.doesNotThrow(withField('// Users do not meet the rest.\nsubtitleBytesMax: 1,'))
   t.throws(() => findLimits(file, '/** Notes. */\nexport const notesMax = 1'), /notesMax of/)
   t.end()

@@ -32,7 +32,7 @@ const tokensOf = (source: string): readonly string[] => [
 
 await t.test('no code that judges values knows the faults of the benchmark', async (t) => {
   const deciding = repositoryFiles().filter((file) =>
-    /^src\/(risk\/|cli\/check\/|cli\/commands\/check\.ts)/.test(file),
+    /^src\/(domain\/risk\/|cli\/check\/|cli\/commands\/check\.ts)/.test(file),
   )
   t.ok(deciding.length > 20)
   for (const file of deciding) {

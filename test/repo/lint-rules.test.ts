@@ -106,8 +106,8 @@ await t.test('what a pure folder must not do is reported', async (t) => {
   })
   const files = [
     ...pure.map((folder) => `src/${folder}/bad.ts`),
-    'src/node/fine.ts',
-    'src/node/bad.ts',
+    'src/server/node/fine.ts',
+    'src/server/node/bad.ts',
   ]
   const found = await reported(directory, files)
   const has = (file: string, n: number, rule: string) =>
@@ -119,12 +119,12 @@ await t.test('what a pure folder must not do is reported', async (t) => {
     t.same(missed, [], `${folder}: every banned line is reported`)
   }
   t.same(
-    all.filter(([, rule], n) => has('src/node/fine.ts', n, rule)),
+    all.filter(([, rule], n) => has('src/server/node/fine.ts', n, rule)),
     [],
     'the bans hold only in the pure folders',
   )
   t.same(
-    bannedEverywhere.filter(([, rule], n) => !has('src/node/bad.ts', n, rule)),
+    bannedEverywhere.filter(([, rule], n) => !has('src/server/node/bad.ts', n, rule)),
     [],
     'what is banned everywhere is reported',
   )

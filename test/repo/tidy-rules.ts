@@ -237,8 +237,8 @@ const documentedCommands: TidyRule = (tree) => {
 
 /** Interfaces with several implementations, and the suite that each implementation must pass. */
 const contracts = [
-  ['src/storage/log-store.ts', 'test/storage/log-store.test.ts'],
-  ['src/storage/state-store.ts', 'test/storage/state-store.test.ts'],
+  ['src/server/storage/log-store.ts', 'test/server/storage/log-store.test.ts'],
+  ['src/server/storage/state-store.ts', 'test/server/storage/state-store.test.ts'],
 ] as const
 
 const contractSuites: TidyRule = (tree) =>
@@ -313,7 +313,8 @@ const citedPages: TidyRule = (tree) =>
   )
 
 /** The state machine writes texts of these folders into the audit log, so their wording is frozen. */
-const isRecorded = (file: string) => /^src\/(state-machine|approval|base\/refusals)\//.test(file)
+const isRecorded = (file: string) =>
+  /^src\/(core\/state-machine|core\/approval|base\/refusals)\//.test(file)
 
 const isProse = (file: string) =>
   (isPage(file) && !file.startsWith('test/')) || /^(src|cluster)\/.*\.(html|ya?ml|json)$/.test(file)

@@ -16,8 +16,8 @@ const command = '\nconst changing: T = {\n  propose: {\n    load,\n  },\n}\n'
 /** For each rule a small tree that breaks it, and where. */
 const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: string[] }>> = {
   vagueName: {
-    tree: { 'src/node/utils.ts': '', 'src/common/a.ts': '', 'src/node/fine.ts': '' },
-    at: ['src/node/utils.ts:1', 'src/common/a.ts:1'],
+    tree: { 'src/server/node/utils.ts': '', 'src/common/a.ts': '', 'src/server/node/fine.ts': '' },
+    at: ['src/server/node/utils.ts:1', 'src/common/a.ts:1'],
   },
   openEnds: {
     tree: {
@@ -65,19 +65,19 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     at: ['src/cli/command-table.ts:1'],
   },
   contractSuites: {
-    tree: { 'src/storage/log-store.ts': '' },
-    at: ['src/storage/log-store.ts:1'],
+    tree: { 'src/server/storage/log-store.ts': '' },
+    at: ['src/server/storage/log-store.ts:1'],
   },
   testsMirrorSource: {
     tree: {
-      'src/raft/log.ts': '',
-      'test/raft/log.test.ts': '',
+      'src/core/raft/log.ts': '',
+      'test/core/raft/log.test.ts': '',
       'test/system/process/up.test.ts': '',
-      'test/raft/voting/vote.test.ts': '',
+      'test/core/raft/voting/vote.test.ts': '',
       'test/paxos/a.test.ts': '',
       'test/loose.ts': '',
     },
-    at: ['test/raft/voting/vote.test.ts:1', 'test/paxos/a.test.ts:1', 'test/loose.ts:1'],
+    at: ['test/core/raft/voting/vote.test.ts:1', 'test/paxos/a.test.ts:1', 'test/loose.ts:1'],
   },
   decisions: {
     tree: {
@@ -124,7 +124,7 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     tree: {
       'docs/a.md': 'Roll it back.\nThere is a way back.\n',
       'src/cli/a.ts': "// Whoever reads this\nnote('node-1 fares badly')\nconst sick = 'sick'\n",
-      'src/state-machine/a.ts': "refuse('The base has moved')\n",
+      'src/core/state-machine/a.ts': "refuse('The base has moved')\n",
     },
     at: ['docs/a.md:2', 'src/cli/a.ts:2'],
   },

@@ -1,5 +1,5 @@
 /** Short ways to write the document of a standing approval. */
-import type { Json, JsonObject } from '../../src/signing/index.js'
+import type { Json, JsonObject } from '../../src/core/signing/index.js'
 
 export const listed = (path: string, ...values: Json[]): JsonObject => ({ path, values })
 

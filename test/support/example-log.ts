@@ -5,7 +5,7 @@ import {
   renderCheckpoint,
   renderProofFile,
   type Cosigner,
-} from '../../src/audit/index.js'
+} from '../../src/core/audit/index.js'
 import {
   encodeVerifierKey,
   renderNote,
@@ -13,9 +13,9 @@ import {
   type Note,
   type NoteSignature,
   type VerifierKey,
-} from '../../src/signing/index.js'
-import { makeNoteKey } from '../../src/signing/sign-note.js'
-import { signerFromSeed } from '../../src/signing/key-file.js'
+} from '../../src/core/signing/index.js'
+import { makeNoteKey } from '../../src/core/signing/sign-note.js'
+import { signerFromSeed } from '../../src/core/signing/key-file.js'
 import type { NaiveTree } from './naive-tree.js'
 
 export class ExampleLog {

@@ -1,11 +1,15 @@
 import { View } from '../../src/daemons/edge/view.js'
 import { commit } from '../../src/base/version.js'
-import { pathsShownMax, type ChangeOutline } from '../../src/queries/changes/change-view.js'
+import { pathsShownMax, type ChangeOutline } from '../../src/domain/queries/changes/change-view.js'
 import { CountersignError } from '../../src/base/errors.js'
-import type { ChangeState } from '../../src/approval/index.js'
-import type { IncidentSummary } from '../../src/queries/incidents/incident-view.js'
-import type { ChangeSummary, ChangeView, RequiredApprovalView } from '../../src/queries/views.js'
-import type { MachineEvent } from '../../src/state-machine/index.js'
+import type { ChangeState } from '../../src/core/approval/index.js'
+import type { IncidentSummary } from '../../src/domain/queries/incidents/incident-view.js'
+import type {
+  ChangeSummary,
+  ChangeView,
+  RequiredApprovalView,
+} from '../../src/domain/queries/views.js'
+import type { MachineEvent } from '../../src/core/state-machine/index.js'
 import type {
   AppliedListener,
   AuditLogFacts,
@@ -17,9 +21,9 @@ import type {
   NodePort,
   NodeStatus,
   WitnessFacts,
-} from '../../src/node/ports/index.js'
-import { Touches } from '../../src/queries/values/touches.js'
-import { logIndex, term, type PeerStatus, type RaftStatus } from '../../src/raft/index.js'
+} from '../../src/server/node/ports/index.js'
+import { Touches } from '../../src/domain/queries/values/touches.js'
+import { logIndex, term, type PeerStatus, type RaftStatus } from '../../src/core/raft/index.js'
 
 const noChanges: Record<ChangeState, number> = {
   OPEN: 0,

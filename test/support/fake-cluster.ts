@@ -2,12 +2,12 @@
  * Nodes without consensus: several NodePorts over one real state machine. The test names the leader, and can script
  * what a node does with its next commands.
  */
-import type { ReceiptOptions } from '../../src/node/ports/reading.js'
-import type { Audience } from '../../src/queries/values/watch.js'
-import type { Command, CommandResult } from '../../src/state-machine/index.js'
+import type { ReceiptOptions } from '../../src/server/node/ports/reading.js'
+import type { Audience } from '../../src/domain/queries/values/watch.js'
+import type { Command, CommandResult } from '../../src/core/state-machine/index.js'
 import { CountersignError } from '../../src/base/errors.js'
-import { logIndex, term } from '../../src/raft/index.js'
-import { verifyStrict, type Json } from '../../src/signing/index.js'
+import { logIndex, term } from '../../src/core/raft/index.js'
+import { verifyStrict, type Json } from '../../src/core/signing/index.js'
 import type {
   AppliedListener,
   ConfigReads,
@@ -19,8 +19,8 @@ import type {
   WatchBatch,
   WatchRequest,
   WatchSubscription,
-} from '../../src/node/ports/index.js'
-import { refuseLost } from '../../src/node/engine/reads.js'
+} from '../../src/server/node/ports/index.js'
+import { refuseLost } from '../../src/server/node/engine/reads.js'
 import { StateMachineHarness, type HarnessOptions } from './state-machine/harness.js'
 
 interface Watcher {

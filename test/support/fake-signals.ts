@@ -1,5 +1,5 @@
-import type { Sample } from '../../src/incidents/index.js'
-import type { SignalFacts, SignalsPort } from '../../src/node/ports/index.js'
+import type { Sample } from '../../src/domain/incidents/index.js'
+import type { SignalFacts, SignalsPort } from '../../src/server/node/ports/index.js'
 
 interface FakeSignal {
   readonly name: string

@@ -4,9 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { listLeafFields, isList, type Check } from '../../src/approval/forms/shape.js'
+import { listLeafFields, isList, type Check } from '../../src/core/approval/forms/shape.js'
 import { isObject } from '../../src/base/unknown-json.js'
-import { sha256Hex, type Json } from '../../src/signing/index.js'
+import { sha256Hex, type Json } from '../../src/core/signing/index.js'
 import './property-seed.js'
 
 export interface FieldEdit<Document> {

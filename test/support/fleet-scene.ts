@@ -1,17 +1,17 @@
 /** A state machine with services, and the view that a node would make of it. */
-import { readsOfDefaultPrefixes } from '../../src/approval/index.js'
+import { readsOfDefaultPrefixes } from '../../src/core/approval/index.js'
 import { atOnce } from '../../src/base/steps.js'
 import { distanceText } from '../../src/base/time-text.js'
-import { cellFacts, plainText } from '../../src/review/index.js'
-import type { KnownUnit } from '../../src/incidents/index.js'
-import type { ConfigReads } from '../../src/node/ports/index.js'
+import { cellFacts, plainText } from '../../src/domain/wording/review/index.js'
+import type { KnownUnit } from '../../src/domain/incidents/index.js'
+import type { ConfigReads } from '../../src/server/node/ports/index.js'
 import type {
   FleetInput,
   ServiceCell,
   ServiceDetail,
   ServiceList,
-} from '../../src/queries/index.js'
-import type { Json } from '../../src/signing/index.js'
+} from '../../src/domain/queries/index.js'
+import type { Json } from '../../src/core/signing/index.js'
 import { knownUnit } from './adoptions.js'
 import { json, person, policy, rule } from './state-machine/harness.js'
 import { RoutineScene, routineHarness } from './state-machine/routine-scene.js'

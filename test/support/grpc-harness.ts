@@ -1,6 +1,6 @@
 /** A FakeCluster with gRPC servers on loopback, and a client. All of them are closed when the test ends. */
 import type { Test } from 'tap'
-import { startApi, type Api, type ApiLimits } from '../../src/server/grpc/index.js'
+import { startApi, type Api, type ApiLimits } from '../../src/server/api/grpc/index.js'
 import {
   composePropose,
   connect,
@@ -9,7 +9,7 @@ import {
   type CountersignClient,
   type ProposedOp,
   type SignedMessage,
-} from '../../src/client/index.js'
+} from '../../src/client/api/index.js'
 import { signerOf } from './state-machine/harness.js'
 import { FakeCluster, type FakeClusterOptions, type FakeNode } from './fake-cluster.js'
 

@@ -1,10 +1,10 @@
 /** A cluster in one process: real Raft cores and state machines, with stores and network in memory. */
 import { timeSlices } from '../../src/base/time-slices.js'
-import { analysesWith } from '../../src/node/analysis/analyses.js'
-import { assess } from '../../src/risk/index.js'
+import { analysesWith } from '../../src/server/node/analysis/analyses.js'
+import { assess } from '../../src/domain/risk/index.js'
 import { pino, type Logger } from 'pino'
-import type { Genesis, GenesisNode, PersonKey } from '../../src/approval/index.js'
-import { decodeGenesis } from '../../src/approval/index.js'
+import type { Genesis, GenesisNode, PersonKey } from '../../src/core/approval/index.js'
+import { decodeGenesis } from '../../src/core/approval/index.js'
 import {
   analyserId,
   detectorOf,
@@ -14,20 +14,20 @@ import {
   withAnalyser,
   withDetectors,
   type GenesisPlan,
-} from '../../src/provisioning/genesis.js'
-import { genesisKey } from '../../src/provisioning/cluster-folder.js'
+} from '../../src/tasks/provisioning/genesis.js'
+import { genesisKey } from '../../src/tasks/provisioning/cluster-folder.js'
 import {
   composeDecision,
   composePropose,
   sign,
   type SignedMessage,
-} from '../../src/client/index.js'
-import { ClusterNode } from '../../src/node/cluster-node.js'
-import type { AuditKeys } from '../../src/node/membership/identity.js'
-import type { Clock } from '../../src/node/ports/index.js'
-import { recoverNode } from '../../src/node/recovery/recover-node.js'
-import type { Machine } from '../../src/queries/machine.js'
-import { membersOf, Raft } from '../../src/raft/index.js'
+} from '../../src/client/api/index.js'
+import { ClusterNode } from '../../src/server/node/cluster-node.js'
+import type { AuditKeys } from '../../src/server/node/membership/identity.js'
+import type { Clock } from '../../src/server/node/ports/index.js'
+import { recoverNode } from '../../src/server/node/recovery/recover-node.js'
+import type { Machine } from '../../src/domain/queries/machine.js'
+import { membersOf, Raft } from '../../src/core/raft/index.js'
 import {
   encodeCanonical,
   sha256Hex,
@@ -35,9 +35,9 @@ import {
   verifyStrict,
   type Json,
   type Signer,
-} from '../../src/signing/index.js'
-import { generateSigner } from '../../src/signing/key-file.js'
-import type { LogStore } from '../../src/storage/index.js'
+} from '../../src/core/signing/index.js'
+import { generateSigner } from '../../src/core/signing/key-file.js'
+import type { LogStore } from '../../src/server/storage/index.js'
 import {
   MemoryAuditLogDisk,
   MemoryLogDisk,

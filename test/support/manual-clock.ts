@@ -1,4 +1,4 @@
-import type { Clock } from '../../src/node/ports/index.js'
+import type { Clock } from '../../src/server/node/ports/index.js'
 
 /** The wall-clock time at the start. */
 export const startMs = 1_700_000_000_000

@@ -1,5 +1,5 @@
 /** An in-memory file system for tests and simulation, in which every write is durable immediately. */
-import type { Files, OpenFile } from '../../src/storage/files.js'
+import type { Files, OpenFile } from '../../src/server/storage/files.js'
 
 export class MemoryFiles implements Files {
   /** File contents by path. Tests may modify them. */

@@ -5,8 +5,8 @@ import type {
   PeerHello,
   PeerLink,
   Peers,
-} from '../../src/node/ports/index.js'
-import { featureLevelMax } from '../../src/approval/index.js'
+} from '../../src/server/node/ports/index.js'
+import { featureLevelMax } from '../../src/core/approval/index.js'
 import type { FetchAnswer, FetchQuery } from '../../src/wire/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 

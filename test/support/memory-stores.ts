@@ -1,15 +1,15 @@
 /** In-memory stores for tests and simulation. To simulate a crash, drop a store and open its disk again. */
 import { invariant } from '../../src/base/invariant.js'
-import type { Entry, HardState, LogAnchor, LogIndex, Term } from '../../src/raft/index.js'
-import { detachedDigest } from '../../src/signing/index.js'
-import type { AuditLogStore } from '../../src/storage/audit-log/audit-log-store.js'
-import type { PartStore } from '../../src/storage/audit-log/detached-parts.js'
+import type { Entry, HardState, LogAnchor, LogIndex, Term } from '../../src/core/raft/index.js'
+import { detachedDigest } from '../../src/core/signing/index.js'
+import type { AuditLogStore } from '../../src/server/storage/audit-log/audit-log-store.js'
+import type { PartStore } from '../../src/server/storage/audit-log/detached-parts.js'
 import {
   SignedTreeFile,
   type SignedTreeStore,
-} from '../../src/storage/audit-log/signed-tree-file.js'
-import { StoredAuditLog } from '../../src/storage/audit-log/stored-audit-log.js'
-import { damaged } from '../../src/storage/failure.js'
+} from '../../src/server/storage/audit-log/signed-tree-file.js'
+import { StoredAuditLog } from '../../src/server/storage/audit-log/stored-audit-log.js'
+import { damaged } from '../../src/server/storage/failure.js'
 import {
   checkPurge,
   endAfterInstall,
@@ -19,12 +19,15 @@ import {
   type LogStore,
   type RecoveredLog,
   type WrittenLog,
-} from '../../src/storage/log-store.js'
+} from '../../src/server/storage/log-store.js'
 import { MemoryFiles } from './memory-files.js'
 import { PowerCutFiles } from '../../cluster/testing/harness/power-cut-disk.js'
-import { chainAfter, chainStart, entryDigest } from '../../src/storage/record.js'
-import { openSnapshotStore } from '../../src/storage/snapshots/file-snapshot-store.js'
-import type { SnapshotInfo, SnapshotStore } from '../../src/storage/snapshots/snapshot-store.js'
+import { chainAfter, chainStart, entryDigest } from '../../src/server/storage/record.js'
+import { openSnapshotStore } from '../../src/server/storage/snapshots/file-snapshot-store.js'
+import type {
+  SnapshotInfo,
+  SnapshotStore,
+} from '../../src/server/storage/snapshots/snapshot-store.js'
 import {
   isDerivedKey,
   leadsTo,
@@ -33,7 +36,7 @@ import {
   type StateStore,
   type StateWrite,
   type Step,
-} from '../../src/storage/state-store.js'
+} from '../../src/server/storage/state-store.js'
 
 interface KeptEntry {
   readonly entry: Entry

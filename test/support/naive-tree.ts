@@ -1,9 +1,9 @@
 /**
  * A Merkle tree as RFC 9162 defines it, by recursion over ranges of leaves, with hashes of its own:
- * slow, obvious, and independent of src/audit/.
+ * slow, obvious, and independent of src/core/audit/.
  */
 import { createHash } from 'node:crypto'
-import type { HashReader } from '../../src/audit/index.js'
+import type { HashReader } from '../../src/core/audit/index.js'
 
 export const sha256 = (...parts: readonly Uint8Array[]): Uint8Array =>
   new Uint8Array(createHash('sha256').update(Buffer.concat(parts)).digest())

@@ -6,11 +6,11 @@ import type { ProcessCluster } from '../../cluster/testing/harness/process-clust
 import { runProgram } from '../../cluster/testing/harness/program.js'
 import { run } from '../../cluster/testing/outages/shop-cluster.js'
 import { People } from '../../cluster/testing/harness/people.js'
-import { readsOfDefaultPrefixes } from '../../src/approval/index.js'
+import { readsOfDefaultPrefixes } from '../../src/core/approval/index.js'
 import { membersOf } from '../../src/base/unknown-json.js'
-import { openConfig, type ConfigOptions } from '../../src/library/index.js'
-import type { ServiceHealth } from '../../src/queries/index.js'
-import { sha256OfText } from '../../src/signing/index.js'
+import { openConfig, type ConfigOptions } from '../../src/client/library/index.js'
+import type { ServiceHealth } from '../../src/domain/queries/index.js'
+import { sha256OfText } from '../../src/core/signing/index.js'
 
 export const password = 'kT9vq2LmX4wz8Rb1'
 

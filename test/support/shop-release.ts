@@ -1,7 +1,7 @@
 /** A small release, and edits of it. */
-import { objectKeyOf, objectNameOf, releasePath } from '../../src/kubernetes/index.js'
-import { deploymentPath, deploymentValue } from '../../src/deployments/index.js'
-import { sha256OfText, type Json, type JsonObject } from '../../src/signing/index.js'
+import { objectKeyOf, objectNameOf, releasePath } from '../../src/domain/kubernetes/index.js'
+import { deploymentPath, deploymentValue } from '../../src/domain/deployments/index.js'
+import { sha256OfText, type Json, type JsonObject } from '../../src/core/signing/index.js'
 
 export const shopPath = releasePath('prod/shop')
 

@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks'
-import type { Clock } from '../../src/node/ports/index.js'
+import type { Clock } from '../../src/server/node/ports/index.js'
 
 /** The most that one iteration of the event loop advances the clock. */
 const stepMsMax = 5

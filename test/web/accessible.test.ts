@@ -1,7 +1,7 @@
 /** Every view by axe-core, on a desk and on a phone, in light and in dark. */
 import t from 'tap'
-import type { SignalsPort } from '../../src/node/ports/index.js'
-import type { SourceFacts } from '../../src/node/ports/status.js'
+import type { SignalsPort } from '../../src/server/node/ports/index.js'
+import type { SourceFacts } from '../../src/server/node/ports/status.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'

@@ -1,9 +1,9 @@
 /** Approving all that waits in one step, on a phone. */
 import t from 'tap'
-import { partIds } from '../../src/approval/change-parts.js'
-import { linkedId } from '../../src/approval/linked-change.js'
-import { deploymentPath } from '../../src/deployments/index.js'
-import { encodeDetached } from '../../src/signing/index.js'
+import { partIds } from '../../src/core/approval/change-parts.js'
+import { linkedId } from '../../src/core/approval/linked-change.js'
+import { deploymentPath } from '../../src/domain/deployments/index.js'
+import { encodeDetached } from '../../src/core/signing/index.js'
 import { json, person, type ProposeFields } from '../support/state-machine/harness.js'
 import type { ReviewHarness } from './review-harness.js'
 import { button, checkOnPhone, onPhone, proposeStanding, shop } from './routine-harness.js'

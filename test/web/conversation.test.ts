@@ -1,8 +1,8 @@
 /** In a real browser: an approver asks, the author answers and revises, and a change names its ticket. */
 import type { Page } from 'playwright-core'
 import t from 'tap'
-import { features, type ProposeBody, type Rule } from '../../src/approval/index.js'
-import { openComment, openRevision } from '../../src/client/in-browser.js'
+import { features, type ProposeBody, type Rule } from '../../src/core/approval/index.js'
+import { openComment, openRevision } from '../../src/client/api/in-browser.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'
 import { stages, undoable } from '../support/state-machine/required-rollouts.js'
 import { visit } from './browser.js'

@@ -1,8 +1,8 @@
 /** Who deployed what, where, when and approved by whom: in a real browser, of a real state machine. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { deploymentPath, deploymentValue } from '../../src/deployments/index.js'
-import { sha256Hex } from '../../src/signing/index.js'
+import { deploymentPath, deploymentValue } from '../../src/domain/deployments/index.js'
+import { sha256Hex } from '../../src/core/signing/index.js'
 import { minute } from '../support/state-machine/harness.js'
 import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'

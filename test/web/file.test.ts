@@ -1,7 +1,7 @@
 /** In a real browser: the values of a chart are reviewed as their file. */
 import t from 'tap'
-import { featureLevelMax } from '../../src/approval/index.js'
-import type { Json } from '../../src/signing/index.js'
+import { featureLevelMax } from '../../src/core/approval/index.js'
+import type { Json } from '../../src/core/signing/index.js'
 import { hour, minute } from '../support/state-machine/harness.js'
 import { looksRight } from './lists.js'
 import { ReviewHarness } from './review-harness.js'

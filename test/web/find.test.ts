@@ -1,8 +1,8 @@
 /** The overview, the search and the notice of a rollback, in a real browser and of a real state machine. */
 import type { Page } from 'playwright-core'
 import t from 'tap'
-import type { ChangeSearch, FoundChanges } from '../../src/queries/changes/search.js'
-import { changesSearchedMax } from '../../src/server/admin/limits.js'
+import type { ChangeSearch, FoundChanges } from '../../src/domain/queries/changes/search.js'
+import { changesSearchedMax } from '../../src/server/api/admin/limits.js'
 import { json, signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 import { stagedHarness, startRollout } from '../support/state-machine/staged-changes.js'
 import { looksRight, shows } from './lists.js'

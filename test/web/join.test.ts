@@ -5,7 +5,7 @@ import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
 import { splitAddress } from '../../src/base/address.js'
-import { generateIdentity } from '../../src/client/index.js'
+import { generateIdentity } from '../../src/client/api/index.js'
 import {
   decodeInvitation,
   encodeInvitation,
@@ -15,9 +15,9 @@ import {
   signRequest,
   type MemberInvitation,
   type Terms,
-} from '../../src/client/invitations/index.js'
-import { makeKeyRequest } from '../../src/provisioning/index.js'
-import { generateSigner } from '../../src/signing/key-file.js'
+} from '../../src/client/api/invitations/index.js'
+import { makeKeyRequest } from '../../src/tasks/provisioning/index.js'
+import { generateSigner } from '../../src/core/signing/key-file.js'
 import { faultsOf, picture, visit } from './browser.js'
 
 const stage = await ProcessCluster.open({ nodes: 1 })

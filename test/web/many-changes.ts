@@ -1,5 +1,5 @@
 /** A realistic few days in a cluster: changes of every kind, an emergency and a rollback. */
-import type { Json } from '../../src/signing/index.js'
+import type { Json } from '../../src/core/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
 import { detectors, watched } from '../support/state-machine/watched-changes.js'
@@ -14,7 +14,7 @@ import {
   second,
 } from '../support/state-machine/harness.js'
 import type { ProposeFields } from '../support/state-machine/harness.js'
-import { sha256Hex } from '../../src/signing/index.js'
+import { sha256Hex } from '../../src/core/signing/index.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 

@@ -6,7 +6,7 @@ import type {
   ServiceDetail,
   ServiceList,
   ServiceRow,
-} from '../../src/queries/index.js'
+} from '../../src/domain/queries/index.js'
 import { pageHarness, resize } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { go } from './routine-harness.js'

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
-import { readReport } from '../../src/risk/index.js'
+import { readReport } from '../../src/domain/risk/index.js'
 import { downloaded, faultsOf, picture, visit } from './browser.js'
 import { openKey } from './signing-harness.js'
 

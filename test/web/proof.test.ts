@@ -1,6 +1,6 @@
 /** The page trusts no node: it verifies receipts itself, with the code of `audit verify`. */
 import t from 'tap'
-import { encodeCanonical, type Json } from '../../src/signing/index.js'
+import { encodeCanonical, type Json } from '../../src/core/signing/index.js'
 import { approve, keyedHarness } from '../support/state-machine/authenticators.js'
 import { minute } from '../support/state-machine/harness.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'

@@ -1,6 +1,6 @@
 /** A release and its history: in a real browser, of a real state machine. */
 import t from 'tap'
-import type { Json } from '../../src/signing/index.js'
+import type { Json } from '../../src/core/signing/index.js'
 import {
   approvalOf,
   definition,

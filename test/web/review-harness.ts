@@ -1,10 +1,10 @@
 /** A shop's configuration, and changes to it with reports from the real risk analyses. */
 import { atOnce } from '../../src/base/steps.js'
-import type { DecisionWord } from '../../src/approval/index.js'
-import { deploymentPath } from '../../src/deployments/index.js'
-import { analysesWith } from '../../src/node/analysis/analyses.js'
-import { assess } from '../../src/risk/index.js'
-import { encodeDetached, type Json } from '../../src/signing/index.js'
+import type { DecisionWord } from '../../src/core/approval/index.js'
+import { deploymentPath } from '../../src/domain/deployments/index.js'
+import { analysesWith } from '../../src/server/node/analysis/analyses.js'
+import { assess } from '../../src/domain/risk/index.js'
+import { encodeDetached, type Json } from '../../src/core/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import {
   exampleAgent,

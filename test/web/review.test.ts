@@ -1,7 +1,7 @@
 /** A change is reviewed in the browser as a pull request is. */
 import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { shortCode } from '../../src/signing/index.js'
+import { shortCode } from '../../src/core/signing/index.js'
 import { activeEmergency, harnessOf } from '../support/state-machine/emergencies.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { hour, second, signerOf } from '../support/state-machine/harness.js'

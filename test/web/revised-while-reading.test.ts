@@ -1,7 +1,7 @@
 /** What a person signs in the browser is what was shown when the question opened, whatever happens to the change meanwhile. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import type { MachineEvent } from '../../src/state-machine/index.js'
+import type { MachineEvent } from '../../src/core/state-machine/index.js'
 import { diffVerified, faultsOf, picture } from './browser.js'
 import { openKey, plain, signing, type Signing } from './signing-harness.js'
 

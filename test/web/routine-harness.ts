@@ -1,7 +1,7 @@
 /** A cluster with standing approvals, and its page on a phone. */
 import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
-import { featureLevelMax, type StandingApproval } from '../../src/approval/index.js'
+import { featureLevelMax, type StandingApproval } from '../../src/core/approval/index.js'
 import { day, hour, json, type StateMachineHarness } from '../support/state-machine/harness.js'
 import { faultsOf, picture, resize } from './browser.js'
 import { ReviewHarness } from './review-harness.js'

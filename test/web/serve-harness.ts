@@ -1,8 +1,8 @@
 /** Gives a fake node a real audit log: the leaves of a state machine, certified with its nodes' keys. */
-import { AuditView } from '../../src/node/certification/audit-view.js'
-import { systemClock } from '../../src/node/clock.js'
-import type { AuditPort } from '../../src/node/ports/index.js'
-import { encodeCanonical, type Json } from '../../src/signing/index.js'
+import { AuditView } from '../../src/server/node/certification/audit-view.js'
+import { systemClock } from '../../src/server/node/clock.js'
+import type { AuditPort } from '../../src/server/node/ports/index.js'
+import { encodeCanonical, type Json } from '../../src/core/signing/index.js'
 import { MemoryAuditLogDisk } from '../support/memory-stores.js'
 import type { AuditHarness } from '../support/state-machine/audit-harness.js'
 import type { FakeNode } from '../support/fake-admin-node.js'

@@ -1,18 +1,23 @@
 /** In a real browser: each field that has an effect is part of what its signer is shown. */
 import type { Page } from 'playwright-core'
 import t from 'tap'
-import type { ProposeBody } from '../../src/approval/index.js'
-import { head } from '../../src/approval/bodies/propose.js'
-import { object } from '../../src/approval/forms/shape.js'
-import { shortCode } from '../../src/signing/index.js'
+import type { ProposeBody } from '../../src/core/approval/index.js'
+import { head } from '../../src/core/approval/bodies/propose.js'
+import { object } from '../../src/core/approval/forms/shape.js'
+import { shortCode } from '../../src/core/signing/index.js'
 import { unseen } from '../support/field-edits.js'
-import { decisionHarness, notShown, withRollbacks, type Sent } from '../review/decision-harness.js'
+import {
+  decisionHarness,
+  notShown,
+  withRollbacks,
+  type Sent,
+} from '../domain/wording/review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
   harness as proposals,
-} from '../review/proposal-edits.js'
+} from '../domain/wording/review/proposal-edits.js'
 import {
   json,
   keyOf,

@@ -1,8 +1,8 @@
 /** A person signs in the browser what the page has computed from the signed bytes, and nothing else. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { shortCode, type Json } from '../../src/signing/index.js'
-import type { ChangeAnswer } from '../../src/server/admin/index.js'
+import { shortCode, type Json } from '../../src/core/signing/index.js'
+import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
@@ -169,7 +169,7 @@ await t.test('a key that is made here can be registered by its request', async (
   ])
   t.equal(download.suggestedFilename(), 'dave.key-request.json')
   const text = readFileSync(await download.path(), 'utf8')
-  const { decodeKeyRequest } = await import('../../src/provisioning/key-request.js')
+  const { decodeKeyRequest } = await import('../../src/tasks/provisioning/key-request.js')
   t.match(decodeKeyRequest(JSON.parse(text) as Json, 'request'), {
     person: 'dave',
     uses: ['approve', 'propose'],

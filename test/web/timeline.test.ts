@@ -1,7 +1,7 @@
 /** The timeline and the freezes, in a real browser and of a real state machine. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { deploymentPath, deploymentValue } from '../../src/deployments/index.js'
+import { deploymentPath, deploymentValue } from '../../src/domain/deployments/index.js'
 import { fakeSignals } from '../support/fake-signals.js'
 import { hour, json, minute, second } from '../support/state-machine/harness.js'
 import { resize } from './browser.js'

@@ -1,6 +1,6 @@
 /** Who runs a change, on the page. The test scripts the node's answer. */
 import t from 'tap'
-import { NodeReports } from '../../src/server/reports/index.js'
+import { NodeReports } from '../../src/server/api/reports/index.js'
 import { checkedCluster } from '../cli/checked-cluster.js'
 import { adoption, straggler } from '../support/adoptions.js'
 import { IncidentScene } from '../support/incident-scene.js'

@@ -1,9 +1,9 @@
 /** Browsing the configuration, and proposing from it. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { featureLevelMax } from '../../src/approval/index.js'
-import { generateIdentity, openSealed } from '../../src/client/index.js'
-import { encodeDetached, shortCode, type Json } from '../../src/signing/index.js'
+import { featureLevelMax } from '../../src/core/approval/index.js'
+import { generateIdentity, openSealed } from '../../src/client/api/index.js'
+import { encodeDetached, shortCode, type Json } from '../../src/core/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import {

@@ -19,7 +19,7 @@ import {
   harnessOf as harnessWithEmergencies,
 } from '../support/state-machine/emergencies.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'
-import type { ChangeView } from '../../src/queries/views.js'
+import type { ChangeView } from '../../src/domain/queries/views.js'
 import { hostileBytes, record } from './arbitraries.js'
 import '../support/property-seed.js'
 

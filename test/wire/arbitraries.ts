@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { logIndex, term, type SnapshotMeta } from '../../src/raft/index.js'
+import { logIndex, term, type SnapshotMeta } from '../../src/core/raft/index.js'
 
 /** Generates random bytes, and valid bytes that are altered, truncated or concatenated. */
 export function hostileBytes(good: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
-import { logIndex, term } from '../../src/raft/index.js'
+import { logIndex, term } from '../../src/core/raft/index.js'
 import {
   decodeFetchAnswer,
   decodeFetchRequest,

@@ -3,7 +3,7 @@
  * client library. Each step leaves all three nodes running.
  */
 import path from 'node:path'
-import { composePropose, readCurrent, sign } from '../../../src/client/index.js'
+import { composePropose, readCurrent, sign } from '../../../src/client/api/index.js'
 import { forgeApproval } from '../../testing/harness/forgery.js'
 import type { Narrator } from '../../testing/harness/narrator.js'
 import {

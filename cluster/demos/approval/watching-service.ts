@@ -1,5 +1,5 @@
 /** A service that watches a prefix and keeps the values that it receives. */
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 
 export class WatchingService {
   readonly #values = new Map<string, unknown>()

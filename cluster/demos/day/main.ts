@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto'
 import path from 'node:path'
-import { openConfig, type Config } from '../../../src/library/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { openConfig, type Config } from '../../../src/client/library/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { Narrator } from '../../testing/harness/narrator.js'
 import type { ProcessCluster } from '../../testing/harness/process-cluster.js'
 import { closingAfter, run } from '../../testing/outages/shop-cluster.js'

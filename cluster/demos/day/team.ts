@@ -1,7 +1,7 @@
 /** Sets up the team of the working day: four operators, a developer, a pipeline and twelve services. */
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { ProcessCluster } from '../../testing/harness/process-cluster.js'
 import { runProgram } from '../../testing/harness/program.js'
 import { approve, run } from '../../testing/outages/shop-cluster.js'

@@ -8,7 +8,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { Application } from './application.js'
 import { diagnose } from './diagnosis.js'
 import {

@@ -6,8 +6,8 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, type WatchEvent } from '../../../src/client/index.js'
-import { readClusterFile } from '../../../src/provisioning/launcher/index.js'
+import { connect, type WatchEvent } from '../../../src/client/api/index.js'
+import { readClusterFile } from '../../../src/tasks/provisioning/launcher/index.js'
 
 export interface ServiceOptions {
   readonly name: string

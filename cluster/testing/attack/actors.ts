@@ -8,7 +8,7 @@ import {
   sign,
   type ProposeInput,
   type SignedMessage,
-} from '../../../src/client/index.js'
+} from '../../../src/client/api/index.js'
 import {
   encodeCanonical,
   encodeDetached,
@@ -18,7 +18,7 @@ import {
   type Json,
   type JsonObject,
   type Signer,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
 
 /** Values by path. */

@@ -9,7 +9,7 @@ import {
   noteKeyTypes,
   verifierKey,
   type NoteKeyType,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
 import { ReceiptFile } from './receipt-file.js'
 import type { Notice } from './notices.js'

@@ -1,5 +1,5 @@
 /** Rewrites the entries of an audit log, for an attacker who has the keys to sign the result. */
-import { encodeCanonical, type JsonObject } from '../../../src/signing/index.js'
+import { encodeCanonical, type JsonObject } from '../../../src/core/signing/index.js'
 
 export type Entries = readonly Uint8Array[]
 

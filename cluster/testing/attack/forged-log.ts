@@ -10,8 +10,8 @@ import {
   pathOf,
   tileAt,
   tileWidthMax,
-} from '../../../src/audit/index.js'
-import { parseNote } from '../../../src/signing/index.js'
+} from '../../../src/core/audit/index.js'
+import { parseNote } from '../../../src/core/signing/index.js'
 
 export interface ForgedLog {
   /** The base URL of `checkpoint`, `tile/` and `parts/`. */

@@ -1,7 +1,7 @@
 /** A receipt file that an attacker can alter before it is verified. */
 import { readFile, writeFile } from 'node:fs/promises'
-import { parseProofFile } from '../../../src/audit/index.js'
-import { toHex } from '../../../src/signing/index.js'
+import { parseProofFile } from '../../../src/core/audit/index.js'
+import { toHex } from '../../../src/core/signing/index.js'
 import type { Notice } from './notices.js'
 import type { StolenKeys } from './stolen-keys.js'
 

@@ -4,8 +4,8 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { toBase64, type Signer } from '../../../src/signing/index.js'
-import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/signing/key-file.js'
+import { toBase64, type Signer } from '../../../src/core/signing/index.js'
+import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/core/signing/key-file.js'
 import { startServer, type ServerProcess } from '../harness/server-process.js'
 import { ProcessCluster } from '../harness/process-cluster.js'
 import { Auditor } from './auditor.js'

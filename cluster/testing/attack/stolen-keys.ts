@@ -10,9 +10,9 @@ import {
   renderProofFile,
   computeRoot,
   type Cosigner,
-} from '../../../src/audit/index.js'
-import { renderNote, signNote, type Note, type Signer } from '../../../src/signing/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+} from '../../../src/core/audit/index.js'
+import { renderNote, signNote, type Note, type Signer } from '../../../src/core/signing/index.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 
 export class StolenKeys {
   readonly #origin: string

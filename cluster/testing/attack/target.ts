@@ -1,7 +1,7 @@
 /** The cluster under attack, with its users, an external witness and an auditor. */
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { readCurrent, type SignedMessage } from '../../../src/client/index.js'
+import { readCurrent, type SignedMessage } from '../../../src/client/api/index.js'
 import type { Narrator } from '../harness/narrator.js'
 import { People, type PersonName } from '../harness/people.js'
 import { ProcessCluster } from '../harness/process-cluster.js'

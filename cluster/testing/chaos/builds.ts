@@ -10,8 +10,8 @@ const root = path.dirname(distPath)
 
 /** The syncs that protect acknowledged entries from a power cut, and the edits that remove them. */
 const syncs = [
-  { file: 'storage/level-log-store.js', find: '{ sync: true }', replace: '{ sync: false }' },
-  { file: 'storage/level-log-store.js', find: 'await this.#file.sync();', replace: '' },
+  { file: 'server/storage/level-log-store.js', find: '{ sync: true }', replace: '{ sync: false }' },
+  { file: 'server/storage/level-log-store.js', find: 'await this.#file.sync();', replace: '' },
 ] as const
 
 /** Copies this build and removes the syncs of its log and guard file. Returns the path of the copy's program. */
@@ -34,7 +34,8 @@ export async function unsyncedBuild({ directory }: ClusterPlan): Promise<string>
   return path.join(copy, 'cli', 'main.js')
 }
 
-const levelFile = 'src/approval/bodies/features.ts'
+/** Up to version 0.5 this file was not under core/. */
+const levelFile = ':(glob)src/**/approval/bodies/features.ts'
 
 export const programOf = (build: string): string => path.resolve(build, 'src', 'cli', 'main.js')
 
@@ -96,7 +97,7 @@ function lastOfLowerLevel(): string | undefined {
 }
 
 function levelAt(commit: string): number {
-  const text = git('show', `${commit}:${levelFile}`).toString()
+  const text = git('grep', '-h', 'featureLevelMax = ', commit, '--', levelFile).toString()
   return Number(/featureLevelMax = (\d+)/.exec(text)?.[1] ?? 0)
 }
 

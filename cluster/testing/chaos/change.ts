@@ -3,7 +3,7 @@
  * transitions of the change's own state. Sometimes the author withdraws while the last approval is in flight. Exactly
  * one of the two may succeed.
  */
-import type { CountersignClient, SubmitResult } from '../../../src/client/index.js'
+import type { CountersignClient, SubmitResult } from '../../../src/client/api/index.js'
 import { changePrefix } from './linearizability/index.js'
 import { codeOf, hasUnknownOutcome } from './outcome.js'
 import type { People, PersonName } from '../harness/people.js'

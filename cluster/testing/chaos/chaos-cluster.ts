@@ -7,7 +7,7 @@ import {
   type NodeProcess,
   type OtherBuild,
   type RunningCluster,
-} from '../../../src/provisioning/launcher/index.js'
+} from '../../../src/tasks/provisioning/launcher/index.js'
 import { runProgram } from '../harness/program.js'
 import type { Journal } from './journal.js'
 import { Links, type PeerAddress } from './links.js'

@@ -1,5 +1,5 @@
 /** Runs the checks that must hold after the faults of a phase have ended. */
-import { connect } from '../../../src/client/index.js'
+import { connect } from '../../../src/client/api/index.js'
 import {
   checkHistory,
   resolveUnknown,

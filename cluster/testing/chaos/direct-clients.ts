@@ -4,7 +4,7 @@
  * soon as its own node leads, because a value is only stale once it has been overwritten.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect, type CountersignClient } from '../../../src/client/index.js'
+import { connect, type CountersignClient } from '../../../src/client/api/index.js'
 import { waitWhileOverloaded } from './back-pressure.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { makeChange, readPath, type ChangeContext } from './change.js'

@@ -1,7 +1,7 @@
 /** Checks how soon the cluster accepts a write after the faults have ended. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect } from '../../../src/client/index.js'
+import { connect } from '../../../src/client/api/index.js'
 import type { People } from '../harness/people.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'

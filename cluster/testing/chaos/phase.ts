@@ -15,7 +15,7 @@ import { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
 import { Watcher } from './watcher.js'
 import { Workload } from './workload.js'
-import { connect } from '../../../src/client/index.js'
+import { connect } from '../../../src/client/api/index.js'
 
 export interface PhaseOptions {
   readonly chaos: ChaosCluster

@@ -1,5 +1,5 @@
 /** A client that watches a prefix through all faults and records what it receives. */
-import { connect } from '../../../src/client/index.js'
+import { connect } from '../../../src/client/api/index.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 
 export interface Activation {

@@ -1,6 +1,6 @@
 /** Takes one change from proposal to activation, to show that the cluster still works. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect } from '../../../src/client/index.js'
+import { connect } from '../../../src/client/api/index.js'
 import { People } from '../harness/people.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { codeOf } from './outcome.js'

@@ -1,6 +1,6 @@
 /** Clients that continuously make changes, and make linearizable reads of paths and changes. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect } from '../../../src/client/index.js'
+import { connect } from '../../../src/client/api/index.js'
 import { waitWhileOverloaded } from './back-pressure.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { makeChange, readChange, readPath, type ChangeContext } from './change.js'

@@ -1,7 +1,12 @@
 /** Forges and alters signed messages, for the attacks and the demo. */
-import { composeDecision, type SignedMessage } from '../../../src/client/index.js'
-import { encodeCanonical, pae, type JsonObject, type Signer } from '../../../src/signing/index.js'
-import { generateSigner } from '../../../src/signing/key-file.js'
+import { composeDecision, type SignedMessage } from '../../../src/client/api/index.js'
+import {
+  encodeCanonical,
+  pae,
+  type JsonObject,
+  type Signer,
+} from '../../../src/core/signing/index.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
 import type { ProcessCluster } from './process-cluster.js'
 
 /** Returns an approval in this person's name, signed with a key of the attacker. */

@@ -20,7 +20,7 @@ import {
   issueNodeCertificate,
   makeAuthority,
   type Authority,
-} from '../../../src/provisioning/index.js'
+} from '../../../src/tasks/provisioning/index.js'
 import { reservePort } from './ports.js'
 
 const host = '127.0.0.1'

@@ -1,6 +1,6 @@
 /** The people of the example cluster, and the messages that they sign. */
 import path from 'node:path'
-import type { nextRevisionOf } from '../../../src/client/index.js'
+import type { nextRevisionOf } from '../../../src/client/api/index.js'
 import {
   composeAction,
   composeDecision,
@@ -8,9 +8,9 @@ import {
   sign,
   type CountersignClient,
   type SignedMessage,
-} from '../../../src/client/index.js'
-import type { Json, Signer } from '../../../src/signing/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+} from '../../../src/client/api/index.js'
+import type { Json, Signer } from '../../../src/core/signing/index.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { nextChangeId } from './change-ids.js'
 
 const names = ['alice', 'bob', 'carol'] as const

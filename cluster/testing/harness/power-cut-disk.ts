@@ -11,9 +11,13 @@ import {
   type BatchOperation,
   type BinaryLevel,
   type Disk,
-} from '../../../src/storage/disk.js'
-import type { Files, OpenFile } from '../../../src/storage/files.js'
-import type { AppliedPoint, StateStore, StateWrite } from '../../../src/storage/state-store.js'
+} from '../../../src/server/storage/disk.js'
+import type { Files, OpenFile } from '../../../src/server/storage/files.js'
+import type {
+  AppliedPoint,
+  StateStore,
+  StateWrite,
+} from '../../../src/server/storage/state-store.js'
 
 type BufferedOperation =
   | {

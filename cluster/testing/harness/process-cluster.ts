@@ -12,10 +12,10 @@ import {
   sign,
   type CountersignClient,
   type SignedMessage,
-} from '../../../src/client/index.js'
-import type { Json, Signer } from '../../../src/signing/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
-import { launch, type RunningCluster } from '../../../src/provisioning/launcher/index.js'
+} from '../../../src/client/api/index.js'
+import type { Json, Signer } from '../../../src/core/signing/index.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
+import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/index.js'
 import { AddressPool } from './address-pool.js'
 import { runProgram } from './program.js'
 

@@ -1,7 +1,7 @@
 /** A cluster for the shop: its rules, a pipeline that proposes, and approvers who sign whatever they are shown. */
 import path from 'node:path'
-import { composeDecision, sign } from '../../../src/client/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { composeDecision, sign } from '../../../src/client/api/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
 
 /** The rules of these prefixes differ only in `stages`. */

@@ -1,5 +1,5 @@
 /** The logic of a small shop with ordinary bugs. Each bug sleeps until a setting wakes it. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const featuresMax = 200
 const ruleFields = 3

@@ -1,6 +1,6 @@
 /** Proposes a file, and reads what an approver sees of its trial. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { openCheckResult } from '../../../src/client/index.js'
+import { openCheckResult } from '../../../src/client/api/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
 import { runProgram } from '../harness/program.js'
 import { run } from '../outages/shop-cluster.js'

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// The forms of signed bodies and documents, as strict as in src/approval/. An unknown field is
+// The forms of signed bodies and documents, as strict as in src/core/approval/. An unknown field is
 // refused: it may change what a message means, so nothing with one is approved or called valid.
 
 const (

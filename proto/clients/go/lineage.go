@@ -13,7 +13,7 @@ func newLineage(genesis object, clusterID string) *lineage {
 
 // prove proves a receipt a second time, without the word of any node: from genesis, by the approved
 // changes that brought its people, keys, groups and rules (docs/reference/receipts.md#lineage). Nodes can leave steps out,
-// so this does not show that a key was not revoked. It follows src/audit/receipt/check-lineage.ts.
+// so this does not show that a key was not revoked. It follows src/core/audit/receipt/check-lineage.ts.
 //
 // The other steps of the receipt hold. restored has the contents that its rollback wrote, by path. A step that
 // does not hold is PROOF_INVALID. Where all hold and do not suffice, one may be missing: PROOF_UNDECIDED.

@@ -1,7 +1,7 @@
 package countersign
 
 // Checks a use against the standing approval that a lineage has proven. Whether that was suspended, replaced or
-// used up is the word of the nodes. It follows src/audit/receipt/lineage-standing.ts.
+// used up is the word of the nodes. It follows src/core/audit/receipt/lineage-standing.ts.
 
 // checkCovered checks all but the approval that a form needs.
 func (l *lineage) checkCovered(change boundChange) error {

@@ -157,7 +157,7 @@ func VerifyReceiptWithoutStanding(receipt []byte, clusterID string) (*VerifiedCh
 	return change, err
 }
 
-// verifier follows src/audit/receipt/. Each step fills in what the later ones use.
+// verifier follows src/core/audit/receipt/. Each step fills in what the later ones use.
 type verifier struct {
 	file, facts       object
 	clusterID, origin string

@@ -2,7 +2,7 @@ package countersign
 
 import "sort"
 
-// Which rules bind a change, and whom they admit as its author (docs/guides/policies.md). It follows src/approval/rules/.
+// Which rules bind a change, and whom they admit as its author (docs/guides/policies.md). It follows src/core/approval/rules/.
 
 // effectiveRules returns the rules that bind the change, and their digest. They are those that match a path, and
 // those of the same kind that reached names. What a change reaches depends on old values, which a verifier does not

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The form of a standing approval, and what it covers (docs/reference/standing-rules.md). It follows src/approval/rules/standing.ts.
+// The form of a standing approval, and what it covers (docs/reference/standing-rules.md). It follows src/core/approval/rules/standing.ts.
 
 const (
 	standingFolder    = "/sys/standing/"

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander'
-import { exportFormats, shortOrigin } from '../../audit/index.js'
+import { exportFormats, shortOrigin } from '../../core/audit/index.js'
 import {
   altered,
   chainAt,
@@ -7,8 +7,8 @@ import {
   exportedLeaves,
   ExportFile,
   openLogSource,
-} from '../../auditing/index.js'
-import type { ScopeTexts } from '../../auditing/evidence/index.js'
+} from '../../tasks/verify-log/index.js'
+import type { ScopeTexts } from '../../tasks/evidence/index.js'
 import { exportEvidence } from './evidence.js'
 import { logAccessOf, newestLogUrl } from './trust.js'
 import type { OpenSession } from '../command-module.js'

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
-import { shortOrigin } from '../../audit/index.js'
-import { toHex } from '../../signing/index.js'
-import { checkTiles } from '../../storage/index.js'
+import { shortOrigin } from '../../core/audit/index.js'
+import { toHex } from '../../core/signing/index.js'
+import { checkTiles } from '../../server/storage/index.js'
 import { resolveMirror, resolveTrustPolicy } from './trust.js'
 import {
   accepted,
@@ -9,7 +9,7 @@ import {
   cosignatureLine,
   findingLine,
   openMirror,
-} from '../../auditing/index.js'
+} from '../../tasks/verify-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { shortOrigin } from '../../audit/index.js'
+import { shortOrigin } from '../../core/audit/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { toHex } from '../../signing/index.js'
-import { LogMirror } from '../../storage/index.js'
+import { toHex } from '../../core/signing/index.js'
+import { LogMirror } from '../../server/storage/index.js'
 import { logAccessOf, resolveMirror, resolveTrustPolicy, newestLogUrl } from './trust.js'
 import {
   everySecondsMax,
@@ -12,7 +12,7 @@ import {
   logAddress,
   LogClient,
   type Round,
-} from '../../auditing/index.js'
+} from '../../tasks/verify-log/index.js'
 import { progressLine } from './progress.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'

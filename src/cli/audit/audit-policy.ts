@@ -5,19 +5,19 @@ import {
   isDrill,
   logOriginName,
   type Genesis,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import {
   parseTrustPolicy,
   renderTrustPolicy,
   policyOfNodes,
   type TrustPolicy,
-} from '../../audit/index.js'
-import type { RestoreDocument } from '../../audit/receipt/index.js'
-import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../signing/index.js'
+} from '../../core/audit/index.js'
+import type { RestoreDocument } from '../../core/audit/receipt/index.js'
+import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../core/signing/index.js'
 import { resolveGenesis } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
-import { readRestoreFile } from '../../provisioning/index.js'
+import { readRestoreFile } from '../../tasks/provisioning/index.js'
 import { gather } from '../shared-options.js'
 
 interface Options {

@@ -5,8 +5,8 @@ import {
   shortOrigin,
   type ConsistencyProof,
   type InclusionProof,
-} from '../../audit/index.js'
-import { toBase64, toHex } from '../../signing/index.js'
+} from '../../core/audit/index.js'
+import { toBase64, toHex } from '../../core/signing/index.js'
 import { resolveGenesis, resolveMirror } from './trust.js'
 import {
   consistencyIn,
@@ -15,7 +15,7 @@ import {
   openMirror,
   proveState,
   type Mirror,
-} from '../../auditing/index.js'
+} from '../../tasks/verify-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, outputFailure, usage } from '../../base/failures.js'

@@ -1,11 +1,16 @@
 import type { Command } from 'commander'
-import { shortOrigin } from '../../audit/index.js'
-import { whyNotTrusted } from '../../audit/receipt/index.js'
+import { shortOrigin } from '../../core/audit/index.js'
+import { whyNotTrusted } from '../../core/audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { LogReplay } from '../../queries/index.js'
-import { toHex } from '../../signing/index.js'
+import type { LogReplay } from '../../domain/queries/index.js'
+import { toHex } from '../../core/signing/index.js'
 import { logAccessOf, resolveGenesis, newestLogUrl } from './trust.js'
-import { openLogSource, replayLog, restoreNames, type LogSource } from '../../auditing/index.js'
+import {
+  openLogSource,
+  replayLog,
+  restoreNames,
+  type LogSource,
+} from '../../tasks/verify-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { restoreOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'

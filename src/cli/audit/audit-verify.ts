@@ -7,13 +7,17 @@ import {
   type ProofFile,
   type ProofReport,
   type Verdict,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
-import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audit/receipt/index.js'
-import { toHex } from '../../signing/index.js'
-import { plainReason } from '../../review/index.js'
+import {
+  looksLikeReceipt,
+  receiptBytesMax,
+  type ReceiptLevel,
+} from '../../core/audit/receipt/index.js'
+import { toHex } from '../../core/signing/index.js'
+import { plainReason } from '../../domain/wording/review/index.js'
 import {
   checkDivergence,
   checkNamedFile,
@@ -25,14 +29,14 @@ import {
   looksLikeStateProof,
   provenStateLine,
   reasonOf,
-} from '../../auditing/index.js'
-import type { ScopeTexts } from '../../auditing/evidence/index.js'
+} from '../../tasks/verify-log/index.js'
+import type { ScopeTexts } from '../../tasks/evidence/index.js'
 import { evidenceFolderAt, verifyEvidenceFolder } from './evidence.js'
 import { resolveGenesis, resolveTrust, resolveTrustPolicy, type TrustFlags } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
-import { readBytes, readJsonBytes } from '../../formats/index.js'
+import { readBytes, readJsonBytes } from '../../domain/formats/index.js'
 import { levelOption, restoreOption } from '../shared-options.js'
 import type { Session } from '../session.js'
 

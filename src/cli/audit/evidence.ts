@@ -14,7 +14,7 @@ import {
   trustInFolder,
   verifyEvidence,
   writeEvidence,
-} from '../../auditing/index.js'
+} from '../../tasks/verify-log/index.js'
 import {
   buildName,
   cautionsOf,
@@ -35,13 +35,13 @@ import {
   type EvidenceCheck,
   type EvidenceSource,
   type ScopeTexts,
-} from '../../auditing/evidence/index.js'
-import { asJson } from '../../signing/index.js'
+} from '../../tasks/evidence/index.js'
+import { asJson } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { logAccessOf, newestLogUrl, resolveTrust, type TrustFlags } from './trust.js'
-import { readRestrictions } from '../../changes/index.js'
-import { standingPrefix } from '../../approval/index.js'
+import { readRestrictions } from '../../client/changes/index.js'
+import { standingPrefix } from '../../core/approval/index.js'
 
 export async function exportEvidence(
   session: Session,

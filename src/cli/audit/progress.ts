@@ -1,5 +1,5 @@
 import type { Session } from '../session.js'
-import { progressMs } from '../../auditing/index.js'
+import { progressMs } from '../../tasks/verify-log/index.js'
 
 interface Fetched {
   readonly entries: string

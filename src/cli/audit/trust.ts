@@ -1,14 +1,18 @@
 /** What the audit commands trust: their options, or else the cluster folder. A note names any default used. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { epochPath, logOriginName } from '../../approval/index.js'
-import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
-import type { Trust } from '../../audit/receipt/index.js'
+import { epochPath, logOriginName } from '../../core/approval/index.js'
+import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../core/audit/index.js'
+import type { Trust } from '../../core/audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
-import { ReadTokens } from '../../client/read-token.js'
-import { readNodes } from '../../changes/governed-documents.js'
-import { readBytes, readJsonBytes } from '../../formats/index.js'
+import {
+  readCurrent,
+  type ClusterDirectory,
+  type CountersignClient,
+} from '../../client/api/index.js'
+import { ReadTokens } from '../../client/api/read-token.js'
+import { readNodes } from '../../client/changes/governed-documents.js'
+import { readBytes, readJsonBytes } from '../../domain/formats/index.js'
 import { usage } from '../../base/failures.js'
 import {
   checkpointIn,
@@ -18,7 +22,7 @@ import {
   withRestores,
   tunnelledLog,
   type LogAccess,
-} from '../../auditing/index.js'
+} from '../../tasks/verify-log/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

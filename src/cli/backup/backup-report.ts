@@ -1,6 +1,6 @@
 /** Tells the nodes how a backup went, so that the verdict knows its age. */
 import { CountersignError } from '../../base/errors.js'
-import { composeReadTokenAsync } from '../../client/index.js'
+import { composeReadTokenAsync } from '../../client/api/index.js'
 import { backupAudienceOf, type BackupReport } from '../../wire/index.js'
 import { askEach } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'

@@ -3,12 +3,12 @@
  * each node is asked for its checkpoint once it has applied its whole log. The largest checkpoint in a majority's
  * answers covers everything that was certified when the backup began.
  */
-import { checkCheckpoint, type TrustPolicy } from '../../audit/index.js'
+import { checkCheckpoint, type TrustPolicy } from '../../core/audit/index.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
-import type { CountersignClient } from '../../client/index.js'
-import { checkpointIn } from '../../auditing/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { checkpointIn } from '../../tasks/verify-log/index.js'
 import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
 import type { Session } from '../session.js'
 

@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
-import { decodeLeaf } from '../../audit/index.js'
+import { decodeLeaf } from '../../core/audit/index.js'
 import { CountersignError, systemCodeOf } from '../../base/errors.js'
-import { toHex } from '../../signing/index.js'
-import { logAddress } from '../../auditing/index.js'
+import { toHex } from '../../core/signing/index.js'
+import { logAddress } from '../../tasks/verify-log/index.js'
 import { logAccessOf, readTrustPolicy, type TrustedLog } from '../audit/trust.js'
 import {
   checkBackup,
@@ -11,7 +11,7 @@ import {
   logFolder,
   writeClusterFiles,
   type CopiedLog,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import { backupAgeMsMax, type BackupReport } from '../../wire/index.js'
 import { reportBackup } from './backup-report.js'
 import { askNodes, dialNode, type BackupTarget } from './backup-target.js'

@@ -1,9 +1,9 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { readOldCluster } from '../../approval/index.js'
-import { beginEpoch } from '../../state-machine/index.js'
-import { verifyStrict, withSignatures } from '../../signing/index.js'
-import { endDataDirectory } from '../../storage/index.js'
+import { readOldCluster } from '../../core/approval/index.js'
+import { beginEpoch } from '../../core/state-machine/index.js'
+import { verifyStrict, withSignatures } from '../../core/signing/index.js'
+import { endDataDirectory } from '../../server/storage/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { addSourceOptions, loadSource } from './source-options.js'
@@ -16,7 +16,7 @@ import {
   restoreJson,
   writeRestoreFile,
   type SourceOptions,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)

@@ -6,9 +6,9 @@ import {
   stateOldCluster,
   type GenesisNode,
   type OldCluster,
-} from '../../approval/index.js'
-import { planEpoch } from '../../state-machine/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
+} from '../../core/approval/index.js'
+import { planEpoch } from '../../core/state-machine/index.js'
+import { compareCodeUnits } from '../../core/signing/index.js'
 import {
   addedNode,
   defaultCaKeyFile,
@@ -28,14 +28,14 @@ import {
   type AddedNodeRequest,
   type NodeAt,
   type SourceOptions,
-} from '../../provisioning/index.js'
-import { restoreMachine } from '../../queries/index.js'
-import { readClusterDirectory } from '../../client/index.js'
+} from '../../tasks/provisioning/index.js'
+import { restoreMachine } from '../../domain/queries/index.js'
+import { readClusterDirectory } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
 import { addSourceOptions, loadSource } from './source-options.js'
-import { momentText } from '../../formats/index.js'
+import { momentText } from '../../domain/formats/index.js'
 import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
 import { gather, alsoNameOption, listenOption } from '../shared-options.js'
 

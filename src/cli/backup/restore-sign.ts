@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
-import { isDrill, type RecoverBody } from '../../approval/index.js'
-import type { RestoreDocument } from '../../audit/receipt/index.js'
+import { isDrill, type RecoverBody } from '../../core/approval/index.js'
+import type { RestoreDocument } from '../../core/audit/receipt/index.js'
 import { counted } from '../../base/wording.js'
-import { planEpoch } from '../../state-machine/index.js'
+import { planEpoch } from '../../core/state-machine/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import { messageDigest, pae, shortCode, withSignatures } from '../../signing/index.js'
+import { messageDigest, pae, shortCode, withSignatures } from '../../core/signing/index.js'
 import { codeOption, isCodeOf } from '../changes/short-codes.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -21,12 +21,12 @@ import {
   writeRestoreFile,
   type SourceOptions,
   type StandingAtRestore,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { restoreMachine } from '../../queries/index.js'
+import { restoreMachine } from '../../domain/queries/index.js'
 import { loadSource } from './source-options.js'
 
 interface Options extends SourceOptions {

@@ -3,7 +3,12 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { distributeCa } from './distribute-ca.js'
-import { authorityPem, makeAuthority, newCaKeyName, trusts } from '../../provisioning/index.js'
+import {
+  authorityPem,
+  makeAuthority,
+  newCaKeyName,
+  trusts,
+} from '../../tasks/provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'

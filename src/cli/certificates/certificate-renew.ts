@@ -24,8 +24,8 @@ import {
   type CertificateFiles,
   type Use,
   type Validity,
-} from '../../provisioning/index.js'
-import type { ClusterDirectory } from '../../client/index.js'
+} from '../../tasks/provisioning/index.js'
+import type { ClusterDirectory } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'

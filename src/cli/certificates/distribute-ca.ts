@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterNode } from '../../client/index.js'
+import type { ClusterNode } from '../../client/api/index.js'
 import { askEveryNode } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -10,7 +10,7 @@ import {
   presentedCertificate,
   replaceKeepingOld,
   type NodeCertificates,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import path from 'node:path'
 
 interface CaDistribution {

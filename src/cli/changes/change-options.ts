@@ -1,17 +1,17 @@
 /** The options that describe a change: the same for propose, preview and revise. */
 import path from 'node:path'
 import { Option, type Command } from 'commander'
-import { changeLimits, isPath, isSystemPath, type ProposeBody } from '../../approval/index.js'
+import { changeLimits, isPath, isSystemPath, type ProposeBody } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { pushAll } from '../../base/lists.js'
-import { readLevel, type ProposedOp } from '../../client/index.js'
-import { asJson, sha256Hex, type Json } from '../../signing/index.js'
+import { readLevel, type ProposedOp } from '../../client/api/index.js'
+import { asJson, sha256Hex, type Json } from '../../core/signing/index.js'
 import { withDeletedParts } from './deleted-parts.js'
 import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
 import { endOf, splitFor } from './lasts-option.js'
 import { withPromoted, type PromoteOptions } from './promote.js'
-import { mergeRequests, type ChangeRequest, type Deployment } from '../../changes/index.js'
+import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
 import {
   Fields,
   inFormat,
@@ -32,12 +32,12 @@ import {
   valueAt,
   policyAsSigned,
   type RawValue,
-} from '../../formats/index.js'
+} from '../../domain/formats/index.js'
 import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { pasteFaultInJson } from '../../base/pasted-text.js'
 import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
-import { maskedValue } from '../../sync/index.js'
+import { maskedValue } from '../../tasks/file-sync/index.js'
 import { fitToCluster } from '../policies/schema-level.js'
 import { remarkOnSchema } from '../policies/schema-remarks.js'
 import type { Session } from '../session.js'

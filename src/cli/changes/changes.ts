@@ -8,7 +8,7 @@ import {
   linkedTitle,
   shownState,
   summariesBesideTrials,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines, unfinishedLines } from '../present/change-rows.js'
@@ -19,8 +19,8 @@ import { usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText } from '../../base/time-text.js'
-import { isOpen, openStates, type ChangeState } from '../../approval/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
+import { isOpen, openStates, type ChangeState } from '../../core/approval/index.js'
+import type { ChangeSummary } from '../../domain/queries/index.js'
 import { trialMarks } from '../present/trials.js'
 
 /** SUPERSEDED applies only to revisions. A change never ends in that state. */

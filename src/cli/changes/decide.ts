@@ -3,7 +3,7 @@
  * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
-import { isOfDrill, isOpen, partOf } from '../../approval/index.js'
+import { isOfDrill, isOpen, partOf } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
@@ -18,7 +18,7 @@ import {
   type CountersignClient,
   type DecisionInput,
   type SubmitResult,
-} from '../../client/index.js'
+} from '../../client/api/index.js'
 import {
   earlyEndText,
   findSourceFailure,
@@ -36,9 +36,9 @@ import {
   type RollbackWrites,
   type ShownDiff,
   type Signatory,
-} from '../../review/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
-import { withRevokedImages } from '../../gate/revoked-images.js'
+} from '../../domain/wording/review/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
+import { withRevokedImages } from '../../tasks/pipeline-gate/revoked-images.js'
 import {
   findChangeIds,
   isDrillFolder,
@@ -51,7 +51,7 @@ import {
   awaitTrials,
   type Author,
   type OpenChange,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { createLog } from '../output.js'
@@ -62,8 +62,8 @@ import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { keepsRunningText, renewalCommand } from '../../describe/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { keepsRunningText, renewalCommand } from '../../domain/wording/documents/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { changesAtOnce } from './related.js'
 import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'
@@ -257,7 +257,7 @@ async function checkParts(
   if (word !== 'approve' && word !== 'activate') return
   if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
   // Imported lazily, because few decisions are about a retirement or a rename.
-  const { refuseOutdatedParts } = await import('../../workflows/lifecycle/outdated-parts.js')
+  const { refuseOutdatedParts } = await import('../../tasks/service-lifecycle/outdated-parts.js')
   const { accessOf } = await import('../access.js')
   await refuseOutdatedParts(accessOf(session), word, changes)
 }

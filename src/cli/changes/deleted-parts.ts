@@ -1,7 +1,7 @@
-import { isPath, isSystemPath } from '../../approval/index.js'
-import type { ChangeRequest } from '../../changes/index.js'
-import { readCurrent, type ProposedOp } from '../../client/index.js'
-import { gapsIn } from '../../formats/index.js'
+import { isPath, isSystemPath } from '../../core/approval/index.js'
+import type { ChangeRequest } from '../../client/changes/index.js'
+import { readCurrent, type ProposedOp } from '../../client/api/index.js'
+import { gapsIn } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 
 /** Deletes the secrets of a list together with it. They are paths of their own, and would otherwise stay active unused. */

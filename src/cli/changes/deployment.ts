@@ -11,10 +11,10 @@ import {
   type Features,
   type PastTouch,
   type TouchedFile,
-} from '../../risk/models/index.js'
+} from '../../domain/risk/models/index.js'
 import type { CliEnvironment } from '../environment.js'
 import { badInput, usage } from '../../base/failures.js'
-import type { Deployment } from '../../changes/index.js'
+import type { Deployment } from '../../client/changes/index.js'
 import { withoutCredentials } from '../../base/address.js'
 
 interface DeploymentOptions {

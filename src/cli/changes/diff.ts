@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
-import { isOpen, isPath } from '../../approval/index.js'
+import { isOpen, isPath } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   compareEnvironments,
   environmentsOf,
   readChange,
   readPolicies,
-} from '../../changes/index.js'
-import { maskSecrets } from '../../sync/index.js'
+} from '../../client/changes/index.js'
+import { maskSecrets } from '../../tasks/file-sync/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeLines, diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
@@ -15,7 +15,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { countOption } from '../shared-options.js'
 import { movedText } from '../present/change-sheet.js'
-import { shortCode } from '../../signing/index.js'
+import { shortCode } from '../../core/signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

@@ -1,10 +1,10 @@
 /** An author who gives no title expects the change at once, and may not know of emergencies. */
-import { checkAuthorByRules, effectiveRules, isSystemPath } from '../../approval/index.js'
+import { checkAuthorByRules, effectiveRules, isSystemPath } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
-import type { ChangeRequest } from '../../changes/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
-import { readGovernance } from '../../changes/governed-documents.js'
+import type { ChangeRequest } from '../../client/changes/index.js'
+import { compareCodeUnits } from '../../core/signing/index.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import type { Session } from '../session.js'
 
 /** Rethrows. Advice to add a title also names `--emergency`, if a rule lets the author propose one. */

@@ -1,10 +1,10 @@
 /** Tells the author of a setting beneath an empty mapping who still sees that mapping. */
-import { isLayoutPath } from '../../approval/index.js'
+import { isLayoutPath } from '../../core/approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import type { CountersignClient } from '../../client/index.js'
-import { isEmptyMapping } from '../../formats/index.js'
-import type { DiffView } from '../../queries/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { isEmptyMapping } from '../../domain/formats/index.js'
+import type { DiffView } from '../../domain/queries/index.js'
 import { shellWord } from '../terminal-text.js'
 
 /** Each one costs a read. */

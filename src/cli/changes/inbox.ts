@@ -1,14 +1,19 @@
 /** `countersign inbox`, which is `changes --waiting`. The node ranks the changes, as it does for the page. */
 import type { Command } from 'commander'
-import { isSystemPath } from '../../approval/index.js'
+import { isSystemPath } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, usage } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
-import { addCommand, asksText, type JoinRequestRow } from '../../client/invitations/index.js'
-import { groupLinked, linkedTitle, rolloutAdvice, rolloutCommand } from '../../review/index.js'
-import type { RolloutNeed, WaitingListed } from '../../queries/index.js'
+import { addCommand, asksText, type JoinRequestRow } from '../../client/api/invitations/index.js'
+import {
+  groupLinked,
+  linkedTitle,
+  rolloutAdvice,
+  rolloutCommand,
+} from '../../domain/wording/review/index.js'
+import type { RolloutNeed, WaitingListed } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines } from '../present/change-rows.js'
 import { plainJson } from '../present/plain-json.js'

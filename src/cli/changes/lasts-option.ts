@@ -1,11 +1,11 @@
 /** `--for`, which makes a change temporary. */
-import { isId, limits } from '../../approval/index.js'
+import { isId, limits } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
 import { renameField } from '../../base/refusals/read-texts.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
-import type { ChangeRequest } from '../../changes/index.js'
-import { readCurrent } from '../../client/index.js'
+import type { ChangeRequest } from '../../client/changes/index.js'
+import { readCurrent } from '../../client/api/index.js'
 import type { SealOptions } from '../sealing/seal-ops.js'
 import type { Session } from '../session.js'
 

@@ -1,8 +1,8 @@
 /** A promotion leaves nothing out unless its author says so: with `--leave-out`, or in answer to a question. */
-import type { Path } from '../../approval/index.js'
+import type { Path } from '../../core/approval/index.js'
 import { badInput, cancelled } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { leftOutTexts, type LeftOut } from '../../changes/index.js'
+import { leftOutTexts, type LeftOut } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 

@@ -4,8 +4,8 @@ import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { lengthText, timeText } from '../../base/time-text.js'
-import { awaitTrials, type OpenChange } from '../../changes/index.js'
-import type { CountersignClient, SubmitResult } from '../../client/index.js'
+import { awaitTrials, type OpenChange } from '../../client/changes/index.js'
+import type { CountersignClient, SubmitResult } from '../../client/api/index.js'
 import {
   blockedUndoAdvice,
   endText,
@@ -17,9 +17,9 @@ import {
   isRollbackFrozen,
   undoAdvice,
   type Skipped,
-} from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { failureJson } from '../output.js'
 import { staleText } from '../present/change-sheet.js'
 import type { DecisionWord } from '../present/review.js'

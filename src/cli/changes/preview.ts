@@ -8,11 +8,16 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { needText, plainWords, timelyResult, whyRulesApply } from '../../review/index.js'
+import {
+  needText,
+  plainWords,
+  timelyResult,
+  whyRulesApply,
+} from '../../domain/wording/review/index.js'
 import { useLines } from '../present/use.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
-import { titleOf } from '../../client/index.js'
+import { titleOf } from '../../client/api/index.js'
 import {
   composeRoutine,
   isChoice,
@@ -21,16 +26,16 @@ import {
   signedReason,
   tierIn,
   verifiedSheet,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { codeLines, joinSections, reviewLines } from '../present/review.js'
 import { pathsInFiles } from '../present/file.js'
 import { previewLines, shownFindings } from '../present/risk.js'
 import { rollbackLines, nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
-import { maskSecrets, pathsWithSecrets, withoutMaskFindings } from '../../sync/index.js'
-import { falseAlarmsIn, withoutPlainSecrets } from '../../risk/index.js'
-import { shortCode } from '../../signing/index.js'
+import { maskSecrets, pathsWithSecrets, withoutMaskFindings } from '../../tasks/file-sync/index.js'
+import { falseAlarmsIn, withoutPlainSecrets } from '../../domain/risk/index.js'
+import { shortCode } from '../../core/signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)

@@ -1,5 +1,11 @@
 /** `--promote`: takes the values of a change from the environment that a rule's `promote` names. */
-import { isExcepted, changeLimits, restoreId, type Hex16, type Ms } from '../../approval/index.js'
+import {
+  isExcepted,
+  changeLimits,
+  restoreId,
+  type Hex16,
+  type Ms,
+} from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { badInput, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -14,10 +20,15 @@ import {
   type Candidate,
   type ChangeRequest,
   type Promotable,
-} from '../../changes/index.js'
-import { readCurrent, readLevel, type OpenedRevision, type ProposedOp } from '../../client/index.js'
-import { isSameWritten } from '../../review/index.js'
-import { gapsIn } from '../../formats/index.js'
+} from '../../client/changes/index.js'
+import {
+  readCurrent,
+  readLevel,
+  type OpenedRevision,
+  type ProposedOp,
+} from '../../client/api/index.js'
+import { isSameWritten } from '../../domain/wording/review/index.js'
+import { gapsIn } from '../../domain/formats/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'

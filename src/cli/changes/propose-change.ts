@@ -2,7 +2,7 @@
  * The flow behind every proposal: compose, show with its risk, confirm, sign, send. Only what was shown is signed. If
  * one of its paths is written while the author reads, the change is composed and shown again.
  */
-import type { PathRevision, ProposeBody } from '../../approval/index.js'
+import type { PathRevision, ProposeBody } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -13,9 +13,9 @@ import {
   type CountersignClient,
   type OpenedRevision,
   type Preview,
-} from '../../client/index.js'
-import { compareRevisions, differenceText } from '../../review/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
+} from '../../client/api/index.js'
+import { compareRevisions, differenceText } from '../../domain/wording/review/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
 import {
   composeChange,
   previewMessage,
@@ -29,7 +29,7 @@ import {
   type ComposedChange,
   type Reviewed,
   adoptionIfKnown,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import { createLog, type Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
 import { namesOf } from '../present/diff.js'
@@ -52,7 +52,7 @@ import { emptyMappingLines } from './empty-mapping-hint.js'
 import { withLastsAdvice } from './lasts-option.js'
 import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-hint.js'
-import { otherNameWarnings } from '../../workflows/lifecycle/other-name.js'
+import { otherNameWarnings } from '../../tasks/service-lifecycle/other-name.js'
 import { switchBackLine } from './switch-back.js'
 import type { Awaited } from './wait.js'
 import { adoptionLine } from '../present/adoption.js'

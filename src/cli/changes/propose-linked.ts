@@ -9,8 +9,8 @@ import {
   limits,
   linkedId,
   openStates,
-} from '../../approval/index.js'
-import type { Hex16, Path } from '../../approval/index.js'
+} from '../../core/approval/index.js'
+import type { Hex16, Path } from '../../core/approval/index.js'
 import { failure, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -18,11 +18,17 @@ import {
   previewMessage,
   type ChangeRequest,
   type ComposedChange,
-} from '../../changes/index.js'
-import { requireLinks, Versions, type Version } from '../../gate/index.js'
-import { readCurrent, requestOf, titleOf, valueOf, type ProposedOp } from '../../client/index.js'
-import { replacementOf } from '../../review/index.js'
-import { canonicalText, shortCode, type Json } from '../../signing/index.js'
+} from '../../client/changes/index.js'
+import { requireLinks, Versions, type Version } from '../../tasks/pipeline-gate/index.js'
+import {
+  readCurrent,
+  requestOf,
+  titleOf,
+  valueOf,
+  type ProposedOp,
+} from '../../client/api/index.js'
+import { replacementOf } from '../../domain/wording/review/index.js'
+import { canonicalText, shortCode, type Json } from '../../core/signing/index.js'
 import { commitLinesOfTags } from '../deployments/commit-list.js'
 import { withdrawOutdated } from '../deployments/withdraw-outdated.js'
 import type { Output } from '../output.js'

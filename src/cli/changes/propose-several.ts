@@ -7,7 +7,7 @@ import {
   layoutValue,
   parseLayout,
   type Path,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, withAdvice } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -21,9 +21,14 @@ import {
   onBaseOf,
   type ChangeRequest,
   type ComposedChange,
-} from '../../changes/index.js'
-import { lostLines, planRewrite, splitLayout } from '../../sync/index.js'
-import { readLevel, titleOf, type CountersignClient, type ProposedOp } from '../../client/index.js'
+} from '../../client/changes/index.js'
+import { lostLines, planRewrite, splitLayout } from '../../tasks/file-sync/index.js'
+import {
+  readLevel,
+  titleOf,
+  type CountersignClient,
+  type ProposedOp,
+} from '../../client/api/index.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -32,7 +37,7 @@ import { askToLeaveOut } from './leave-out.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
 import type { Awaited } from './wait.js'
-import { isSameWritten } from '../../review/index.js'
+import { isSameWritten } from '../../domain/wording/review/index.js'
 
 export async function proposeRewrite(
   session: Session,

@@ -1,6 +1,6 @@
 import { Option, type Command } from 'commander'
-import { deploymentsPrefix, isOpen } from '../../approval/index.js'
-import { requestOf } from '../../client/index.js'
+import { deploymentsPrefix, isOpen } from '../../core/approval/index.js'
+import { requestOf } from '../../client/api/index.js'
 import {
   addChangeOptions,
   emergencyOption,
@@ -17,7 +17,7 @@ import {
   requestOfExtension,
   type ChangeRequest,
   type ComposedChange,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import { linkedLines, throwWithRuleAdvice, warnOfWaiting } from '../deployments/hotfix-advice.js'
 import { throwWithEmergencyHint } from './emergency-hint.js'
 import { proposeChange } from './propose-change.js'
@@ -27,8 +27,14 @@ import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import { shortId } from '../../base/short-id.js'
-import { endText, escapeLine, isRolledBack, objectionIn, withReason } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import {
+  endText,
+  escapeLine,
+  isRolledBack,
+  objectionIn,
+  withReason,
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { proposeByReaders, proposeRewrite } from './propose-several.js'

@@ -1,4 +1,4 @@
-import { previewingAuthor, type Author } from '../../changes/index.js'
+import { previewingAuthor, type Author } from '../../client/changes/index.js'
 import { accessOf } from '../access.js'
 import type { Session } from '../session.js'
 

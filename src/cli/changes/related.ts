@@ -1,10 +1,10 @@
 /** Finds the changes that a decision on a named one covers too. `show`, `inbox` and each decision ask here, so they agree. */
-import { openStates, partOf, type Hex16 } from '../../approval/index.js'
+import { openStates, partOf, type Hex16 } from '../../core/approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
-import { readChange, type OpenChange } from '../../changes/index.js'
-import { groupLinked, groupSameEdits } from '../../review/index.js'
+import { readChange, type OpenChange } from '../../client/changes/index.js'
+import { groupLinked, groupSameEdits } from '../../domain/wording/review/index.js'
 import type { Session } from '../session.js'
 
 /** A node limits the concurrent requests of one caller. */
@@ -86,7 +86,7 @@ async function prove(
   if (partOf(named.change.changeId) === undefined)
     return groupSameEdits(claimed).find((group) => group.includes(named)) ?? []
   // Imported lazily, because few decisions need the plans of a retirement or a rename.
-  const { proveParts } = await import('../../workflows/lifecycle/prove-parts.js')
+  const { proveParts } = await import('../../tasks/service-lifecycle/prove-parts.js')
   const { accessOf } = await import('../access.js')
   return (await proveParts(accessOf(session), named, claimed).catch(ignoreFailure)) ?? []
 }

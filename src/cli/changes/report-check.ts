@@ -1,6 +1,6 @@
 /** `countersign report-check`: a pipeline signs the result of one check, for the revision that it has tried. */
 import { Argument, type Command } from 'commander'
-import { isOfDrill, standingWrittenBy, type Readership } from '../../approval/index.js'
+import { isOfDrill, standingWrittenBy, type Readership } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
@@ -9,9 +9,9 @@ import {
   readChange,
   refuseProductionChange,
   readReadership,
-} from '../../changes/index.js'
-import { composeCheck, signAsync } from '../../client/index.js'
-import { refuseUnrequired } from '../../review/index.js'
+} from '../../client/changes/index.js'
+import { composeCheck, signAsync } from '../../client/api/index.js'
+import { refuseUnrequired } from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { fact, signatoryLines } from '../present/review.js'
 import { countOption, gather } from '../shared-options.js'

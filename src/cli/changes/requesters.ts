@@ -2,13 +2,19 @@
  * The accounts that asked a pipeline for a change. Their owners count as authors, so they cannot approve it. The
  * pipeline only claims these accounts: they are not verified.
  */
-import { features, hasFeature, isAccount, limits, findAccountOwners } from '../../approval/index.js'
-import type { Requesters } from '../../changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/index.js'
+import {
+  features,
+  hasFeature,
+  isAccount,
+  limits,
+  findAccountOwners,
+} from '../../core/approval/index.js'
+import type { Requesters } from '../../client/changes/index.js'
+import { readLevel, type CountersignClient } from '../../client/api/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
-import { readGovernance } from '../../changes/governed-documents.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import { usage } from '../../base/failures.js'
-import { readAccounts, spellAccount } from '../../provisioning/index.js'
+import { readAccounts, spellAccount } from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 

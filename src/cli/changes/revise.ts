@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { isOpen, replacedBy } from '../../approval/index.js'
-import { nextRevisionOf, requestOf } from '../../client/index.js'
+import { isOpen, replacedBy } from '../../core/approval/index.js'
+import { nextRevisionOf, requestOf } from '../../client/api/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
   composeRoutine,
@@ -10,7 +10,7 @@ import {
   mergeRequests,
   readChange,
   type ComposedChange,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { failure } from '../../base/failures.js'

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander'
-import { hasFeature, isAbortOnly } from '../../approval/index.js'
+import { hasFeature, isAbortOnly } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
-import type { ChangeView } from '../../queries/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import {
@@ -14,15 +14,15 @@ import {
   requestOfUndoneRollback,
   readChange,
   type ComposedChange,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
-import { nextStepTexts } from '../../review/index.js'
+import { nextStepTexts } from '../../domain/wording/review/index.js'
 import { afterFirstVerdict } from './first-verdict.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'
 import { shortId } from '../../base/short-id.js'
-import { readLevel, requestOfInverse } from '../../client/index.js'
+import { readLevel, requestOfInverse } from '../../client/api/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import type { Session } from '../session.js'
 import { ticketOption, type TextOptions } from '../shared-options.js'

@@ -1,8 +1,8 @@
 /** Tells the author of a new secret, before they sign, what becomes of the value that it replaces. */
-import { hasFeature, type ProposeBody } from '../../approval/index.js'
+import { hasFeature, type ProposeBody } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { readLevel, type CountersignClient, type Preview } from '../../client/index.js'
-import type { DiffView } from '../../queries/index.js'
+import { readLevel, type CountersignClient, type Preview } from '../../client/api/index.js'
+import type { DiffView } from '../../domain/queries/index.js'
 import { namesOf } from '../present/diff.js'
 
 /** The hint names `revise`, which also serves after a command that has no `--rollback`. */

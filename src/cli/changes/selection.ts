@@ -1,12 +1,12 @@
 /** Chooses the changes that one decision covers: the named ones and what is proven to belong with them, or all that wait. */
-import { findAccountOwners, partOf, type Hex16, type Id } from '../../approval/index.js'
+import { findAccountOwners, partOf, type Hex16, type Id } from '../../core/approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
-import { readGovernance } from '../../changes/governed-documents.js'
-import type { OpenChange } from '../../changes/index.js'
-import { openRevision } from '../../client/index.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
+import type { OpenChange } from '../../client/changes/index.js'
+import { openRevision } from '../../client/api/index.js'
 import {
   groupLinked,
   groupSameEdits,
@@ -15,7 +15,7 @@ import {
   possibleActions,
   whyStranded,
   type Skipped,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import type { DecisionWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
 import type { Session } from '../session.js'

@@ -2,13 +2,13 @@
 import type { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { openRevision } from '../../client/index.js'
-import { compareRevisions, differenceText } from '../../review/index.js'
-import { shortCode } from '../../signing/index.js'
+import { openRevision } from '../../client/api/index.js'
+import { compareRevisions, differenceText } from '../../domain/wording/review/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import type { OpenChange } from '../../changes/index.js'
+import type { OpenChange } from '../../client/changes/index.js'
 
 export const codeOption = [
   '--code <short-code>',

@@ -2,13 +2,18 @@ import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import type { OpenSession } from '../command-module.js'
-import { findChangeId, readUnits, type OpenChange } from '../../changes/index.js'
-import { shownChecks, shownComments, isRolledBack, whyStranded } from '../../review/index.js'
+import { findChangeId, readUnits, type OpenChange } from '../../client/changes/index.js'
+import {
+  shownChecks,
+  shownComments,
+  isRolledBack,
+  whyStranded,
+} from '../../domain/wording/review/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { wholeChangeLines } from '../present/change-sheet.js'
 import { sinceDecision } from '../present/since-revision.js'
-import { shortCode } from '../../signing/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { readRelated, unprovenLines } from './related.js'
 import { waitFor, waitOption, type WaitOptions } from './wait.js'
 import { trialsJson } from '../present/trials.js'

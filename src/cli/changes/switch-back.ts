@@ -1,13 +1,13 @@
 /** Says how to undo a choice without a rollback, which would suspend its standing approval. */
-import { coversOps } from '../../approval/index.js'
+import { coversOps } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   isChoice,
   standingIfKnown,
   type ComposedChange,
   type OpenChange,
-} from '../../changes/index.js'
-import { setOption, switchBackText, type ShownDiff } from '../../review/index.js'
+} from '../../client/changes/index.js'
+import { setOption, switchBackText, type ShownDiff } from '../../domain/wording/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

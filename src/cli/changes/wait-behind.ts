@@ -3,13 +3,13 @@
  * so the newer one goes stale when the older one takes effect, and only its author can propose it again.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { firstOf, isOpen, type Hex16 } from '../../approval/index.js'
+import { firstOf, isOpen, type Hex16 } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { cancelled, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { Version, Versions } from '../../gate/index.js'
-import { findSourceFailure, waitsFor } from '../../review/index.js'
+import type { Version, Versions } from '../../tasks/pipeline-gate/index.js'
+import { findSourceFailure, waitsFor } from '../../domain/wording/review/index.js'
 import { createLog } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

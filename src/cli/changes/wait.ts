@@ -1,14 +1,14 @@
 /** `--wait`: follows changes until all reporting units run them, or run the old values again after a rollback. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { cancelled, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'
-import { adoptionIfKnown } from '../../changes/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { stageNumberText } from '../../describe/index.js'
+import { adoptionIfKnown } from '../../client/changes/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { stageNumberText } from '../../domain/wording/documents/index.js'
 import {
   steeringAdvice,
   isExplainedByUnits,
@@ -19,14 +19,14 @@ import {
   waitsFor,
   waitsForText,
   shownState,
-} from '../../review/index.js'
-import type { Adoption } from '../../incidents/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Adoption } from '../../domain/incidents/index.js'
 import { explain } from '../failure-text.js'
 import { createLog, type Output } from '../output.js'
 import { adoptionSentence } from '../present/adoption.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import type { ChangeView } from '../../queries/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 
 export interface WaitOptions {
   /** In milliseconds. */

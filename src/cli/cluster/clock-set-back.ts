@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
-import { clockPath, features, hasFeature } from '../../approval/index.js'
+import { clockPath, features, hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
-import { momentText } from '../../formats/index.js'
+import { momentText } from '../../domain/formats/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { aheadText, clockList, readClocks, timeToSet } from '../nodes/read-clocks.js'
-import { readFreezes } from '../../changes/governed-documents.js'
+import { readFreezes } from '../../client/changes/governed-documents.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {

@@ -5,9 +5,9 @@ import {
   type Feature,
   type features,
   readersLevel,
-} from '../../approval/index.js'
-import type { StatusView } from '../../client/index.js'
-import { olderReadersText } from '../../describe/index.js'
+} from '../../core/approval/index.js'
+import type { StatusView } from '../../client/api/index.js'
+import { olderReadersText } from '../../domain/wording/documents/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 /** The type demands a row for each new level. */

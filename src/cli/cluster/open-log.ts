@@ -1,6 +1,6 @@
 /** The warning of `countersign status` about nodes whose audit log gives restricted values to everybody. */
-import { LogClient, type LogAccess } from '../../auditing/index.js'
-import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
+import { LogClient, type LogAccess } from '../../tasks/verify-log/index.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/api/index.js'
 
 /** A node that does not answer is left out, because the status of the others is still wanted. */
 export async function openLogWarning(

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { failure } from '../../base/failures.js'
 import { maxOf, pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import type { AuditLogStatusView, StatusView } from '../../client/index.js'
+import type { AuditLogStatusView, StatusView } from '../../client/api/index.js'
 import {
   compareStates,
   differentBuildsLines,
@@ -11,7 +11,7 @@ import {
   lastBackupText,
   ongoingIncidentsIn,
   shownCounts,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
 import { table } from '../columns.js'
@@ -29,8 +29,8 @@ import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
 import { standingListLines } from '../present/standing-state.js'
-import { standingIfKnown } from '../../changes/index.js'
-import { hasFeature } from '../../approval/index.js'
+import { standingIfKnown } from '../../client/changes/index.js'
+import { hasFeature } from '../../core/approval/index.js'
 
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
 

@@ -25,7 +25,7 @@ export function define(command: Command, open: OpenSession): void {
       const file = await configOf(session, options)
       output.progress('asking the leader to hand over ...')
       // Imported lazily, so that other commands do not load the server.
-      const { transferLeadership } = await import('../../server/index.js')
+      const { transferLeadership } = await import('../../server/start/index.js')
       const result = await transferLeadership(file, {
         to: options.to ?? null,
         deadlineMs: session.timeoutMs(),

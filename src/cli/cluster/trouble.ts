@@ -1,8 +1,8 @@
 /** The part of `status` that is about services: those in trouble, and one line on all of them. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { firstFew } from '../../base/wording.js'
-import { readTrouble, type TroubleQuery, type TroubleSource } from '../../changes/index.js'
-import type { CountersignClient, ReadOptions } from '../../client/index.js'
+import { readTrouble, type TroubleQuery, type TroubleSource } from '../../client/changes/index.js'
+import type { CountersignClient, ReadOptions } from '../../client/api/index.js'
 import {
   cellName,
   cellsOf,
@@ -10,8 +10,8 @@ import {
   plainText,
   serviceHealthText,
   type Trouble,
-} from '../../review/index.js'
-import type { ServiceList } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ServiceList } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, type Lines } from '../terminal-text.js'
 

@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       environment.runAs('daemon')
-      const { runCluster } = await import('../../provisioning/launcher/index.js')
+      const { runCluster } = await import('../../tasks/provisioning/launcher/index.js')
       const code = await runCluster({
         directory,
         ...(nodes.length !== 0 && { nodes }),

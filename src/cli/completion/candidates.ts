@@ -1,13 +1,13 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Argument, Command, Option } from 'commander'
-import type { ChangeState } from '../../approval/index.js'
+import type { ChangeState } from '../../core/approval/index.js'
 import { defineCommand } from '../command-module.js'
 import { topicSummaries } from '../help-topics.js'
 import { knownClusters } from '../known-clusters.js'
 import type { Session } from '../session.js'
 
-/** A copy of the list in src/approval, because importing that folder would slow down every completion. */
+/** A copy of the list in src/core/approval, because importing that folder would slow down every completion. */
 const openStates: readonly ChangeState[] = ['OPEN', 'APPROVED']
 
 /** What the last word can be: one of a fixed list, or the value of an argument or option. */

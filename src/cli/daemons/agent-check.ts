@@ -1,10 +1,10 @@
 /** `countersign agent --check`: runs the plan's check on open changes. It writes none of the service's files. */
-import { documentsIn } from '../../approval/index.js'
+import { documentsIn } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { findChangeId } from '../../changes/index.js'
-import type { CountersignClient } from '../../client/index.js'
+import { findChangeId } from '../../client/changes/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { Checks, readsChange, type CheckEvent } from '../../daemons/check/index.js'
 import type { Plan } from '../../daemons/file-agent/index.js'
 import { whyNotConfined } from '../../daemons/sandbox/index.js'

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander'
 import type { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
-import { freshText } from '../../client/follow/index.js'
+import { freshText } from '../../client/api/follow/index.js'
 import {
   hasStamp,
   openMemory,
@@ -27,7 +27,7 @@ import {
   requireJoinedForTrials,
   type JoinedService,
 } from './as-service.js'
-import { readTextFile } from '../../formats/index.js'
+import { readTextFile } from '../../domain/formats/index.js'
 
 interface Options extends ReaderOptions {
   readonly once?: true

@@ -1,10 +1,10 @@
 /** Asks the cluster for the scope of a service that is starting. A cluster that is down must not delay that start. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { documentIn, serviceRecordOf } from '../../approval/index.js'
-import { openClient } from '../../client/client.js'
-import { Upstreams } from '../../client/follow/index.js'
-import type { EntryView } from '../../queries/index.js'
+import { documentIn, serviceRecordOf } from '../../core/approval/index.js'
+import { openClient } from '../../client/api/client.js'
+import { Upstreams } from '../../client/api/follow/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import type { ApprovedScope } from '../joined-services.js'
 import type { Session } from '../session.js'
 

@@ -3,10 +3,10 @@ import { createServer } from 'node:net'
 import { hostname } from 'node:os'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isWithin } from '../../approval/index.js'
+import { isWithin } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
 import { usage } from '../../base/failures.js'
-import { sha256OfText } from '../../signing/index.js'
+import { sha256OfText } from '../../core/signing/index.js'
 import {
   identityFileOf,
   listJoinedServices,

@@ -1,8 +1,8 @@
 /** `exec --dev`: a developer runs a service with its settings, and without its keys. */
-import { documentIn, isId, serviceRecordOf } from '../../approval/index.js'
+import { documentIn, isId, serviceRecordOf } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { RunOptions } from '../../daemons/exec/index.js'
-import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
+import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { mayRead, warnOfUnreadable } from '../values/unreadable.js'

@@ -1,6 +1,10 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
-import { authorityOf, defaultCaKeyFile, issueServerCertificate } from '../../provisioning/index.js'
+import {
+  authorityOf,
+  defaultCaKeyFile,
+  issueServerCertificate,
+} from '../../tasks/provisioning/index.js'
 import { refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 
 interface Options {

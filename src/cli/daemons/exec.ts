@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { Option, type Command } from 'commander'
-import { isId } from '../../approval/index.js'
+import { isId } from '../../core/approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
@@ -17,7 +17,7 @@ import {
   type Ending,
   type RunOptions,
 } from '../../daemons/exec/index.js'
-import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
+import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import type { OpenSession } from '../command-module.js'
 import { identityOption, readIdentities } from '../sealing/identities.js'
 import type { Session } from '../session.js'
@@ -33,7 +33,7 @@ import {
   requireJoinedForTrials,
 } from './as-service.js'
 import { openDefaultCache } from './service-state.js'
-import { cacheFolderOf } from '../../client/joined-folder.js'
+import { cacheFolderOf } from '../../client/api/joined-folder.js'
 
 interface Options extends ReaderOptions {
   readonly service?: string

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'

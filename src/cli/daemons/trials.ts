@@ -1,11 +1,11 @@
 /** The trials of `exec` and `agent`: beside the live service, alone (`--check`), or of one change (`--recheck`). */
-import { limits, trialName } from '../../approval/index.js'
+import { limits, trialName } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { findChangeId } from '../../changes/index.js'
-import type { CountersignClient } from '../../client/index.js'
+import { findChangeId } from '../../client/changes/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { coveringPaths } from '../../daemons/runner/index.js'
 import {
   findIsolation,

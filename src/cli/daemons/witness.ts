@@ -6,11 +6,11 @@ import {
   shortOrigin,
   type Submission,
   type WitnessAnswer,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { listenOn } from '../../server/http/index.js'
-import { encodeVerifierKey, renderNote } from '../../signing/index.js'
-import { WitnessState } from '../../storage/index.js'
+import { listenOn } from '../../server/api/http/index.js'
+import { encodeVerifierKey, renderNote } from '../../core/signing/index.js'
+import { WitnessState } from '../../server/storage/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'

@@ -2,7 +2,7 @@
 import { Option } from 'commander'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
-import type { VerifiedApproval } from '../../gate/index.js'
+import type { VerifiedApproval } from '../../tasks/pipeline-gate/index.js'
 import { fact } from '../present/review.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 

@@ -10,7 +10,7 @@ import {
   isTarget,
   readReference,
   type Digest,
-} from '../../deployments/index.js'
+} from '../../domain/deployments/index.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { shellWord } from '../terminal-text.js'

@@ -1,6 +1,6 @@
 /** Reads the details of the current job from the CI system's variables. They are not verified. */
 import { withoutCredentials } from '../../base/address.js'
-import type { DeploymentSource } from '../../deployments/index.js'
+import type { DeploymentSource } from '../../domain/deployments/index.js'
 import type { CliEnvironment } from '../environment.js'
 
 export interface CiRun {

@@ -1,12 +1,12 @@
 /** Lists the commits of a deployment for its approvers. The signed field `deploy` has room for a range, not for a list. */
-import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
+import { readRelease, releaseTargetAt } from '../../domain/kubernetes/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure } from '../../base/failures.js'
-import { previousOf } from '../../changes/index.js'
-import { releasesOf, shortCommit, type DeploymentSource } from '../../deployments/index.js'
-import type { Proposal } from '../../gate/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { reviewLimits } from '../../review/index.js'
+import { previousOf } from '../../client/changes/index.js'
+import { releasesOf, shortCommit, type DeploymentSource } from '../../domain/deployments/index.js'
+import type { Proposal } from '../../tasks/pipeline-gate/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { reviewLimits } from '../../domain/wording/review/index.js'
 import { gitIn } from '../changes/deployment.js'
 import type { CliEnvironment } from '../environment.js'
 

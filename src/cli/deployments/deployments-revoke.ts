@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
-import { hasFeature } from '../../approval/index.js'
-import { findApproval, onlyAdded, titleFor } from '../../gate/index.js'
+import { hasFeature } from '../../core/approval/index.js'
+import { findApproval, onlyAdded, titleFor } from '../../tasks/pipeline-gate/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
-import { keepsRunningText } from '../../describe/index.js'
+import { keepsRunningText } from '../../domain/wording/documents/index.js'
 import { readArtifact, readTarget, targetOption } from './artifact.js'
 
 export function define(command: Command, open: OpenSession): void {

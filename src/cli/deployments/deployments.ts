@@ -7,18 +7,18 @@ import {
   shortDigest,
   type RecordedDeployment,
   type TargetReleases,
-} from '../../deployments/index.js'
+} from '../../domain/deployments/index.js'
 import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
 import { readTarget } from './artifact.js'
 import { hotfixLines } from './hotfix-advice.js'
-import { readRecord, type Emergency } from '../../gate/read-record.js'
+import { readRecord, type Emergency } from '../../tasks/pipeline-gate/read-record.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { Reasons } from '../../changes/index.js'
-import { groupWaiting, linkedPlace, withReason } from '../../review/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
+import { Reasons } from '../../client/changes/index.js'
+import { groupWaiting, linkedPlace, withReason } from '../../domain/wording/review/index.js'
+import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 
 interface Options {

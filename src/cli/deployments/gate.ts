@@ -1,7 +1,7 @@
 import { access, constants, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
-import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
+import type { ProvenLevel, Trust } from '../../core/audit/receipt/index.js'
 import { withoutCredentials } from '../../base/address.js'
 import type { CountersignError } from '../../base/errors.js'
 import {
@@ -11,9 +11,9 @@ import {
   releaseDigest,
   shortDigest,
   type Deployment,
-} from '../../deployments/index.js'
+} from '../../domain/deployments/index.js'
 import { readTrustPolicy } from '../audit/trust.js'
-import { trustInFolder } from '../../auditing/index.js'
+import { trustInFolder } from '../../tasks/verify-log/index.js'
 import {
   digestSubject,
   Gate,
@@ -21,7 +21,7 @@ import {
   type GateRequest,
   type Manifest,
   type Subject,
-} from '../../gate/index.js'
+} from '../../tasks/pipeline-gate/index.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
 import { explain } from '../failure-text.js'

@@ -8,15 +8,15 @@ import {
   type Governed,
   type Path,
   type Rule,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { findWaitingBeside } from '../../gate/index.js'
-import { groupLinked } from '../../review/index.js'
-import { hotfixPolicy, hotfixPolicyName } from '../../provisioning/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
-import { readGovernance } from '../../changes/governed-documents.js'
+import { findWaitingBeside } from '../../tasks/pipeline-gate/index.js'
+import { groupLinked } from '../../domain/wording/review/index.js'
+import { hotfixPolicy, hotfixPolicyName } from '../../tasks/provisioning/index.js'
+import type { ChangeSummary } from '../../domain/queries/index.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import { createLog } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'

@@ -4,14 +4,14 @@ import type { Command } from 'commander'
 import { badInput, readFailure, usage } from '../../base/failures.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText } from '../../base/text.js'
-import { deploymentLimits } from '../../deployments/index.js'
+import { deploymentLimits } from '../../domain/deployments/index.js'
 import {
   parseManifest,
   readPins,
   splitAdvice,
   type Manifest,
   type TextFile,
-} from '../../gate/index.js'
+} from '../../tasks/pipeline-gate/index.js'
 import type { Session } from '../session.js'
 
 export interface ManifestOptions {

@@ -2,8 +2,8 @@
 import { open } from 'node:fs/promises'
 import { badInput } from '../../base/failures.js'
 import { decodeText } from '../../base/text.js'
-import { readReference } from '../../deployments/index.js'
-import { readChecksums, type Checksum } from '../../formats/index.js'
+import { readReference } from '../../domain/deployments/index.js'
+import { readChecksums, type Checksum } from '../../domain/formats/index.js'
 import { shellWord } from '../terminal-text.js'
 
 /** Files of digests are shorter, and a manifest shows what it is by then. */

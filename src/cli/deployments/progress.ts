@@ -1,14 +1,14 @@
 /** Reports a waiting gate's progress in whole lines and only when it changes, because a CI log cannot redraw. */
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import { commentLine, waitsFor } from '../../review/index.js'
+import { commentLine, waitsFor } from '../../domain/wording/review/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import { nodeWarningLines } from '../present/rollout.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
-import type { ChangeView, DecisionView } from '../../queries/index.js'
+import type { ChangeView, DecisionView } from '../../domain/queries/index.js'
 import { trialLines, trialsForLog } from '../present/trials.js'
 import { shortId } from '../../base/short-id.js'
 

@@ -1,5 +1,5 @@
 /** Shows the gate's proposal, and has the person or agent who runs it sign. */
-import { releaseTargetAt } from '../../kubernetes/index.js'
+import { releaseTargetAt } from '../../domain/kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
@@ -9,8 +9,12 @@ import {
   refuseUntimely,
   verifiedSheet,
   explainUnsatisfiable,
-} from '../../changes/index.js'
-import { composeDeployment, sendDeployment, type Proposal } from '../../gate/index.js'
+} from '../../client/changes/index.js'
+import {
+  composeDeployment,
+  sendDeployment,
+  type Proposal,
+} from '../../tasks/pipeline-gate/index.js'
 import {
   nextRevisionOf,
   openRevision,
@@ -18,10 +22,10 @@ import {
   requestOf,
   valueOf,
   type CountersignClient,
-} from '../../client/index.js'
-import { plainWords } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
-import { falseAlarmsIn, findApplyFaults, isSuspect } from '../../risk/index.js'
+} from '../../client/api/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import { falseAlarmsIn, findApplyFaults, isSuspect } from '../../domain/risk/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { usage } from '../../base/failures.js'
-import type { Manifest } from '../../gate/index.js'
+import type { Manifest } from '../../tasks/pipeline-gate/index.js'
 import type { Session } from '../session.js'
 import { readTarget } from './artifact.js'
 import { loadManifest, type ManifestOptions } from './manifest.js'

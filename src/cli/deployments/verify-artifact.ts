@@ -1,14 +1,19 @@
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
-import { receiptBytesMax, type ProvenLevel, type Trust } from '../../audit/receipt/index.js'
+import { receiptBytesMax, type ProvenLevel, type Trust } from '../../core/audit/receipt/index.js'
 import { textBytes } from '../../base/text.js'
-import type { Claim, DeploymentApproval } from '../../deployments/index.js'
-import { digestClaim, releaseClaim, verifyApproval, whyTooOld } from '../../gate/index.js'
+import type { Claim, DeploymentApproval } from '../../domain/deployments/index.js'
+import {
+  digestClaim,
+  releaseClaim,
+  verifyApproval,
+  whyTooOld,
+} from '../../tasks/pipeline-gate/index.js'
 import { resolveTrust, type TrustFlags } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import { artifactArgument, readTarget, targetOption, usualReceiptFile } from './artifact.js'
-import { readBytes } from '../../formats/index.js'
+import { readBytes } from '../../domain/formats/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'

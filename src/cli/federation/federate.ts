@@ -3,7 +3,7 @@ import { pause } from '../../base/backoff.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { plainWords } from '../../review/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import {
@@ -15,7 +15,7 @@ import {
   type Followed,
   type Route,
   type Surveyed,
-} from '../../workflows/federation/index.js'
+} from '../../tasks/federation/index.js'
 import { openRoutes, routeHelp } from './routes.js'
 import { failureJson } from '../output.js'
 import type { Session } from '../session.js'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { isDrillName, type FederatedCluster } from '../../approval/index.js'
-import { readSigners } from '../../workflows/federation/index.js'
+import { isDrillName, type FederatedCluster } from '../../core/approval/index.js'
+import { readSigners } from '../../tasks/federation/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'

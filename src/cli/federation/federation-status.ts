@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type { ChangeSummary } from '../../queries/index.js'
+import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -13,7 +13,7 @@ import {
   survey,
   type Route,
   type Surveyed,
-} from '../../workflows/federation/index.js'
+} from '../../tasks/federation/index.js'
 import { failureJson } from '../output.js'
 import { stateText } from '../present/state.js'
 import { distanceText } from '../../base/time-text.js'

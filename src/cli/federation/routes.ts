@@ -1,8 +1,8 @@
-import { readClusterDirectory } from '../../client/index.js'
+import { readClusterDirectory } from '../../client/api/index.js'
 import { usage } from '../../base/failures.js'
 import { rememberedVia } from '../route.js'
 import type { Session } from '../session.js'
-import type { Route } from '../../workflows/federation/index.js'
+import type { Route } from '../../tasks/federation/index.js'
 
 export const routeHelp =
   'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files'

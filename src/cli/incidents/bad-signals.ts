@@ -1,5 +1,5 @@
 /** The signals that are bad now, for `countersign status --json`. Each node has its own samples, so all are asked. */
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 
 interface BadSignal {
   readonly name: string

@@ -1,15 +1,15 @@
 import { mapInGroups } from '../../base/map-in-groups.js'
-import type { CountersignClient } from '../../client/index.js'
-import type { Direction, Series } from '../../incidents/index.js'
-import type { Json } from '../../signing/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import type { Direction, Series } from '../../domain/incidents/index.js'
+import type { Json } from '../../core/signing/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import {
   Fields,
   looksLikeTime,
   readSamplesText,
   readSeries,
   readTimes,
-} from '../../formats/index.js'
+} from '../../domain/formats/index.js'
 import { badInput } from '../../base/failures.js'
 import { notJsonText } from '../../base/pasted-text.js'
 

@@ -10,10 +10,10 @@ import {
 } from './blame-input.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
-import { parseMoment } from '../../formats/index.js'
+import { parseMoment } from '../../domain/formats/index.js'
 import { parseTime, timeText } from '../../base/time-text.js'
-import { blame } from '../../incidents/index.js'
-import { configurationOf, readServices } from '../../risk/index.js'
+import { blame } from '../../domain/incidents/index.js'
+import { configurationOf, readServices } from '../../domain/risk/index.js'
 
 interface Options {
   readonly at?: string

@@ -10,9 +10,9 @@ import {
   type Direction,
   type Sample,
   type Verdict,
-} from '../../incidents/index.js'
+} from '../../domain/incidents/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readSamples } from '../../formats/index.js'
+import { readSamples } from '../../domain/formats/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 interface Options {

@@ -1,4 +1,4 @@
-import { unitReportsTrigger } from '../../approval/index.js'
+import { unitReportsTrigger } from '../../core/approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -10,27 +10,27 @@ import {
   plainWords,
   recoveredText,
   triggerText,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import {
   sparkline,
   type Adoption,
   type Evidence,
   type EvidenceSource,
   type Straggler,
-} from '../../incidents/index.js'
+} from '../../domain/incidents/index.js'
 import { fact } from '../present/review.js'
 import { stragglerCells, stragglerLines } from '../present/stragglers.js'
 import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'
-import { rollbackHarmText } from '../../describe/index.js'
+import { rollbackHarmText } from '../../domain/wording/documents/index.js'
 import {
   describeTimeline,
   type IncidentSummary,
   type DetectionView,
   type IncidentView,
-} from '../../queries/index.js'
+} from '../../domain/queries/index.js'
 
 interface ReadDetection {
   readonly detection: DetectionView

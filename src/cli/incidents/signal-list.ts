@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import type { ListSignalsResponse, SignalStatusView } from '../../client/index.js'
+import type { ListSignalsResponse, SignalStatusView } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { asDocument } from '../../approval/index.js'
-import { composeSamples, signAsync, type CountersignClient } from '../../client/index.js'
+import { asDocument } from '../../core/approval/index.js'
+import { composeSamples, signAsync, type CountersignClient } from '../../client/api/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { askEach } from '../nodes/ask-every-node.js'

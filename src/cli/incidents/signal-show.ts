@@ -1,5 +1,9 @@
 import type { Command } from 'commander'
-import type { ListSignalsResponse, SignalStatusView, SourceStatusView } from '../../client/index.js'
+import type {
+  ListSignalsResponse,
+  SignalStatusView,
+  SourceStatusView,
+} from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'

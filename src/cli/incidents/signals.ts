@@ -5,14 +5,14 @@ import type {
   ListSignalsResponse,
   SignalStatusView,
   UnitsComparisonView,
-} from '../../client/index.js'
+} from '../../client/api/index.js'
 import { askEach, throwIfAllFailed, type NodeAnswer } from '../nodes/ask-every-node.js'
 import { failureJson } from '../output.js'
 import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import type { Sample } from '../../incidents/index.js'
+import type { Sample } from '../../domain/incidents/index.js'
 
 type SignalsAnswer = NodeAnswer<ListSignalsResponse>
 

@@ -1,6 +1,6 @@
 /** Prompts for the `init` settings that options did not give. Writes nothing. */
 import { readdir } from 'node:fs/promises'
-import { hasFeature } from '../../approval/index.js'
+import { hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { splitList, normalizeSigns } from '../../base/text.js'
 import { badInput, cancelled } from '../../base/failures.js'
@@ -15,7 +15,7 @@ import {
   parseNodeEndpoints,
   planNodes,
   type PlannedNode,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import {
   defaults,
   hasEmergencies,

@@ -10,8 +10,8 @@ import {
   noRollbackFields,
   rolloutFields,
   secretsFields,
-} from '../../provisioning/index.js'
-import { copyKeyDescription, type Json } from '../../signing/index.js'
+} from '../../tasks/provisioning/index.js'
+import { copyKeyDescription, type Json } from '../../core/signing/index.js'
 import {
   approvalsMin,
   hasEmergencies,

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import { decodeGenesis } from '../../approval/index.js'
+import { decodeGenesis } from '../../core/approval/index.js'
 import { unlessRefused } from '../../base/failures.js'
-import { shortCode } from '../../signing/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { genesisLines } from '../present/genesis-sheet.js'
-import { readJsonBytes } from '../../formats/index.js'
+import { readJsonBytes } from '../../domain/formats/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

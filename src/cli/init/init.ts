@@ -1,6 +1,6 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { featureLevelMax, features, hasFeature } from '../../approval/index.js'
+import { featureLevelMax, features, hasFeature } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
@@ -32,12 +32,12 @@ import {
   type CreatedCluster,
   type GenesisPlan,
   type PlannedNode,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
 import type { Session } from '../session.js'
 import { countOption, gather, alsoNameOption, listenOption } from '../shared-options.js'
-import { shortCode, type Signer } from '../../signing/index.js'
-import { generateSigner } from '../../signing/key-file.js'
+import { shortCode, type Signer } from '../../core/signing/index.js'
+import { generateSigner } from '../../core/signing/key-file.js'
 
 interface Options extends InviteOptions {
   readonly example?: true

@@ -1,7 +1,7 @@
 /** Decides when the people and nodes that have joined become the cluster. */
 import { CountersignError } from '../../base/errors.js'
 import { badInput, cancelled } from '../../base/failures.js'
-import { checkNodeEndpoints } from '../../provisioning/index.js'
+import { checkNodeEndpoints } from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import type { Desk } from './invite-desk.js'
 import { codeIn, type Roster } from './invite-roster.js'

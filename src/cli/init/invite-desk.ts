@@ -1,10 +1,10 @@
 /** Answers the joiners of a founding invitation: it lists them until the cluster exists, and then hands out its files. */
 import { EventEmitter, once } from 'node:events'
-import type { Genesis } from '../../approval/index.js'
+import type { Genesis } from '../../core/approval/index.js'
 import { cancelled, failure } from '../../base/failures.js'
 import { decodeLeniently } from '../../base/text.js'
-import type { ClusterDirectory } from '../../client/index.js'
-import { readDocument } from '../../formats/index.js'
+import type { ClusterDirectory } from '../../client/api/index.js'
+import { readDocument } from '../../domain/formats/index.js'
 import {
   decodeArrival,
   enrolmentFileOf,
@@ -15,7 +15,7 @@ import {
   type Answer,
   type Arrival,
   type Listener,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import type { Roster } from './invite-roster.js'

@@ -1,10 +1,10 @@
 /** Who has answered a founding invitation, compared with who is expected. */
-import { isId } from '../../approval/index.js'
+import { isId } from '../../core/approval/index.js'
 import { messageOf } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import { splitList } from '../../base/text.js'
 import { counted } from '../../base/wording.js'
-import { foundingLimits, reporterId, type Arrival } from '../../provisioning/index.js'
+import { foundingLimits, reporterId, type Arrival } from '../../tasks/provisioning/index.js'
 import { founderOf, type Members } from './settings.js'
 
 type Kind = Arrival['kind']

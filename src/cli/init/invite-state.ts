@@ -7,7 +7,7 @@ import path from 'node:path'
 import { systemCodeOf } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
-import { jsonText, type HandedIn, type ListenerIdentity } from '../../provisioning/index.js'
+import { jsonText, type HandedIn, type ListenerIdentity } from '../../tasks/provisioning/index.js'
 import type { Rules } from './settings.js'
 
 export interface Progress {

@@ -1,13 +1,13 @@
 /** `init --invite`: people and nodes join over the network, so that no file is carried by hand. */
 import { networkInterfaces } from 'node:os'
 import path from 'node:path'
-import { isAddress, limits } from '../../approval/index.js'
+import { isAddress, limits } from '../../core/approval/index.js'
 import { parseAddress } from '../../base/address.js'
 import { refuseExisting } from '../../base/durable-files.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { parseTime, timeText } from '../../base/time-text.js'
-import { readClusterDirectory, type ClusterDirectory } from '../../client/index.js'
-import { encodeInvitation } from '../../client/invitations/index.js'
+import { readClusterDirectory, type ClusterDirectory } from '../../client/api/index.js'
+import { encodeInvitation } from '../../client/api/invitations/index.js'
 import {
   foundingLimits,
   hostPort,
@@ -17,8 +17,8 @@ import {
   noCluster,
   pinOf,
   type PlannedNode,
-} from '../../provisioning/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../../tasks/provisioning/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { findOrMakeKey, keyAdvice, moveKey } from '../join/find-or-make-key.js'
 import { hasCluster, rememberAndWarn } from '../known-clusters.js'
 import { ownerOf } from '../people/key-request-file.js'

@@ -1,7 +1,11 @@
 /** What `init` tells the founder to do once the cluster is created. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { reporterId, type CreatedCluster, type PlannedNode } from '../../provisioning/index.js'
+import {
+  reporterId,
+  type CreatedCluster,
+  type PlannedNode,
+} from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, flatLines, shellWord, shortPath } from '../terminal-text.js'
 

@@ -10,7 +10,7 @@ import {
   isSystemPath,
   parseDuration,
   parseGlob,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
 import {
@@ -20,8 +20,8 @@ import {
   reporterId,
   type KeyRequest,
   type PlannedNode,
-} from '../../provisioning/index.js'
-import { copyKeyDescription, shortCode, type KeyDescription } from '../../signing/index.js'
+} from '../../tasks/provisioning/index.js'
+import { copyKeyDescription, shortCode, type KeyDescription } from '../../core/signing/index.js'
 
 export interface Founder extends KeyDescription {
   readonly id: string

@@ -1,5 +1,10 @@
 /** What founders are shown of a new cluster. */
-import { featureLevelMax, type Genesis, foundingLevelOf, hasFeature } from '../../approval/index.js'
+import {
+  featureLevelMax,
+  type Genesis,
+  foundingLevelOf,
+  hasFeature,
+} from '../../core/approval/index.js'
 import {
   endpointsText,
   hasDefaultRollouts,
@@ -7,8 +12,8 @@ import {
   loopbackNodes,
   reporterId,
   requestLine,
-} from '../../provisioning/index.js'
-import { keyKindText } from '../../describe/index.js'
+} from '../../tasks/provisioning/index.js'
+import { keyKindText } from '../../domain/wording/documents/index.js'
 import { genesisLines, personLines } from '../present/genesis-sheet.js'
 import { escapeLine, flatLines, shellWord } from '../terminal-text.js'
 import {

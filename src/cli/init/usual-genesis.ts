@@ -1,5 +1,5 @@
 /** Recognises a genesis that `init` made from its options, because only that can be summed up without hiding anything. */
-import type { Genesis, PersonKey } from '../../approval/index.js'
+import type { Genesis, PersonKey } from '../../core/approval/index.js'
 import {
   analyserId,
   detectorOf,
@@ -9,7 +9,7 @@ import {
   withDetectors,
   withReporter,
   type GenesisPlan,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import { genesisLines } from '../present/genesis-sheet.js'
 import { foundersGroup, policiesOf } from './genesis-document.js'
 import { approvalsMin, lowRiskGlobs, type Rules } from './settings.js'

@@ -1,7 +1,7 @@
 /** The cluster folder of somebody who joins a running cluster. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { decodeGenesis } from '../../approval/index.js'
+import { decodeGenesis } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
 import {
@@ -9,9 +9,9 @@ import {
   readClusterDirectory,
   type ClusterDirectory,
   type CountersignClient,
-} from '../../client/index.js'
-import type { MemberInvitation, ReaderInvitation } from '../../client/invitations/index.js'
-import { writePublicFiles } from '../../provisioning/index.js'
+} from '../../client/api/index.js'
+import type { MemberInvitation, ReaderInvitation } from '../../client/api/invitations/index.js'
+import { writePublicFiles } from '../../tasks/provisioning/index.js'
 import {
   folderForNewCluster,
   hasCluster,

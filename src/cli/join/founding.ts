@@ -4,9 +4,9 @@ import path from 'node:path'
 import { exists, refuseExisting } from '../../base/durable-files.js'
 import { usage } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
-import { readClusterDirectory } from '../../client/index.js'
-import type { FoundingInvitation } from '../../client/invitations/index.js'
-import { readDocument } from '../../formats/index.js'
+import { readClusterDirectory } from '../../client/api/index.js'
+import type { FoundingInvitation } from '../../client/api/invitations/index.js'
+import { readDocument } from '../../domain/formats/index.js'
 import {
   checkPublicFiles,
   decodeArrival,
@@ -23,8 +23,8 @@ import {
   writePublicFiles,
   type Arrival,
   type Founded,
-} from '../../provisioning/index.js'
-import { asJson, shortCode } from '../../signing/index.js'
+} from '../../tasks/provisioning/index.js'
+import { asJson, shortCode } from '../../core/signing/index.js'
 import { briefGenesisLines } from '../init/summary.js'
 import {
   folderForNewCluster,
@@ -139,7 +139,7 @@ async function joinAsNode(
     'Running the node. To start it later, run this command again, or:',
     `  countersign node --config ${escapeLine(shellWord(configuration))}`,
   )
-  const { runNode } = await import('../../server/index.js')
+  const { runNode } = await import('../../server/start/index.js')
   await runNode(configuration, {
     isBrief: session.output.detail === 'brief' && !session.output.json,
   })

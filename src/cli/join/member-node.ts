@@ -1,7 +1,7 @@
 /** `join --node` in a running cluster: makes the node's keys, waits for the quorum and its certificate, and runs it. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { computeClusterId } from '../../approval/index.js'
+import { computeClusterId } from '../../core/approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
 import { exists } from '../../base/durable-files.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -11,10 +11,10 @@ import {
   valueOf,
   type CountersignClient,
   type PublicFiles,
-} from '../../client/index.js'
-import { signRequest, type MemberInvitation } from '../../client/invitations/index.js'
-import { nodeCode } from '../../review/index.js'
-import { readDocument } from '../../formats/index.js'
+} from '../../client/api/index.js'
+import { signRequest, type MemberInvitation } from '../../client/api/invitations/index.js'
+import { nodeCode } from '../../domain/wording/review/index.js'
+import { readDocument } from '../../domain/formats/index.js'
 import {
   decodeNodeRequest,
   endpointsText,
@@ -23,10 +23,10 @@ import {
   requestCode,
   serviceRequests,
   type NodeRequest,
-} from '../../provisioning/index.js'
-import { shortCode, type JsonObject } from '../../signing/index.js'
-import { readKeyFile } from '../../signing/key-file.js'
-import { nodePath, readNodes } from '../../changes/governed-documents.js'
+} from '../../tasks/provisioning/index.js'
+import { shortCode, type JsonObject } from '../../core/signing/index.js'
+import { readKeyFile } from '../../core/signing/key-file.js'
+import { nodePath, readNodes } from '../../client/changes/governed-documents.js'
 import { installEnrolment } from '../nodes/accept-enrolment.js'
 import { makeNodeKeys } from '../nodes/new-node-keys.js'
 import type { Session } from '../session.js'
@@ -70,7 +70,7 @@ export async function joinAsMemberNode(
     'Running the node. To start it later:',
     `  countersign node --config ${escapeLine(shellWord(configuration))}`,
   )
-  const { runNode } = await import('../../server/index.js')
+  const { runNode } = await import('../../server/start/index.js')
   await runNode(configuration, {
     isBrief: session.output.detail === 'brief' && !session.output.json,
   })

@@ -1,6 +1,6 @@
 /** `join` in a running cluster, for a new person, pipeline, AI agent or service, or for another key of a member. */
 import path from 'node:path'
-import { documentIn, serviceScopeOf } from '../../approval/index.js'
+import { documentIn, serviceScopeOf } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import {
@@ -8,7 +8,7 @@ import {
   signAsync,
   type ClusterDirectory,
   type CountersignClient,
-} from '../../client/index.js'
+} from '../../client/api/index.js'
 import {
   signRequest,
   addsOnlyTrialKey,
@@ -16,10 +16,10 @@ import {
   type MemberInvitation,
   type Program,
   type Terms,
-} from '../../client/invitations/index.js'
-import { makeKeyRequest, readAccounts } from '../../provisioning/index.js'
-import { shortCode, type AsyncSigner } from '../../signing/index.js'
-import type { EntryView } from '../../queries/index.js'
+} from '../../client/api/invitations/index.js'
+import { makeKeyRequest, readAccounts } from '../../tasks/provisioning/index.js'
+import { shortCode, type AsyncSigner } from '../../core/signing/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import { agentPrefix } from '../people/ssh-keys.js'
 import { signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'

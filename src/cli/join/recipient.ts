@@ -4,18 +4,18 @@ import { exists } from '../../base/durable-files.js'
 import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { shortId } from '../../base/short-id.js'
-import { readService } from '../../changes/index.js'
-import { generateIdentity } from '../../client/index.js'
+import { readService } from '../../client/changes/index.js'
+import { generateIdentity } from '../../client/api/index.js'
 import {
   invitationIdOf,
   servicePath,
   signedTermsOf,
   signRequest,
   type MemberInvitation,
-} from '../../client/invitations/index.js'
-import { recipientCode } from '../../review/index.js'
-import { readTextFile } from '../../formats/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../../client/api/invitations/index.js'
+import { recipientCode } from '../../domain/wording/review/index.js'
+import { readTextFile } from '../../domain/formats/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-files.js'

@@ -4,11 +4,11 @@ import {
   serviceRecordOf,
   serviceScopeOf,
   type ServiceRecord,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
-import { readService } from '../../changes/index.js'
-import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
+import { readService } from '../../client/changes/index.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/api/index.js'
 import {
   addsOnlyTrialKey,
   addsReportingKey,
@@ -20,11 +20,11 @@ import {
   type MemberInvitation,
   type RequestContent,
   type Terms,
-} from '../../client/invitations/index.js'
-import { recipientCode } from '../../review/index.js'
-import { readTextFile } from '../../formats/index.js'
-import { makeKeyRequest } from '../../provisioning/index.js'
-import { shortCode, type AsyncSigner } from '../../signing/index.js'
+} from '../../client/api/invitations/index.js'
+import { recipientCode } from '../../domain/wording/review/index.js'
+import { readTextFile } from '../../domain/formats/index.js'
+import { makeKeyRequest } from '../../tasks/provisioning/index.js'
+import { shortCode, type AsyncSigner } from '../../core/signing/index.js'
 import {
   identityFileOf,
   listJoinedServices,

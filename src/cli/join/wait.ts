@@ -1,13 +1,17 @@
 /** Hands a request to every node, again and again, until the cluster has decided on it. */
-import { openStates } from '../../approval/index.js'
+import { openStates } from '../../core/approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { CountersignClient } from '../../client/index.js'
-import { openRequest, type HandedIn, type SignedRequest } from '../../client/invitations/index.js'
-import type { EntryView } from '../../queries/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import {
+  openRequest,
+  type HandedIn,
+  type SignedRequest,
+} from '../../client/api/invitations/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import { askEach } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

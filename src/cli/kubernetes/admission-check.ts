@@ -1,9 +1,9 @@
 import type { Command } from 'commander'
-import { isId, lengthInWords } from '../../approval/index.js'
+import { isId, lengthInWords } from '../../core/approval/index.js'
 import { failure, usage } from '../../base/failures.js'
 import type { Policy } from '../../daemons/kubernetes/admission/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readDocument } from '../../formats/index.js'
+import { readDocument } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs'
 import { access, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { lengthInWords } from '../../approval/index.js'
+import { lengthInWords } from '../../core/approval/index.js'
 import { badInput, readFailure, usage } from '../../base/failures.js'
 import {
   admissionLimits,

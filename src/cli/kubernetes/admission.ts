@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { Command } from 'commander'
 import type { AdmissionEvent } from '../../daemons/kubernetes/admission/index.js'
-import { isId } from '../../approval/index.js'
+import { isId } from '../../core/approval/index.js'
 import { certificatesIn, identityProblem } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
@@ -11,7 +11,7 @@ import {
   followCertificate,
   type CopyFlags,
 } from '../daemons/copy-options.js'
-import { readTextFile } from '../../formats/index.js'
+import { readTextFile } from '../../domain/formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'

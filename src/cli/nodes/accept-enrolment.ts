@@ -5,13 +5,13 @@ import {
   type Genesis,
   type GenesisNode,
   foundingLevelOf,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
 import { decodeLeniently } from '../../base/text.js'
-import { nodeCode } from '../../review/index.js'
-import { shortCode } from '../../signing/index.js'
-import { readKeyFile } from '../../signing/key-file.js'
-import { initialiseDataDirectory, noteFeatureLevel } from '../../storage/index.js'
+import { nodeCode } from '../../domain/wording/review/index.js'
+import { shortCode } from '../../core/signing/index.js'
+import { readKeyFile } from '../../core/signing/key-file.js'
+import { initialiseDataDirectory, noteFeatureLevel } from '../../server/storage/index.js'
 import { badInput, failure, unlessRefused } from '../../base/failures.js'
 import {
   detectorOf,
@@ -26,7 +26,7 @@ import {
   serviceSteps,
   type Enrolment,
   type NodeRequest,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import { exists } from '../../base/durable-files.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'

@@ -1,5 +1,5 @@
 import { CountersignError } from '../../base/errors.js'
-import type { CountersignClient, StatusView } from '../../client/index.js'
+import type { CountersignClient, StatusView } from '../../client/api/index.js'
 
 export type NodeAnswer<T> =
   | { readonly address: string; readonly answer: T; readonly error?: undefined }

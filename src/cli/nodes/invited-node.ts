@@ -1,7 +1,7 @@
 /** What follows the proposal of an invited node: its certificate goes to the mailboxes, and its services are proposed. */
-import { openStates } from '../../approval/index.js'
+import { openStates } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
-import type { ProposedOp } from '../../client/index.js'
+import type { ProposedOp } from '../../client/api/index.js'
 import {
   analyserOf,
   decodeKeyRequest,
@@ -14,11 +14,11 @@ import {
   refuseOtherCluster,
   type KeyRequest,
   type NodeRequest,
-} from '../../provisioning/index.js'
-import type { Json } from '../../signing/index.js'
-import { withMember } from '../../workflows/people/index.js'
+} from '../../tasks/provisioning/index.js'
+import type { Json } from '../../core/signing/index.js'
+import { withMember } from '../../tasks/people/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, putKey, putPerson } from '../../changes/governed-documents.js'
+import { readGovernance, putKey, putPerson } from '../../client/changes/governed-documents.js'
 import { findInvited, type RequestChoice } from '../people/invited.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'

@@ -2,7 +2,7 @@
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { chmod } from 'node:fs/promises'
 import path from 'node:path'
-import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
+import { generateSigner, writeKeyFile } from '../../core/signing/key-file.js'
 import { usage } from '../../base/failures.js'
 import { createFolder, refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 import {
@@ -14,7 +14,7 @@ import {
   requestCode,
   signNodeRequest,
   type NodeRequest,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 

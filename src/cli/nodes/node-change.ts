@@ -1,7 +1,7 @@
 /** The steps of `node add` and `node replace`: create the node's files, propose one change, print what to do next. */
 import { readFile } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { isAddress, isId, type GenesisNode } from '../../approval/index.js'
+import { isAddress, isId, type GenesisNode } from '../../core/approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { decodeLeniently } from '../../base/text.js'
@@ -10,10 +10,15 @@ import {
   type ClusterFile,
   type ClusterNode,
   type ProposedOp,
-} from '../../client/index.js'
-import { nodeCode } from '../../review/index.js'
-import { shortCode } from '../../signing/index.js'
-import { nodePath, openChangeOf, putDocument, readNodes } from '../../changes/governed-documents.js'
+} from '../../client/api/index.js'
+import { nodeCode } from '../../domain/wording/review/index.js'
+import { shortCode } from '../../core/signing/index.js'
+import {
+  nodePath,
+  openChangeOf,
+  putDocument,
+  readNodes,
+} from '../../client/changes/governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   addedNode,
@@ -27,7 +32,7 @@ import {
   serviceSteps,
   type NodeEndpoints,
   type NodeRequest,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { codeOption, type RequestChoice } from '../people/invited.js'

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import { ownerOfNode } from '../../approval/index.js'
-import type { StatusView } from '../../client/index.js'
+import { ownerOfNode } from '../../core/approval/index.js'
+import type { StatusView } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { readNodes } from '../../changes/governed-documents.js'
+import { readNodes } from '../../client/changes/governed-documents.js'
 import { askEveryNode } from './ask-every-node.js'
 import { promotionText, roleText } from '../present/node-health.js'
 

@@ -1,14 +1,19 @@
 import { isIP } from 'node:net'
 import tls from 'node:tls'
 import type { Command } from 'commander'
-import { documentPutBy, isAddress } from '../../approval/index.js'
+import { documentPutBy, isAddress } from '../../core/approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { shortId } from '../../base/short-id.js'
-import { openRevision, type CountersignClient } from '../../client/index.js'
+import { openRevision, type CountersignClient } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
-import { certificateAt, hostPort, type NodeAt } from '../../provisioning/index.js'
-import { nodePath, openChangeOf, putDocument, readNodes } from '../../changes/governed-documents.js'
+import { certificateAt, hostPort, type NodeAt } from '../../tasks/provisioning/index.js'
+import {
+  nodePath,
+  openChangeOf,
+  putDocument,
+  readNodes,
+} from '../../client/changes/governed-documents.js'
 import { proposeNodes, putClusterNode, reportNothingToPropose } from './node-change.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'

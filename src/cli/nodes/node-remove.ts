@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
-import { nodePath, readNodes } from '../../changes/governed-documents.js'
+import { nodePath, readNodes } from '../../client/changes/governed-documents.js'
 import { dropClusterNode, proposeNodes, reportNothingToPropose } from './node-change.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
-import { readNodes } from '../../changes/governed-documents.js'
+import { readNodes } from '../../client/changes/governed-documents.js'
 import { addNewNodeOptions, proposeNewNode, type NewNodeOptions } from './node-change.js'
 
 interface Options extends NewNodeOptions {

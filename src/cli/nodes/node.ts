@@ -24,7 +24,7 @@ export function define(command: Command, open: OpenSession): void {
       const config =
         options.config === undefined ? await ownNode(session) : session.resolve(options.config)
       // Imported lazily, so that other commands do not load the server.
-      const { runNode } = await import('../../server/index.js')
+      const { runNode } = await import('../../server/start/index.js')
       await runNode(config)
     })
 }

@@ -1,7 +1,7 @@
 import { maxOf } from '../../base/lists.js'
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { badInput, failure } from '../../base/failures.js'
-import { momentText } from '../../formats/index.js'
+import { momentText } from '../../domain/formats/index.js'
 import { lengthText } from '../../base/time-text.js'
 import { askEveryNode } from './ask-every-node.js'
 

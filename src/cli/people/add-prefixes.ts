@@ -5,15 +5,15 @@ import {
   type Person,
   type Service,
   type ServiceRecord,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { readService } from '../../changes/index.js'
-import { openRevision, type ProposedOp } from '../../client/index.js'
-import { servicePath, withDefaultPrefixes } from '../../client/invitations/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
-import { putDocument, putPerson } from '../../changes/governed-documents.js'
+import { readService } from '../../client/changes/index.js'
+import { openRevision, type ProposedOp } from '../../client/api/index.js'
+import { servicePath, withDefaultPrefixes } from '../../client/api/invitations/index.js'
+import { canonicalText, type Json } from '../../core/signing/index.js'
+import { putDocument, putPerson } from '../../client/changes/governed-documents.js'
 import { mayAsk, type Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { idTaken } from './invitation-subject.js'

@@ -1,12 +1,12 @@
 /** The commands that edit one field of a person. Each has a row in command-table.ts. */
 import type { Command } from 'commander'
-import type { Person } from '../../approval/index.js'
+import type { Person } from '../../core/approval/index.js'
 import type { OpenSession } from '../command-module.js'
-import { putPerson, type Governance } from '../../changes/governed-documents.js'
+import { putPerson, type Governance } from '../../client/changes/governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { accountOption } from './key-request-file.js'
-import { readAccounts, withAccounts } from '../../provisioning/index.js'
+import { readAccounts, withAccounts } from '../../tasks/provisioning/index.js'
 import { findPerson, findSponsor, nameOf } from './find-person.js'
 import { proposeIdentity, type IdentityPlan } from './propose-identity.js'
 

@@ -1,14 +1,14 @@
 /** Finds the person, key or group that a user names. A person is found by id, or by a display name that is unique. */
-import { isTrialKey, type Group, type Person, type PersonKey } from '../../approval/index.js'
+import { isTrialKey, type Group, type Person, type PersonKey } from '../../core/approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
+import { valueOf, type CountersignClient } from '../../client/api/index.js'
 import { nearest } from '../../base/nearest.js'
-import type { Governance } from '../../changes/governed-documents.js'
+import type { Governance } from '../../client/changes/governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
-import type { KeyRequest } from '../../provisioning/index.js'
+import type { KeyRequest } from '../../tasks/provisioning/index.js'
 import { shortId } from '../../base/short-id.js'
-import { activeKeysOf } from '../../workflows/people/index.js'
+import { activeKeysOf } from '../../tasks/people/index.js'
 import { missingGroupAdvice } from './missing-group.js'
 
 export function findPerson({ people, governed }: Governance, text: string): Person {

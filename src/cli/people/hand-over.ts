@@ -4,7 +4,7 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { planHandover, type Handover } from '../../workflows/people/index.js'
+import { planHandover, type Handover } from '../../tasks/people/index.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

@@ -1,14 +1,14 @@
 /** Tells the nodes of invitations and withdrawals, and reads them back. No node is believed: each signature is verified here. */
-import { documentIn, type PersonKey } from '../../approval/index.js'
+import { documentIn, type PersonKey } from '../../core/approval/index.js'
 import { ignoring } from '../../base/failures.js'
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import {
   invitationIdOf,
   isSignedBy,
   isWithdrawnBy,
   openRecord,
   type InvitationRecord,
-} from '../../client/invitations/index.js'
+} from '../../client/api/invitations/index.js'
 import { askEach, throwIfAllFailed } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 

@@ -1,10 +1,16 @@
 /** Checks whom the user invites, and as what. */
-import { isId, features, hasFeature, serviceScopeOf, type Person } from '../../approval/index.js'
+import {
+  isId,
+  features,
+  hasFeature,
+  serviceScopeOf,
+  type Person,
+} from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, failure } from '../../base/failures.js'
-import { readService } from '../../changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/index.js'
+import { readService } from '../../client/changes/index.js'
+import { readLevel, type CountersignClient } from '../../client/api/index.js'
 import {
   addsOnlyTrialKey,
   invitationLimits,
@@ -12,8 +18,8 @@ import {
   programText,
   type Program,
   type Terms,
-} from '../../client/invitations/index.js'
-import { readNodes, type Governance } from '../../changes/governed-documents.js'
+} from '../../client/api/invitations/index.js'
+import { readNodes, type Governance } from '../../client/changes/governed-documents.js'
 import { escapeLine } from '../terminal-text.js'
 import { groupNamed, nameOf } from './find-person.js'
 import { parsePrefixes } from './invited-prefixes.js'

@@ -1,5 +1,5 @@
 import type { Command, Option } from 'commander'
-import { serviceScopeOf } from '../../approval/index.js'
+import { serviceScopeOf } from '../../core/approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { exists } from '../../base/durable-files.js'
 import { errorTable } from '../../base/error-table.js'
@@ -10,10 +10,10 @@ import {
   invitationIdOf,
   signedTermsOf,
   type Terms,
-} from '../../client/invitations/index.js'
-import { defaultCaKeyFile } from '../../provisioning/index.js'
+} from '../../client/api/invitations/index.js'
+import { defaultCaKeyFile } from '../../tasks/provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readGovernance } from '../../changes/governed-documents.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import { proposeNewNode } from '../nodes/node-change.js'
 import { proposeRecipient } from '../sealing/invited-recipient.js'
 import type { Session } from '../session.js'

@@ -1,11 +1,15 @@
 /** Checks that one service can read the prefixes of `invite --reads` together. */
-import { isFolderGlob, isWithin } from '../../approval/index.js'
+import { isFolderGlob, isWithin } from '../../core/approval/index.js'
 import { badInput, ignoring, usage } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
-import { readServiceRecords } from '../../changes/index.js'
-import { fitsOneSecret } from '../../client/in-browser.js'
-import { checkPrefixes, clashText, findClashes } from '../../formats/settings/several-prefixes.js'
-import type { EntryView } from '../../queries/index.js'
+import { readServiceRecords } from '../../client/changes/index.js'
+import { fitsOneSecret } from '../../client/api/in-browser.js'
+import {
+  checkPrefixes,
+  clashText,
+  findClashes,
+} from '../../domain/formats/settings/several-prefixes.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import {
   closedSecretsText,
   findClosedSecrets,

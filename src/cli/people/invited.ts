@@ -2,14 +2,14 @@
 import type { CountersignError } from '../../base/errors.js'
 import { badInput, failure } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import {
   addCommand,
   isSignedBy,
   openRequest,
   type OpenedRequest,
   type Terms,
-} from '../../client/invitations/index.js'
+} from '../../client/api/invitations/index.js'
 import type { Session } from '../session.js'
 import { keyDocument, readRecords } from './invitation-records.js'
 

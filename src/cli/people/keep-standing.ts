@@ -5,12 +5,12 @@ import {
   minimumForStanding,
   type Governed,
   type Id,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { standingIfKnown } from '../../changes/index.js'
-import type { ChangeView } from '../../queries/index.js'
-import { isStandingValid } from '../../review/index.js'
+import { standingIfKnown } from '../../client/changes/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import { isStandingValid } from '../../domain/wording/review/index.js'
 import type { Session } from '../session.js'
 import { asDue, type Due } from '../standing/due.js'
 import { proposeRenewals, renewalLines, type Renewal } from '../standing/renew.js'

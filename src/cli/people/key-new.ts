@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
-import type { KeyUse } from '../../approval/index.js'
+import type { KeyUse } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
+import { generateSigner, writeKeyFile } from '../../core/signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, failure, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
@@ -19,7 +19,7 @@ import {
   usesOption,
   clusterIdOption,
 } from './key-request-file.js'
-import { readAccounts, usesArgument } from '../../provisioning/index.js'
+import { readAccounts, usesArgument } from '../../tasks/provisioning/index.js'
 import { openNamedKey } from './own-key.js'
 import { agentPrefix } from './ssh-keys.js'
 import { readPassphrase } from '../local-files.js'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { isTrialKey, type Person, type PersonKey } from '../../approval/index.js'
-import type { Governance } from '../../changes/governed-documents.js'
+import { isTrialKey, type Person, type PersonKey } from '../../core/approval/index.js'
+import type { Governance } from '../../client/changes/governed-documents.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { findKeys, keysByPurpose, onlyKeyOf } from './find-person.js'

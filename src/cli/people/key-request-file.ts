@@ -1,17 +1,22 @@
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
-import { isId, type KeyUse } from '../../approval/index.js'
+import { isId, type KeyUse } from '../../core/approval/index.js'
 import { splitList } from '../../base/text.js'
-import type { ClusterDirectory } from '../../client/index.js'
-import { copyKeyDescription, shortCode, toBase64, type AsyncSigner } from '../../signing/index.js'
+import type { ClusterDirectory } from '../../client/api/index.js'
+import {
+  copyKeyDescription,
+  shortCode,
+  toBase64,
+  type AsyncSigner,
+} from '../../core/signing/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
 import { shellWord, shortPath } from '../terminal-text.js'
 import { agentPrefix } from './ssh-keys.js'
 import { gather } from '../shared-options.js'
-import { makeKeyRequest, noCluster, usesArgument } from '../../provisioning/index.js'
+import { makeKeyRequest, noCluster, usesArgument } from '../../tasks/provisioning/index.js'
 
 const defaultUses = 'approve,propose'
 

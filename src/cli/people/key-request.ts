@@ -9,7 +9,7 @@ import {
   usesOption,
   clusterIdOption,
 } from './key-request-file.js'
-import { readAccounts } from '../../provisioning/index.js'
+import { readAccounts } from '../../tasks/provisioning/index.js'
 import { openNamedKey, defaultKeyFile } from './own-key.js'
 
 interface Options {

@@ -1,11 +1,11 @@
 /** Signs an invitation and prints it. */
-import { serviceScopeOf } from '../../approval/index.js'
+import { serviceScopeOf } from '../../core/approval/index.js'
 import { isLoopback, splitAddress } from '../../base/address.js'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, usage } from '../../base/failures.js'
 import { parseTime, timeText } from '../../base/time-text.js'
-import type { ClusterDirectory, ClusterNode, CountersignClient } from '../../client/index.js'
+import type { ClusterDirectory, ClusterNode, CountersignClient } from '../../client/api/index.js'
 import {
   encodeInvitation,
   invitationLimits,
@@ -20,9 +20,13 @@ import {
   type ClusterPins,
   type MemberInvitation,
   type Terms,
-} from '../../client/invitations/index.js'
-import { shortCode } from '../../signing/index.js'
-import { readGovernance, readNodes, type Governance } from '../../changes/governed-documents.js'
+} from '../../client/api/invitations/index.js'
+import { shortCode } from '../../core/signing/index.js'
+import {
+  readGovernance,
+  readNodes,
+  type Governance,
+} from '../../client/changes/governed-documents.js'
 import type { ClosedSecret } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine, plainStyle, shellWord } from '../terminal-text.js'

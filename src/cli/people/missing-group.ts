@@ -1,5 +1,5 @@
 /** The next step wherever a command meets a group that does not exist. */
-import type { Group } from '../../approval/index.js'
+import type { Group } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { nearest } from '../../base/nearest.js'
 import { adviceOnGroup, createGroupText } from './group-refusal.js'

@@ -1,11 +1,16 @@
 import path from 'node:path'
-import type { Person, PersonKey, PersonKind } from '../../approval/index.js'
+import type { Person, PersonKey, PersonKind } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
-import { newKeyTitle, trialKeyOps } from '../../client/invitations/index.js'
-import { shortCode, type Json } from '../../signing/index.js'
-import { readPublicKeyLine } from '../../signing/ssh/index.js'
-import { putKey, putPerson, revokeKey, type Governance } from '../../changes/governed-documents.js'
-import { readDocument, readTextFile } from '../../formats/index.js'
+import { newKeyTitle, trialKeyOps } from '../../client/api/invitations/index.js'
+import { shortCode, type Json } from '../../core/signing/index.js'
+import { readPublicKeyLine } from '../../core/signing/ssh/index.js'
+import {
+  putKey,
+  putPerson,
+  revokeKey,
+  type Governance,
+} from '../../client/changes/governed-documents.js'
+import { readDocument, readTextFile } from '../../domain/formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readSigner } from '../local-files.js'
 import type { Session } from '../session.js'
@@ -16,7 +21,7 @@ import {
   refuseOtherCluster,
   withAccounts,
   type KeyRequest,
-} from '../../provisioning/index.js'
+} from '../../tasks/provisioning/index.js'
 import type { TextOptions } from '../shared-options.js'
 import { findPerson, keysByPurpose, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'

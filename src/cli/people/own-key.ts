@@ -2,22 +2,22 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { documentIn, isId, type PersonKey } from '../../approval/index.js'
+import { documentIn, isId, type PersonKey } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   composeReadTokenAsync,
   type ConnectOptions,
   type CountersignClient,
   type ReadAs,
-} from '../../client/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
-import { needsPassphrase } from '../../signing/key-file.js'
+} from '../../client/api/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
+import { needsPassphrase } from '../../core/signing/key-file.js'
 import {
   fingerprintOf,
   readOpenSshKey,
   readPublicKeyLine,
   readPublicKeys,
-} from '../../signing/ssh/index.js'
+} from '../../core/signing/ssh/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
 import type { FoundCluster } from '../find-cluster.js'
 import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../local-files.js'

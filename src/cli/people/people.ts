@@ -1,12 +1,17 @@
 import type { Command } from 'commander'
-import { isTrialKey, serviceScopeOf, type Person, type PersonKey } from '../../approval/index.js'
+import {
+  isTrialKey,
+  serviceScopeOf,
+  type Person,
+  type PersonKey,
+} from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { keyKindText } from '../../describe/index.js'
-import type { KeyStanding } from '../../queries/index.js'
+import { keyKindText } from '../../domain/wording/documents/index.js'
+import type { KeyStanding } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { readGovernance, type Governance } from '../../changes/governed-documents.js'
+import { readGovernance, type Governance } from '../../client/changes/governed-documents.js'
 import { plainJson } from '../present/plain-json.js'
 import { timeText } from '../../base/time-text.js'
 

@@ -1,6 +1,6 @@
 /** The options with which `person add` and `invite` describe a pipeline, an AI agent or a service. */
 import type { Command } from 'commander'
-import type { Person, PersonKind } from '../../approval/index.js'
+import type { Person, PersonKind } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { usage } from '../../base/failures.js'
 import { countOption, gather } from '../shared-options.js'

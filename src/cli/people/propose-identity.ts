@@ -13,16 +13,16 @@ import {
   type Op,
   type Genesis,
   type GovernedDocument,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
-import { readLevel } from '../../client/index.js'
-import { plainWords } from '../../review/index.js'
-import { findApprovalGaps } from '../../describe/index.js'
-import type { GovernanceSnapshot } from '../../queries/index.js'
-import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
-import { documentsOf, delayOf, type IdentityChange } from '../../workflows/people/index.js'
+import { readLevel } from '../../client/api/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
+import { findApprovalGaps } from '../../domain/wording/documents/index.js'
+import type { GovernanceSnapshot } from '../../domain/queries/index.js'
+import { findApprovalGaps as findingsOfGaps, type Finding } from '../../domain/risk/index.js'
+import { documentsOf, delayOf, type IdentityChange } from '../../tasks/people/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, type Governance } from '../../changes/governed-documents.js'
+import { readGovernance, type Governance } from '../../client/changes/governed-documents.js'
 import type { Output } from '../output.js'
 import {
   affectedJson,

@@ -10,10 +10,10 @@ import {
   type Line,
   type Person,
   type PersonKey,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { pushAll } from '../../base/lists.js'
 import { timeText } from '../../base/time-text.js'
-import type { KeyStanding } from '../../queries/index.js'
+import type { KeyStanding } from '../../domain/queries/index.js'
 
 export const acts = ['propose', 'approve', 'veto', 'rollback', 'emergency', 'ratify'] as const
 export type Act = (typeof acts)[number]

@@ -1,15 +1,15 @@
 /** Finds a key in the ssh-agent: one that the user names, or one that is registered in the cluster. */
-import type { PersonKey } from '../../approval/index.js'
+import type { PersonKey } from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
-import { toHex, type AsyncSigner } from '../../signing/index.js'
+import { toHex, type AsyncSigner } from '../../core/signing/index.js'
 import {
   agentSigner,
   fingerprintOf,
   listAgentKeys,
   type AgentOptions,
   type SshKey,
-} from '../../signing/ssh/index.js'
+} from '../../core/signing/ssh/index.js'
 import type { Output } from '../output.js'
 import type { CliEnvironment } from '../environment.js'
 import { escapeLine } from '../terminal-text.js'

@@ -1,5 +1,5 @@
 import { badInput } from '../../base/failures.js'
-import { signWithdrawal } from '../../client/invitations/index.js'
+import { signWithdrawal } from '../../client/api/invitations/index.js'
 import type { Session } from '../session.js'
 import { readRecords, sendRecord } from './invitation-records.js'
 import { subjectText } from './invitation-subject.js'

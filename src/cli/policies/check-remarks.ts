@@ -9,7 +9,7 @@ import {
   type Person,
   type PolicyDocument,
   type Rule,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import type { PolicyRemark } from './rollout-remarks.js'
 
 export function checkRemarks(governed: Governed, policy: PolicyDocument): PolicyRemark[] {

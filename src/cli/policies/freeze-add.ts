@@ -7,19 +7,19 @@ import {
   Effect,
   type Freeze,
   type RuleKind,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { splitList } from '../../base/text.js'
-import { readPolicies } from '../../changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/index.js'
+import { readPolicies } from '../../client/changes/index.js'
+import { readLevel, type CountersignClient } from '../../client/api/index.js'
 import { ticketOption, type TextOptions } from '../shared-options.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
-import { momentText, parseMoment } from '../../formats/index.js'
+import { momentText, parseMoment } from '../../domain/formats/index.js'
 import { lengthText, parseTime } from '../../base/time-text.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { freezePrefix, putDocument, readFreezes } from '../../changes/governed-documents.js'
+import { freezePrefix, putDocument, readFreezes } from '../../client/changes/governed-documents.js'
 import type { Session } from '../session.js'
 
 interface Options extends TextOptions {

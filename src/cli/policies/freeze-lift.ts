@@ -3,7 +3,7 @@ import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { endOf, lastsOption } from '../changes/lasts-option.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { freezePrefix, readFreezes } from '../../changes/governed-documents.js'
+import { freezePrefix, readFreezes } from '../../client/changes/governed-documents.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {

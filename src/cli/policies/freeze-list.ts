@@ -2,9 +2,9 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { momentText } from '../../formats/index.js'
+import { momentText } from '../../domain/formats/index.js'
 import { distanceText } from '../../base/time-text.js'
-import { readFreezes, type NamedFreeze } from '../../changes/governed-documents.js'
+import { readFreezes, type NamedFreeze } from '../../client/changes/governed-documents.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { failure } from '../../base/failures.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import type { EntryView } from '../../queries/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { printedPolicy } from './printed-policy.js'
 

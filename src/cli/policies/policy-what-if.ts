@@ -6,15 +6,15 @@ import {
   overlay,
   type Governed,
   type GovernedDocument,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
-import { readLevel } from '../../client/index.js'
-import { plainWords } from '../../review/index.js'
-import type { GovernanceSnapshot } from '../../queries/index.js'
+import { readLevel } from '../../client/api/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
+import type { GovernanceSnapshot } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { failure, usage } from '../../base/failures.js'
-import { readGovernance } from '../../changes/governed-documents.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import { countOption, gather } from '../shared-options.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
 import type { Session } from '../session.js'

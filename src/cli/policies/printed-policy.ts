@@ -2,8 +2,8 @@
 import { Document, visit } from 'yaml'
 import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { revealingJson } from '../../review/index.js'
-import type { Json } from '../../signing/index.js'
+import { revealingJson } from '../../domain/wording/review/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -1,13 +1,13 @@
 import path from 'node:path'
-import { decodePolicy, isId, type PolicyDocument } from '../../approval/index.js'
+import { decodePolicy, isId, type PolicyDocument } from '../../core/approval/index.js'
 import { formText } from '../../base/refusals/approval-texts.js'
 import { fieldWithFault } from '../../base/refusals/read-texts.js'
-import { schemaFaults } from '../../describe/index.js'
+import { schemaFaults } from '../../domain/wording/documents/index.js'
 import type { CountersignError, Refusal } from '../../base/errors.js'
-import { plainWords } from '../../review/index.js'
-import type { Json } from '../../signing/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
-import { parseDocumentText, policyAsSigned, readTextFile } from '../../formats/index.js'
+import { parseDocumentText, policyAsSigned, readTextFile } from '../../domain/formats/index.js'
 import { originsIn, type Origin } from './printed-policy.js'
 
 interface PolicyFile {

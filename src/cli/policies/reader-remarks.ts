@@ -1,6 +1,6 @@
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import type { ProposedOp } from '../../client/index.js'
-import { readGovernance } from '../../changes/governed-documents.js'
+import type { ProposedOp } from '../../client/api/index.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import { missingGroupAdvice } from '../people/missing-group.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

@@ -15,7 +15,7 @@ import {
   type Governed,
   type PolicyDocument,
   type Rule,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { flatLines } from '../terminal-text.js'
 
 /** A warning about a policy field that is valid but has no effect or is unsafe. */

@@ -11,12 +11,12 @@ import {
   type SchemaReport,
   type StoredFile,
   type SchemaDocument,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
 import { atOnce } from '../../base/steps.js'
 import { counted } from '../../base/wording.js'
 import type { OpenSession } from '../command-module.js'
-import { readSchemaFile } from '../../formats/index.js'
+import { readSchemaFile } from '../../domain/formats/index.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { readGiven } from './schema-given.js'

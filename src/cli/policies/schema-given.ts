@@ -4,10 +4,16 @@ import {
   describesMapping,
   fileGlobsOf,
   type SchemaDocument,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { ignoring } from '../../base/failures.js'
-import { formatOf, isDataFile, readDelivered, readOneValue, valueAt } from '../../formats/index.js'
-import type { Json } from '../../signing/index.js'
+import {
+  formatOf,
+  isDataFile,
+  readDelivered,
+  readOneValue,
+  valueAt,
+} from '../../domain/formats/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { Stored } from './schema-subjects.js'
 
 interface Given {

@@ -7,9 +7,9 @@ import {
   findSchemaFaults,
   type SchemaDocument,
   type ValueSchema,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
-import { readLevel } from '../../client/index.js'
+import { readLevel } from '../../client/api/index.js'
 import type { Session } from '../session.js'
 
 const needed = features.schemaPatterns

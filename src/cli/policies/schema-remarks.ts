@@ -1,4 +1,4 @@
-import type { SchemaFile } from '../../formats/index.js'
+import type { SchemaFile } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -10,11 +10,11 @@ import {
   type Glob,
   type SchemaDocument,
   type StoredFile,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { warnOfIdleParts } from '../../describe/index.js'
-import type { EntryView } from '../../queries/index.js'
-import type { Json } from '../../signing/index.js'
+import { warnOfIdleParts } from '../../domain/wording/documents/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
 

@@ -1,6 +1,6 @@
 /** The rows of `changes`: facts in columns, then the title and what the change does. */
 import { shortId } from '../../base/short-id.js'
-import type { ChangeSummary } from '../../queries/index.js'
+import type { ChangeSummary } from '../../domain/queries/index.js'
 import { cut, table } from '../columns.js'
 import type { Session } from '../session.js'
 import { escapeLine, escapeSentence } from '../terminal-text.js'

@@ -1,5 +1,5 @@
-import { isOpen, isStandingPath, restoreId, unitReportsTrigger } from '../../approval/index.js'
-import { keepsRunningText } from '../../describe/index.js'
+import { isOpen, isStandingPath, restoreId, unitReportsTrigger } from '../../core/approval/index.js'
+import { keepsRunningText } from '../../domain/wording/documents/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   findingsOfChecks,
@@ -22,10 +22,10 @@ import {
   isRolledBack,
   shownState,
   findingsOfTrials,
-} from '../../review/index.js'
-import type { ActionView, ChangeView, DecisionView } from '../../queries/index.js'
-import type { OpenChange, UnitsOfChange } from '../../changes/index.js'
-import { openReport } from '../../client/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ActionView, ChangeView, DecisionView } from '../../domain/queries/index.js'
+import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
+import { openReport } from '../../client/api/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'

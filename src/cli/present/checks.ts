@@ -9,8 +9,8 @@ import {
   type CheckFinding,
   type ShownCheck,
   type ShownResult,
-} from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 interface Options {

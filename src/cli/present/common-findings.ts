@@ -1,6 +1,6 @@
 /** Joins findings that say the same of many paths. */
 import { withoutFailedValue } from '../../base/stored-marks.js'
-import type { Finding } from '../../risk/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 
 /** Fewer findings are easier to read at their own lines. */
 const pathsMin = 3

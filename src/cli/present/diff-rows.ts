@@ -5,9 +5,9 @@ import {
   placeFindings,
   type ContentDifference,
   type DiffLine,
-} from '../../review/index.js'
-import type { Sentence } from '../../describe/index.js'
-import type { Finding } from '../../risk/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Sentence } from '../../domain/wording/documents/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import stringWidth from '../string-width.cjs'
 import type { Style } from '../terminal-text.js'
 import { checkNote } from './checks.js'

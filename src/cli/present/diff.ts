@@ -1,5 +1,10 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
-import { isOpen, type ChangeKind, type ChangeState, type Genesis } from '../../approval/index.js'
+import {
+  isOpen,
+  type ChangeKind,
+  type ChangeState,
+  type Genesis,
+} from '../../core/approval/index.js'
 import { timeText } from '../../base/time-text.js'
 import {
   approvedImages,
@@ -20,14 +25,14 @@ import {
   type RevisionDifference,
   type ShownDiff,
   type WrittenContent,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, type Content } from './content.js'
 import { differenceLines, sentenceLines } from './diff-rows.js'
 import { fileLines, writtenFileLines, type FileNotes } from './file.js'
 import { releaseLines } from './release.js'
 
-export { namesOf } from '../../changes/path-names.js'
+export { namesOf } from '../../client/changes/path-names.js'
 
 interface DiffOptions extends FileNotes {
   /** The deadlines from genesis, which a rule's own are compared with. */

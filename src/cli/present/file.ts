@@ -1,5 +1,5 @@
 /** Renders the settings of a change as their file, with findings and comments at their lines. */
-import { isLayoutPath } from '../../approval/index.js'
+import { isLayoutPath } from '../../core/approval/index.js'
 import {
   foldFile,
   isOfCheck,
@@ -7,8 +7,8 @@ import {
   summarizeFile,
   type ShownDiff,
   type ShownFile,
-} from '../../review/index.js'
-import type { Finding } from '../../risk/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { checkNote } from './checks.js'
 import { lineText, sentenceLines } from './diff-rows.js'

@@ -1,13 +1,13 @@
 /** Renders every part of a genesis file that has an effect, since founders agree to all of it by comparing one code. */
-import type { Genesis, Person, PersonKey } from '../../approval/index.js'
-import { keyKindText } from '../../describe/index.js'
-import { needText, nodeCode, valueLines } from '../../review/index.js'
-import { shortCode, type Json } from '../../signing/index.js'
+import type { Genesis, Person, PersonKey } from '../../core/approval/index.js'
+import { keyKindText } from '../../domain/wording/documents/index.js'
+import { needText, nodeCode, valueLines } from '../../domain/wording/review/index.js'
+import { shortCode, type Json } from '../../core/signing/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { ruleFacts } from './rule-facts.js'
-import { foundingLevelOf } from '../../approval/index.js'
+import { foundingLevelOf } from '../../core/approval/index.js'
 
 export function genesisLines(genesis: Genesis): string[] {
   const sections = [

@@ -1,9 +1,9 @@
 /** Sums up the change that `invite --reads` proposes. */
 import { isDeepStrictEqual } from 'node:util'
-import { isFolderGlob, isId, type KeyUse } from '../../approval/index.js'
+import { isFolderGlob, isId, type KeyUse } from '../../core/approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import { invitedPerson, servicePath, withRecipient } from '../../client/invitations/index.js'
-import { newKeyCheck, recipientCode, type ShownDiff } from '../../review/index.js'
+import { invitedPerson, servicePath, withRecipient } from '../../client/api/invitations/index.js'
+import { newKeyCheck, recipientCode, type ShownDiff } from '../../domain/wording/review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 /** Returns undefined for any other diff. The documents are rebuilt from what is shown, so no field can hide. */

@@ -3,8 +3,8 @@ import {
   isProgressKnown,
   roleWord,
   type ClusterVerdict,
-} from '../../review/index.js'
-import type { PeerStatusView, StatusView } from '../../client/index.js'
+} from '../../domain/wording/review/index.js'
+import type { PeerStatusView, StatusView } from '../../client/api/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 /** The summary stands for the text of the first reason, or of a note that it quotes. */

@@ -1,5 +1,5 @@
 /** Converts a view to JSON. Signed messages become DSSE envelopes, and other bytes become base64. */
-import { envelopeToJson, toBase64, type Envelope, type Json } from '../../signing/index.js'
+import { envelopeToJson, toBase64, type Envelope, type Json } from '../../core/signing/index.js'
 
 export function plainJson(value: unknown): Json {
   if (value === null || typeof value === 'boolean' || typeof value === 'string') return value

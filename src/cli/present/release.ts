@@ -7,7 +7,7 @@ import {
   type ShownObject,
   type ShownRelease,
   type SourceFact,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import type { Style } from '../terminal-text.js'
 import { differenceLines } from './diff-rows.js'
 

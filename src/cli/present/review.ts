@@ -1,5 +1,5 @@
 /** Renders everything that the signature will cover. */
-import { isOpen, type ChangeState } from '../../approval/index.js'
+import { isOpen, type ChangeState } from '../../core/approval/index.js'
 import {
   conditionTerms,
   newKeyCheck,
@@ -13,13 +13,13 @@ import {
   type questions,
   type ShownSignatory,
   type Term,
-} from '../../review/index.js'
-import { startWarningGist } from '../../risk/index.js'
-import type { Reason } from '../../risk/models/index.js'
-import { shortCode } from '../../signing/index.js'
-import type { DiffView } from '../../queries/index.js'
-import type { Deployment, Reviewed } from '../../changes/index.js'
-import { momentText } from '../../formats/index.js'
+} from '../../domain/wording/review/index.js'
+import { startWarningGist } from '../../domain/risk/index.js'
+import type { Reason } from '../../domain/risk/models/index.js'
+import { shortCode } from '../../core/signing/index.js'
+import type { DiffView } from '../../domain/queries/index.js'
+import type { Deployment, Reviewed } from '../../client/changes/index.js'
+import { momentText } from '../../domain/formats/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, escapeLines, flatLines, type Style } from '../terminal-text.js'
 import { shortId } from '../../base/short-id.js'

@@ -1,9 +1,9 @@
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { timeText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
-import type { Reviewed } from '../../changes/index.js'
-import { openReport } from '../../client/index.js'
+import type { Reviewed } from '../../client/changes/index.js'
+import { openReport } from '../../client/api/index.js'
 import {
   basisFacts,
   briefVerdictText,
@@ -15,8 +15,8 @@ import {
   signedRating,
   unevaluatedTexts,
   verdictText,
-} from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import {
   readReport,
   riskLabel,
@@ -24,8 +24,8 @@ import {
   type Rating,
   type RiskReport,
   type Severity,
-} from '../../risk/index.js'
-import { asJson, type Json } from '../../signing/index.js'
+} from '../../domain/risk/index.js'
+import { asJson, type Json } from '../../core/signing/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { joinCommon } from './common-findings.js'

@@ -1,4 +1,4 @@
-import type { ProposeBody } from '../../approval/index.js'
+import type { ProposeBody } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -15,19 +15,19 @@ import {
   ungrantedPlanText,
   waiverNeedsText,
   type Phrase,
-} from '../../review/index.js'
-import { isTrueCopyText, stageNumberText } from '../../describe/index.js'
-import type { Adoption } from '../../incidents/index.js'
+} from '../../domain/wording/review/index.js'
+import { isTrueCopyText, stageNumberText } from '../../domain/wording/documents/index.js'
+import type { Adoption } from '../../domain/incidents/index.js'
 import type {
   ChangeView,
   EntryRollout,
   RollbackView,
   RolloutSummary,
   RolloutView,
-} from '../../queries/index.js'
+} from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
-import { readReport, startWarningOf } from '../../risk/index.js'
-import type { Json } from '../../signing/index.js'
+import { readReport, startWarningOf } from '../../domain/risk/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 

@@ -5,8 +5,8 @@ import {
   type Group,
   type Line,
   type Rule,
-} from '../../approval/index.js'
-import { signersText } from '../../describe/index.js'
+} from '../../core/approval/index.js'
+import { signersText } from '../../domain/wording/documents/index.js'
 
 type RuleFact = readonly [name: string, text: string]
 

@@ -1,8 +1,12 @@
 /** The end of a sheet: who signs what, and for which cluster. */
-import { isOfDrill } from '../../approval/index.js'
+import { isOfDrill } from '../../core/approval/index.js'
 import { timeText } from '../../base/time-text.js'
-import type { Reviewed } from '../../changes/index.js'
-import { clusterText, signatoryText, type ShownSignatory } from '../../review/index.js'
+import type { Reviewed } from '../../client/changes/index.js'
+import {
+  clusterText,
+  signatoryText,
+  type ShownSignatory,
+} from '../../domain/wording/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { codeLines, codeText, signatoryLines } from './review.js'

@@ -1,14 +1,14 @@
 /** What has changed since the revision that a person last decided or commented on. */
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import { timeText } from '../../base/time-text.js'
-import type { OpenChange } from '../../changes/index.js'
-import { openRevision } from '../../client/index.js'
+import type { OpenChange } from '../../client/changes/index.js'
+import { openRevision } from '../../client/api/index.js'
 import {
   compareRevisions,
   earlierDecision,
   isSameContent,
   type RevisionDifference,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import type { Style } from '../terminal-text.js'
 import { revisionDifferenceLines } from './diff.js'
 

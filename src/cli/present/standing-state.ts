@@ -1,17 +1,17 @@
 /** The state of standing approvals and temporary changes, as `status`, `show` and `list` print it. */
-import { pathsOfStanding } from '../../approval/index.js'
+import { pathsOfStanding } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
-import { renewalCommand } from '../../describe/index.js'
+import { renewalCommand } from '../../domain/wording/documents/index.js'
 import {
   endText,
   keptText,
   standingStateText,
   standingWarning,
   isStandingValid,
-} from '../../review/index.js'
-import type { ChangeView, EndView, StandingList, StandingView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView, EndView, StandingList, StandingView } from '../../domain/queries/index.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 
 interface Options {

@@ -3,7 +3,7 @@ import {
   deploymentsPrefix,
   isOpen,
   type ChangeState,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { isText } from '../../base/refusals/read-texts.js'
@@ -24,9 +24,9 @@ import {
   checksBesideTrials,
   hasFailedTrial,
   trialAdvice,
-} from '../../review/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
-import type { ChangeView, Explanation, ReviewSummary } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import { compareCodeUnits } from '../../core/signing/index.js'
+import type { ChangeView, Explanation, ReviewSummary } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'

@@ -7,8 +7,8 @@ import {
   writeFinding,
   type ShownTrial,
   type TrialRow,
-} from '../../review/index.js'
-import type { ChangeSummary, ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeSummary, ChangeView } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 

@@ -1,8 +1,8 @@
 /** Says what it means that a proposal uses a standing approval. */
-import type { ProposeBody } from '../../approval/index.js'
-import { isChoice, type NamedStanding } from '../../changes/index.js'
-import { stageText, type ShownDiff, arrivalTexts } from '../../review/index.js'
-import type { PreviewView } from '../../queries/index.js'
+import type { ProposeBody } from '../../core/approval/index.js'
+import { isChoice, type NamedStanding } from '../../client/changes/index.js'
+import { stageText, type ShownDiff, arrivalTexts } from '../../domain/wording/review/index.js'
+import type { PreviewView } from '../../domain/queries/index.js'
 import type { Style } from '../terminal-text.js'
 import { contentLine } from './content.js'
 import { writtenLines } from './diff.js'

@@ -1,12 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
-import type { ReceiptLevel } from '../../audit/receipt/index.js'
+import type { ReceiptLevel } from '../../core/audit/receipt/index.js'
 import { shortId } from '../../base/short-id.js'
 import { outputFailure } from '../../base/failures.js'
-import { checkNamedFile, trustInFolder } from '../../auditing/index.js'
+import { checkNamedFile, trustInFolder } from '../../tasks/verify-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { findChangeId } from '../../changes/index.js'
+import { findChangeId } from '../../client/changes/index.js'
 import { levelOption } from '../shared-options.js'
 
 interface Options {

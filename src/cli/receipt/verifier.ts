@@ -9,14 +9,14 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { guardProcess } from '../../base/process-signals.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
-import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
-import { escapeLines } from '../../review/index.js'
+import type { ReceiptLevel, Trust } from '../../core/audit/receipt/index.js'
+import { escapeLines } from '../../domain/wording/review/index.js'
 import {
   checkNamedFile,
   trustInGenesis,
   trustInPolicy,
   withRestores,
-} from '../../auditing/index.js'
+} from '../../tasks/verify-log/index.js'
 import { StandardStreams } from '../../base/standard-streams.js'
 
 const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)

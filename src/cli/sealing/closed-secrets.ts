@@ -5,9 +5,9 @@ import {
   type Id,
   type Path,
   type ServiceRecord,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { counted, firstFew } from '../../base/wording.js'
-import type { EntryView } from '../../queries/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 export interface ClosedSecret {

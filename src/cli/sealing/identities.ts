@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
 import { badInput, usage } from '../../base/failures.js'
-import { readTextFile } from '../../formats/index.js'
+import { readTextFile } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 import { shellWord, shortPath } from '../terminal-text.js'
 

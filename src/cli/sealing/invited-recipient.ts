@@ -1,7 +1,7 @@
 /** Proposes the key for sealed values that a service has handed in with `join`. */
 import { badInput } from '../../base/failures.js'
-import { readService } from '../../changes/index.js'
-import { proposalOfRequest } from '../../client/invitations/index.js'
+import { readService } from '../../client/changes/index.js'
+import { proposalOfRequest } from '../../client/api/invitations/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { findInvited, type RequestChoice } from '../people/invited.js'
 import type { Session } from '../session.js'

@@ -1,13 +1,13 @@
-import { isBinary } from '../../approval/index.js'
+import { isBinary } from '../../core/approval/index.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
-import { readRecipients } from '../../changes/index.js'
-import { sealValue, type ProposedOp } from '../../client/index.js'
-import { readBytes } from '../../formats/index.js'
+import { readRecipients } from '../../client/changes/index.js'
+import { sealValue, type ProposedOp } from '../../client/api/index.js'
+import { readBytes } from '../../domain/formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { secretBytesMax } from '../../sync/index.js'
+import { secretBytesMax } from '../../tasks/file-sync/index.js'
 
 export interface SealOptions {
   readonly seal?: readonly string[]

@@ -4,7 +4,7 @@ import {
   readServiceRecords,
   type SealedValue,
   type SealStatus,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
 

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
-import { openSealed, openSealedJson, type CountersignClient } from '../../client/index.js'
-import { hasPlaceholder, openWithParts } from '../../formats/index.js'
+import { openSealed, openSealedJson, type CountersignClient } from '../../client/api/index.js'
+import { hasPlaceholder, openWithParts } from '../../domain/formats/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { provenOption } from '../shared-options.js'

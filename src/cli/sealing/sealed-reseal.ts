@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { hasFeature } from '../../approval/index.js'
+import { hasFeature } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
@@ -11,8 +11,8 @@ import {
   type ChangeRequest,
   type ComposedChange,
   type SealedValue,
-} from '../../changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/index.js'
+} from '../../client/changes/index.js'
+import { readLevel, type CountersignClient } from '../../client/api/index.js'
 import { proposeEach } from '../changes/propose-several.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import type { OpenSession } from '../command-module.js'

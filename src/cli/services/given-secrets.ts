@@ -1,9 +1,9 @@
 /** A rename opens each secret with the service's identity, unless its author gives that secret again with `--seal`. */
-import { isSealedJson, type Path } from '../../approval/index.js'
+import { isSealedJson, type Path } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { tryParseJson } from '../../base/parse-json.js'
-import type { Json } from '../../signing/index.js'
-import type { Secret } from '../../workflows/lifecycle/index.js'
+import type { Json } from '../../core/signing/index.js'
+import type { Secret } from '../../tasks/service-lifecycle/index.js'
 import { parseSealPlaces, readSecret } from '../sealing/seal-ops.js'
 import type { Session } from '../session.js'
 

@@ -1,12 +1,12 @@
 /** What `services rename` and `services retire` both ask and print. */
 import { shortId } from '../../base/short-id.js'
-import { verifiedSheet } from '../../changes/index.js'
+import { verifiedSheet } from '../../client/changes/index.js'
 import type {
   LifecycleDialog,
   PartsToConfirm,
   ContinuedRun,
   ProposedParts,
-} from '../../workflows/lifecycle/index.js'
+} from '../../tasks/service-lifecycle/index.js'
 import { decide } from '../changes/decide.js'
 import { leftOpenNotice } from '../deployments/withdraw-outdated.js'
 import { reviewLines, proposalQuestion } from '../present/review.js'

@@ -5,7 +5,7 @@ import {
   renameService,
   type RenameRequest,
   type ProposedRename,
-} from '../../workflows/lifecycle/index.js'
+} from '../../tasks/service-lifecycle/index.js'
 import { accessOf } from '../access.js'
 import type { OpenSession } from '../command-module.js'
 import { readIdentities } from '../sealing/identities.js'

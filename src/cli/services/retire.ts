@@ -1,6 +1,6 @@
 /** `countersign services retire` (docs/guides/service-lifecycle.md). */
 import type { Command } from 'commander'
-import { retireService } from '../../workflows/lifecycle/index.js'
+import { retireService } from '../../tasks/service-lifecycle/index.js'
 import { accessOf } from '../access.js'
 import type { OpenSession } from '../command-module.js'
 import type { Session } from '../session.js'

@@ -4,8 +4,8 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import { renewalCommand } from '../../describe/index.js'
-import { maskSecrets } from '../../sync/index.js'
+import { renewalCommand } from '../../domain/wording/documents/index.js'
+import { maskSecrets } from '../../tasks/file-sync/index.js'
 import {
   cellFacts,
   environmentText,
@@ -17,7 +17,7 @@ import {
   unitStateTones,
   unitValuesPhrase,
   wordText,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import type {
   NamedChange,
   ServiceCell,
@@ -26,8 +26,8 @@ import type {
   ServiceSwitch,
   ServiceUnit,
   SettingDifference,
-} from '../../queries/index.js'
-import type { Json } from '../../signing/index.js'
+} from '../../domain/queries/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { table } from '../columns.js'
 import type { Output } from '../output.js'
 import { fact } from '../present/review.js'

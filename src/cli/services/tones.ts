@@ -5,8 +5,8 @@ import {
   serviceHealthTones,
   type CellFact,
   type ServiceTone,
-} from '../../review/index.js'
-import type { ServiceCell } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ServiceCell } from '../../domain/queries/index.js'
 import type { Style } from '../terminal-text.js'
 
 export const colours: Readonly<Record<ServiceTone, keyof Style>> = {

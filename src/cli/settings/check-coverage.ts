@@ -1,7 +1,12 @@
 /** Says what `check` has compared and what it has not read, so that nobody takes its silence for a working file. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { counted, firstFew, truncate } from '../../base/wording.js'
-import type { ConfigurationFile, FileSetting, KnownGood, Unread } from '../../formats/index.js'
+import type {
+  ConfigurationFile,
+  FileSetting,
+  KnownGood,
+  Unread,
+} from '../../domain/formats/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 type Place = Pick<Unread, 'line' | 'lastLine'> & { readonly name?: string }

@@ -1,14 +1,14 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
 import { counted, firstFew } from '../../base/wording.js'
-import { checkSettings, type Finding, type Severity } from '../../risk/index.js'
+import { checkSettings, type Finding, type Severity } from '../../domain/risk/index.js'
 import {
   readConfiguration,
   readKnownGood,
   readTextFile,
   type ConfigurationFile,
   type KnownGood,
-} from '../../formats/index.js'
+} from '../../domain/formats/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'

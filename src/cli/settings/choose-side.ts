@@ -1,6 +1,6 @@
 /** Lets the author choose between the file's value and the cluster's: with an option, or at the terminal. */
 import type { Command } from 'commander'
-import { listOfPart } from '../../formats/index.js'
+import { listOfPart } from '../../domain/formats/index.js'
 import { cancelled, failure, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import {
@@ -13,8 +13,8 @@ import {
   type Side,
   type SpellingDoubt,
   type Traced,
-} from '../../sync/index.js'
-import { writerName } from '../../review/index.js'
+} from '../../tasks/file-sync/index.js'
+import { writerName } from '../../domain/wording/review/index.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { mayAsk, type Session } from '../session.js'
 import { gather } from '../shared-options.js'

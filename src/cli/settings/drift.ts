@@ -18,9 +18,9 @@ import {
   temporaryLines,
   leftOutText,
   type FileComparison,
-} from '../../sync/index.js'
-import { deliveredEdits, withEffects, withSurroundings } from '../../review/index.js'
-import { knownValueOf, layoutEffects } from '../../describe/index.js'
+} from '../../tasks/file-sync/index.js'
+import { deliveredEdits, withEffects, withSurroundings } from '../../domain/wording/review/index.js'
+import { knownValueOf, layoutEffects } from '../../domain/wording/documents/index.js'
 import {
   addPlacingOptions,
   orderOf,

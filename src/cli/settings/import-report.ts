@@ -2,9 +2,9 @@
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
-import { deliveredDiff, verifiedDiff, onBaseOf, tierIn } from '../../changes/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { momentText } from '../../formats/index.js'
+import { deliveredDiff, verifiedDiff, onBaseOf, tierIn } from '../../client/changes/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { momentText } from '../../domain/formats/index.js'
 import {
   maskSecrets,
   secretLines,
@@ -16,7 +16,7 @@ import {
   type ImportProgress,
   type ImportTask,
   type ImportReporter,
-} from '../../sync/index.js'
+} from '../../tasks/file-sync/index.js'
 import { touchNotice } from '../changes/rating-author.js'
 import { rotationLines } from '../changes/rotation-hint.js'
 import { explain } from '../failure-text.js'
@@ -36,7 +36,7 @@ import {
   needText,
   fieldTerms,
   plainText,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { writerLines } from './choose-side.js'
 
 export interface ImportReport {

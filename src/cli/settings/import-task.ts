@@ -1,5 +1,5 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
-import { hasFeature, limits, listOfPart } from '../../approval/index.js'
+import { hasFeature, limits, listOfPart } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { importTitle } from '../../base/stored-marks.js'
 import {
@@ -12,8 +12,8 @@ import {
   type ImportRequest,
   type ImportTask,
   type ImportTerms,
-} from '../../sync/index.js'
-import { falseAlarmsIn } from '../../risk/index.js'
+} from '../../tasks/file-sync/index.js'
+import { falseAlarmsIn } from '../../domain/risk/index.js'
 import { lookUpRequesters, requestersOf } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
 import { ciRunOf, type CiRun } from '../deployments/ci-run.js'

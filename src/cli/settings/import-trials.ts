@@ -1,12 +1,12 @@
 /** Shows an importer the trials of the changes that were just proposed. */
-import { documentsIn, reachOf } from '../../approval/index.js'
+import { documentsIn, reachOf } from '../../core/approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
-import { awaitTrials } from '../../changes/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { trialAdvice } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
-import type { PreparedChange, ProposedChange } from '../../sync/index.js'
+import { awaitTrials } from '../../client/changes/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { trialAdvice } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import type { PreparedChange, ProposedChange } from '../../tasks/file-sync/index.js'
 import type { Output } from '../output.js'
 import { trialLines, trialsJson } from '../present/trials.js'
 

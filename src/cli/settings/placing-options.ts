@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander'
-import { isPath } from '../../approval/index.js'
+import { isPath } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   leftOutLines,
@@ -8,8 +8,8 @@ import {
   type OrderChoice,
   type Placing,
   type Setting,
-} from '../../sync/index.js'
-import { settingsFormats } from '../../formats/index.js'
+} from '../../tasks/file-sync/index.js'
+import { settingsFormats } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { gather } from '../shared-options.js'

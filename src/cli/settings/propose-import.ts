@@ -1,6 +1,6 @@
 /** Shows a prepared import, asks its author, and prints what was proposed. */
-import { isOfDrill, restoreId } from '../../approval/index.js'
-import { refuseProductionChange } from '../../changes/index.js'
+import { isOfDrill, restoreId } from '../../core/approval/index.js'
+import { refuseProductionChange } from '../../client/changes/index.js'
 import {
   saveImport,
   idleText,
@@ -11,8 +11,8 @@ import {
   type ImportPlan,
   type ImportProgress,
   type ImportTask,
-} from '../../sync/index.js'
-import type { CountersignClient } from '../../client/index.js'
+} from '../../tasks/file-sync/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { accessOf } from '../access.js'
 import type { Awaited } from '../changes/wait.js'
 import { decisionQuestion, proposalQuestion } from '../present/review.js'

@@ -1,11 +1,11 @@
 /** Words the status and the comment of a pull request. Users' text appears only in code blocks. */
-import { isAtOrBelow, isLayoutPath, isOpen, type ChangeState } from '../../approval/index.js'
+import { isAtOrBelow, isLayoutPath, isOpen, type ChangeState } from '../../core/approval/index.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { OpenChange } from '../../changes/index.js'
-import { codeBlock, forgeLimits, type Report } from '../../workflows/pull-requests/forge/index.js'
-import { maskSecrets, pathsWithSecrets } from '../../sync/index.js'
-import { openReport } from '../../client/index.js'
+import type { OpenChange } from '../../client/changes/index.js'
+import { codeBlock, forgeLimits, type Report } from '../../tasks/pull-requests/forge/index.js'
+import { maskSecrets, pathsWithSecrets } from '../../tasks/file-sync/index.js'
+import { openReport } from '../../client/api/index.js'
 import {
   briefVerdictText,
   editNeighbours,
@@ -19,11 +19,11 @@ import {
   findingsOfTrials,
   speaksAgainst,
   trialGist,
-} from '../../review/index.js'
-import { readReport, startWarningGist } from '../../risk/index.js'
-import { shortCode, type Json } from '../../signing/index.js'
-import type { ChangeView } from '../../queries/index.js'
-import { proseBytesMax, summaryOf, quotableTrials } from '../../workflows/pull-requests/index.js'
+} from '../../domain/wording/review/index.js'
+import { readReport, startWarningGist } from '../../domain/risk/index.js'
+import { shortCode, type Json } from '../../core/signing/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import { proseBytesMax, summaryOf, quotableTrials } from '../../tasks/pull-requests/index.js'
 import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'

@@ -1,15 +1,15 @@
 /** `import --pull-request`: starts the job of a pull request, and prints its log and its result. */
-import { isAccount } from '../../approval/index.js'
+import { isAccount } from '../../core/approval/index.js'
 import { usage } from '../../base/failures.js'
-import { spellAccount } from '../../provisioning/index.js'
-import { forgeOf, type PullRequest } from '../../workflows/pull-requests/forge/index.js'
-import { sourceOf } from '../../sync/index.js'
-import { shortCode } from '../../signing/index.js'
+import { spellAccount } from '../../tasks/provisioning/index.js'
+import { forgeOf, type PullRequest } from '../../tasks/pull-requests/forge/index.js'
+import { sourceOf } from '../../tasks/file-sync/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import {
   runPullRequestJob,
   type JobDialog,
   type JobResult,
-} from '../../workflows/pull-requests/index.js'
+} from '../../tasks/pull-requests/index.js'
 import { accessOf } from '../access.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { Progress } from '../deployments/progress.js'

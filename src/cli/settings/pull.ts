@@ -14,9 +14,9 @@ import {
   type PullPlan,
   type Setting,
   temporaryLines,
-} from '../../sync/index.js'
+} from '../../tasks/file-sync/index.js'
 import { placeFile } from '../../daemons/file-agent/index.js'
-import { editSettings, readValues, type RawValue } from '../../formats/index.js'
+import { editSettings, readValues, type RawValue } from '../../domain/formats/index.js'
 import type { OpenSession } from '../command-module.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'

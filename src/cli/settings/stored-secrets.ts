@@ -1,6 +1,6 @@
 /** Warns of the secrets under a prefix that are stored in plain text. The command goes on as it would without them. */
-import { findStoredSecrets, type ImportRequest } from '../../sync/index.js'
-import type { EntryView } from '../../queries/index.js'
+import { findStoredSecrets, type ImportRequest } from '../../tasks/file-sync/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'
 import { shellWord } from '../terminal-text.js'

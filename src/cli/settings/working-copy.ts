@@ -1,7 +1,12 @@
 /** Opens what this machine knows about a copy of the files: its base, and the secrets in it. */
 import { realpath } from 'node:fs/promises'
 import { ignoreFailure } from '../../base/failures.js'
-import { deriveTagKey, KnownSecrets, LocalState, type WorkingCopy } from '../../sync/index.js'
+import {
+  deriveTagKey,
+  KnownSecrets,
+  LocalState,
+  type WorkingCopy,
+} from '../../tasks/file-sync/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { readIdentities } from '../sealing/identities.js'
 import type { Session } from '../session.js'

@@ -1,12 +1,18 @@
 import { Option, type Command } from 'commander'
-import { features, hasFeature, isId, standingPathOf, standingPrefix } from '../../approval/index.js'
+import {
+  features,
+  hasFeature,
+  isId,
+  standingPathOf,
+  standingPrefix,
+} from '../../core/approval/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
-import { readStandingApprovals, type NamedStanding } from '../../changes/index.js'
-import { readLevel } from '../../client/index.js'
+import { readStandingApprovals, type NamedStanding } from '../../client/changes/index.js'
+import { readLevel } from '../../client/api/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'
-import { putDocument } from '../../changes/governed-documents.js'
+import { putDocument } from '../../client/changes/governed-documents.js'
 import type { Session } from '../session.js'
 import { addTextOptions, countOption, gather, type TextOptions } from '../shared-options.js'
 import { listApprovals, unknownApproval } from './list.js'

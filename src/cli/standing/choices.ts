@@ -4,10 +4,10 @@ import {
   isPath,
   type AllowedValues,
   type ArtifactForm,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { readCurrent } from '../../client/index.js'
-import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { readCurrent } from '../../client/api/index.js'
+import { canonicalText, compareCodeUnits, type Json } from '../../core/signing/index.js'
 import { jsonOrString } from '../changes/change-options.js'
 import type { Session } from '../session.js'
 

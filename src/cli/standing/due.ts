@@ -1,12 +1,12 @@
 /** Finds the standing approvals that need a renewal, now or soon. */
-import { openStates, standingPathOf, type Id } from '../../approval/index.js'
+import { openStates, standingPathOf, type Id } from '../../core/approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { standingIfKnown } from '../../changes/index.js'
-import type { CountersignClient, ReadOptions } from '../../client/index.js'
-import { renewalCommand } from '../../describe/index.js'
-import { standingWarning, isStandingValid } from '../../review/index.js'
-import type { StandingView } from '../../queries/index.js'
+import { standingIfKnown } from '../../client/changes/index.js'
+import type { CountersignClient, ReadOptions } from '../../client/api/index.js'
+import { renewalCommand } from '../../domain/wording/documents/index.js'
+import { standingWarning, isStandingValid } from '../../domain/wording/review/index.js'
+import type { StandingView } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -1,5 +1,5 @@
 /** Proposes the renewals of several standing approvals, on their present terms, after one question. */
-import { standingPathOf } from '../../approval/index.js'
+import { standingPathOf } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -12,11 +12,11 @@ import {
   isDrillFolder,
   refuseProductionChange,
   type ComposedChange,
-} from '../../changes/index.js'
-import { signAsync } from '../../client/index.js'
-import { plainWords } from '../../review/index.js'
-import { standingText } from '../../describe/index.js'
-import { putDocument } from '../../changes/governed-documents.js'
+} from '../../client/changes/index.js'
+import { signAsync } from '../../client/api/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
+import { standingText } from '../../domain/wording/documents/index.js'
+import { putDocument } from '../../client/changes/governed-documents.js'
 import { failureJson } from '../output.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'

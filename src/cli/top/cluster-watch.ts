@@ -3,11 +3,11 @@
  * from any node that answers.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { openStates } from '../../approval/index.js'
+import { openStates } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { CountersignClient, StatusView } from '../../client/index.js'
-import { evaluateCluster } from '../../review/index.js'
-import type { ChangeListed, ChangeView, IncidentSummary } from '../../queries/index.js'
+import type { CountersignClient, StatusView } from '../../client/api/index.js'
+import { evaluateCluster } from '../../domain/wording/review/index.js'
+import type { ChangeListed, ChangeView, IncidentSummary } from '../../domain/queries/index.js'
 
 /** More would not fit on a screen. */
 const changesMax = 40

@@ -1,10 +1,10 @@
 /** `get --format paths`: every value under its whole path, as `propose --file` reads it. No value can make it fail. */
 import { ignoreFailure } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
-import { openSealedJson } from '../../client/index.js'
-import { revealingJson, sealedReaders } from '../../review/index.js'
-import type { EntryView } from '../../queries/index.js'
-import type { Json } from '../../signing/index.js'
+import { openSealedJson } from '../../client/api/index.js'
+import { revealingJson, sealedReaders } from '../../domain/wording/review/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { Output } from '../output.js'
 
 export async function writePaths(

@@ -1,14 +1,18 @@
 /** `get --format`: prints a prefix or one value as a file. */
-import { isLayoutPath, listOfPart } from '../../approval/index.js'
+import { isLayoutPath, listOfPart } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
-import { SecretOpener } from '../../client/secret-opener.js'
-import { stageNumberText } from '../../describe/index.js'
-import { layoutPathsOver, withoutFilledMappings, type SettingsFormat } from '../../formats/index.js'
-import { deliver, type FileReading } from '../../formats/settings/deliver.js'
-import type { EntryView } from '../../queries/index.js'
+import { valueOf, type CountersignClient } from '../../client/api/index.js'
+import { SecretOpener } from '../../client/api/secrets/secret-opener.js'
+import { stageNumberText } from '../../domain/wording/documents/index.js'
+import {
+  layoutPathsOver,
+  withoutFilledMappings,
+  type SettingsFormat,
+} from '../../domain/formats/index.js'
+import { deliver, type FileReading } from '../../domain/formats/settings/deliver.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { pendingRolloutText } from '../present/rollout.js'
 import { readIdentities } from '../sealing/identities.js'

@@ -6,10 +6,10 @@ import { contentLine } from '../present/content.js'
 import { plainJson } from '../present/plain-json.js'
 import { pendingRolloutText } from '../present/rollout.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
-import { standingIfKnown } from '../../changes/index.js'
+import { standingIfKnown } from '../../client/changes/index.js'
 import { endAt } from '../present/standing-state.js'
 import { shortId } from '../../base/short-id.js'
-import type { EntryView, StandingList } from '../../queries/index.js'
+import type { EntryView, StandingList } from '../../domain/queries/index.js'
 import { firstFew } from '../../base/wording.js'
 
 interface Options extends ReaderOptions {

@@ -1,6 +1,6 @@
 /** An exported file is often edited and imported. That import must know which of its secrets are unchanged. */
 import { exists } from '../../base/durable-files.js'
-import type { EntryView } from '../../queries/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { importsFolderOf } from '../state-folder.js'
 
@@ -14,7 +14,7 @@ export async function noteExport(
   const atMs = Date.now()
   const folder = await importsFolderOf(session)
   if (folder === undefined || (identity === undefined && !(await exists(folder)))) return
-  const { KnownSecrets, LocalState, notePrinted } = await import('../../sync/index.js')
+  const { KnownSecrets, LocalState, notePrinted } = await import('../../tasks/file-sync/index.js')
   const state = await LocalState.open(folder)
   await notePrinted(state, prefix, { format, revision, atMs })
   const secrets = new KnownSecrets(state, { identity })

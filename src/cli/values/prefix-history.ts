@@ -1,12 +1,12 @@
 /** `history` of a prefix: a row for each activation, stage, rollback and restore. */
-import { epochStartIndex, isAtOrBelow, type Path } from '../../approval/index.js'
+import { epochStartIndex, isAtOrBelow, type Path } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
-import { readTimeline, type HistoryRequest, type Reasons } from '../../changes/index.js'
+import { readTimeline, type HistoryRequest, type Reasons } from '../../client/changes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import type { ChangeListed, TimelineEvent } from '../../queries/index.js'
+import type { ChangeListed, TimelineEvent } from '../../domain/queries/index.js'
 import { changeRowLines, unfinishedLines } from '../present/change-rows.js'
 import { plainJson } from '../present/plain-json.js'
 import { reasonLines } from '../present/reason.js'
@@ -14,7 +14,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { readServiceNames } from './service-names.js'
 import { warnOfUnreadable } from './unreadable.js'
-import { isRolledBack } from '../../review/index.js'
+import { isRolledBack } from '../../domain/wording/review/index.js'
 
 export async function showPrefixHistory(
   session: Session,

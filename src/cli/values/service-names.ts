@@ -4,9 +4,9 @@ import {
   type Path,
   type Person,
   type Service,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
+import { valueOf, type CountersignClient } from '../../client/api/index.js'
 
 /** Returns a function that names the services that read some of these paths now. */
 export async function readServiceNames(

@@ -1,6 +1,6 @@
-import { overlapsSome } from '../../approval/index.js'
+import { overlapsSome } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readRestrictions } from '../../changes/index.js'
+import { readRestrictions } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import type { WatchEvent } from '../../client/index.js'
+import type { WatchEvent } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { ignoreFailure, usage } from '../../base/failures.js'

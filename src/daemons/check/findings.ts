@@ -1,12 +1,12 @@
 /** Turns the results of a linter into the findings of a check's result. */
-import type { ProposeBody } from '../../approval/index.js'
+import type { ProposeBody } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import {
   checkFindingsMax,
   findingLevels,
   type FindingPlace,
   type ReportedFinding,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import type { CheckPlan } from '../file-agent/index.js'
 import type { Values } from '../runner/index.js'
 import { cleanLines, shortened } from '../output-text.js'

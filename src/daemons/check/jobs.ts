@@ -2,15 +2,15 @@
  * Checks as jobs of the runner. The cluster says which results are missing or outdated, so nothing is kept across a
  * restart, and several runners can share one check.
  */
-import { isOpen, openStates } from '../../approval/index.js'
+import { isOpen, openStates } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Author } from '../../changes/index.js'
-import { composeCheck, signAsync, type CountersignClient } from '../../client/index.js'
-import type { ChangeView } from '../../queries/index.js'
-import { refuseUnrequired } from '../../review/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
-import type { CheckResultView } from '../../state-machine/index.js'
+import type { Author } from '../../client/changes/index.js'
+import { composeCheck, signAsync, type CountersignClient } from '../../client/api/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import { refuseUnrequired } from '../../domain/wording/review/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
+import type { CheckResultView } from '../../core/state-machine/index.js'
 import { linkFor, readingOf, type CheckPlan } from '../file-agent/index.js'
 import {
   appendFindings,

@@ -4,7 +4,7 @@
  */
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
-import { sha256Hex } from '../../signing/index.js'
+import { sha256Hex } from '../../core/signing/index.js'
 import type { Check } from '../file-agent/index.js'
 import {
   inFolder,

@@ -1,5 +1,5 @@
 import type { CountersignError } from '../../base/errors.js'
-import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
+import type { EdgeRecord, EdgeStore } from '../../server/storage/index.js'
 import { alarmsShownMax } from './limits.js'
 import { jsonRecord, keys, readJson } from './records.js'
 

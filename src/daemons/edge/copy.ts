@@ -2,23 +2,23 @@
  * A verified copy of the configuration that follows its upstreams. The edge and the admission webhook are built on it.
  */
 import path from 'node:path'
-import { decodeGenesis } from '../../approval/index.js'
-import { parseTrustPolicy } from '../../audit/index.js'
-import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
+import { decodeGenesis } from '../../core/approval/index.js'
+import { parseTrustPolicy } from '../../core/audit/index.js'
+import type { ProvenLevel, RestoreTrust, Trust } from '../../core/audit/receipt/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { unlessRefused } from '../../base/failures.js'
-import { Upstreams, type Freshness, type UpstreamOptions } from '../../client/follow/index.js'
+import { Upstreams, type Freshness, type UpstreamOptions } from '../../client/api/follow/index.js'
 import {
   connect,
   type ConnectOptions,
   type CountersignClient,
   type ReadAs,
   type TrustOptions,
-} from '../../client/index.js'
-import type { WatchBatch } from '../../node/ports/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
-import { EdgeStore } from '../../storage/index.js'
+} from '../../client/api/index.js'
+import type { WatchBatch } from '../../server/node/ports/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
+import { EdgeStore } from '../../server/storage/index.js'
 import { Alarms, type Alarm } from './alarms.js'
 import { CopyFollower, type FollowerOptions } from './follower.js'
 import { seenAtMs } from './known-log.js'

@@ -11,9 +11,9 @@ import type {
   WatchBatch,
   WatchRequest,
   WatchSubscription,
-} from '../../node/ports/index.js'
-import { WatchHub } from '../../node/engine/watch-hub.js'
-import type { ProvenLevel } from '../../audit/receipt/index.js'
+} from '../../server/node/ports/index.js'
+import { WatchHub } from '../../server/node/engine/watch-hub.js'
+import type { ProvenLevel } from '../../core/audit/receipt/index.js'
 import { watchersMax } from './limits.js'
 import type { Replica } from './replica.js'
 

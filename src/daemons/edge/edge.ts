@@ -1,17 +1,17 @@
 /** An edge is a non-voting copy of the configuration that keeps serving when its upstreams are down. */
 import { prefixesIn } from '../../base/prefixes.js'
-import { Callers } from '../../server/access/index.js'
+import { Callers } from '../../server/api/access/index.js'
 import {
   fittingShare,
   openFilesMax,
   startConfigApi,
   type Api,
   type ServerIdentity,
-} from '../../server/grpc/index.js'
-import type { ConfigCallers } from '../../node/config/index.js'
-import { listenOn } from '../../server/http/index.js'
-import { Sightings } from '../../server/reports/index.js'
-import { DiskWatch } from '../../storage/index.js'
+} from '../../server/api/grpc/index.js'
+import type { ConfigCallers } from '../../server/node/config/index.js'
+import { listenOn } from '../../server/api/http/index.js'
+import { Sightings } from '../../server/api/reports/index.js'
+import { DiskWatch } from '../../server/storage/index.js'
 import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'

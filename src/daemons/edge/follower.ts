@@ -12,9 +12,14 @@ import {
   type FreshnessEvents,
   type SettledEvent,
   type Upstreams,
-} from '../../client/follow/index.js'
-import type { CountersignClient, StatusView, WatchEvent, TrustOptions } from '../../client/index.js'
-import type { WatchBatch } from '../../node/ports/index.js'
+} from '../../client/api/follow/index.js'
+import type {
+  CountersignClient,
+  StatusView,
+  WatchEvent,
+  TrustOptions,
+} from '../../client/api/index.js'
+import type { WatchBatch } from '../../server/node/ports/index.js'
 import type { Alarm, Alarms } from './alarms.js'
 import { seenAtMs, type Proofs } from './known-log.js'
 import { answerMs, refusedForMs, staleMs, type Pace } from './limits.js'

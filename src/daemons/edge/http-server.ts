@@ -3,9 +3,9 @@ import Fastify, { type FastifyInstance } from 'fastify'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { certificatesIn, dayMs, summaryOf, warnDays } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
-import type { ConfigCallers } from '../../node/config/index.js'
-import type { ConfigPort } from '../../node/ports/index.js'
-import type { Callers } from '../../server/access/index.js'
+import type { ConfigCallers } from '../../server/node/config/index.js'
+import type { ConfigPort } from '../../server/node/ports/index.js'
+import type { Callers } from '../../server/api/access/index.js'
 import {
   addConfigRoutes,
   addFailures,
@@ -15,8 +15,8 @@ import {
   requestIdFor,
   addSecurityHeaders,
   type RouteRow,
-} from '../../server/http/index.js'
-import type { ReportIntake } from '../../server/reports/index.js'
+} from '../../server/api/http/index.js'
+import type { ReportIntake } from '../../server/api/reports/index.js'
 import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
 import type { ReportsStatus } from './reports.js'

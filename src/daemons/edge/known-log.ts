@@ -11,10 +11,10 @@ import {
   type TreeChange,
   type TreeStep,
   type TrustPolicy,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
-import { parseNote, renderNote, type Note } from '../../signing/index.js'
+import { parseNote, renderNote, type Note } from '../../core/signing/index.js'
 import { passingSizesMax } from './limits.js'
 
 /** A checkpoint that the policy has accepted. */

@@ -1,6 +1,6 @@
 /** What an edge tells the nodes about itself, for the cluster's verdict. Its upstream adds who and where it is. */
-import { findShortage } from '../../review/index.js'
-import type { DiskUsage, ReaderFinding } from '../../queries/index.js'
+import { findShortage } from '../../domain/wording/review/index.js'
+import type { DiskUsage, ReaderFinding } from '../../domain/queries/index.js'
 import type { EdgeStatus } from './http-server.js'
 
 export function* findOwnTroubles(

@@ -1,15 +1,15 @@
-import { type Path, type ProposeBody } from '../../approval/index.js'
-import type { TreeChange, TreeStep } from '../../audit/index.js'
+import { type Path, type ProposeBody } from '../../core/approval/index.js'
+import type { TreeChange, TreeStep } from '../../core/audit/index.js'
 import {
   decodeReceiptFile,
   type Receipt,
   type RestoredEntry,
   type RestoredStateProof,
-} from '../../audit/receipt/index.js'
+} from '../../core/audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
-import { fromBase64, toBase64 } from '../../signing/index.js'
-import type { EntryView } from '../../queries/index.js'
-import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
+import { fromBase64, toBase64 } from '../../core/signing/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
+import type { EdgeRecord, EdgeStore } from '../../server/storage/index.js'
 import type { Certified } from './known-log.js'
 import type { StoredBatch } from './rollouts.js'
 import type { Restored, View } from './view.js'

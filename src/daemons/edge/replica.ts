@@ -10,23 +10,23 @@ import {
   restoreId,
   restoreProofId,
   type Genesis,
-} from '../../approval/index.js'
-import { policyOfNodes, type TrustPolicy } from '../../audit/index.js'
+} from '../../core/approval/index.js'
+import { policyOfNodes, type TrustPolicy } from '../../core/audit/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { invariant } from '../../base/invariant.js'
 import { pushAll } from '../../base/lists.js'
 import { timeSlices } from '../../base/time-slices.js'
-import type { EntryView } from '../../queries/index.js'
-import type { WatchBatch } from '../../node/ports/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
+import type { WatchBatch } from '../../server/node/ports/index.js'
 import {
   checkCluster,
   deliveryIn,
   provenSigners,
   type RestoreDocument,
   type Trust,
-} from '../../audit/receipt/index.js'
-import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
+} from '../../core/audit/receipt/index.js'
+import type { EdgeRecord, EdgeStore } from '../../server/storage/index.js'
 import {
   isAbandoned,
   isFromFuture,

@@ -3,8 +3,8 @@
  * stage, or a selection of units. The batch's receipt proves both the plan and the steps, so an upstream can hold a
  * step back, but cannot invent one.
  */
-import type { Delivery } from '../../approval/index.js'
-import type { WatchBatch } from '../../node/ports/index.js'
+import type { Delivery } from '../../core/approval/index.js'
+import type { WatchBatch } from '../../server/node/ports/index.js'
 
 export interface StoredBatch extends WatchBatch {
   /** Set for each step of a rollout but the last: how far the rollout has got with this batch. */

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import { Gauge, type Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
-import { answerError } from '../../server/http/index.js'
+import { answerError } from '../../server/api/http/index.js'
 import type { CopyStatus } from './copy.js'
 
 interface StatusRoutes {

@@ -10,11 +10,11 @@ import {
   type Genesis,
   type Governed,
   type Path,
-} from '../../approval/index.js'
-import { readRestore, type RestoreDocument } from '../../audit/receipt/index.js'
-import { clocksDifferMs } from '../../client/in-browser.js'
-import type { WatchBatch } from '../../node/ports/index.js'
-import { verifyStrict } from '../../signing/index.js'
+} from '../../core/approval/index.js'
+import { readRestore, type RestoreDocument } from '../../core/audit/receipt/index.js'
+import { clocksDifferMs } from '../../client/api/in-browser.js'
+import type { WatchBatch } from '../../server/node/ports/index.js'
+import { verifyStrict } from '../../core/signing/index.js'
 import { receiptIn } from './records.js'
 import type { View } from './view.js'
 

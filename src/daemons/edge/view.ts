@@ -15,7 +15,7 @@ import {
   type Delivery,
   type Id,
   type Path,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
 import { minOf } from '../../base/lists.js'
 import { covers, rangeOf, type Reads } from '../../base/prefixes.js'
@@ -29,11 +29,11 @@ import {
   type EntryView,
   type HistoryView,
   type Viewer,
-} from '../../queries/index.js'
-import { SortedList, type WrittenPath } from '../../state-machine/index.js'
-import type { WatchBatch } from '../../node/ports/index.js'
-import { prefixesOf } from '../../node/engine/watch-hub.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+} from '../../domain/queries/index.js'
+import { SortedList, type WrittenPath } from '../../core/state-machine/index.js'
+import type { WatchBatch } from '../../server/node/ports/index.js'
+import { prefixesOf } from '../../server/node/engine/watch-hub.js'
+import { canonicalText, type Json } from '../../core/signing/index.js'
 import { deliveryAfter, isEverywhere, type StoredBatch } from './rollouts.js'
 
 const genesisRevision = 1

@@ -1,8 +1,8 @@
 /** A developer runs a service without its key, and brings secrets of their own. */
-import { isLayoutPath, listOfPart } from '../../approval/index.js'
-import type { OpenedValues } from '../../client/secret-opener.js'
-import { variablesOf } from '../../formats/settings/deliver.js'
-import { joinedTreeOf } from '../../formats/settings/several-prefixes.js'
+import { isLayoutPath, listOfPart } from '../../core/approval/index.js'
+import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
+import { variablesOf } from '../../domain/formats/settings/deliver.js'
+import { joinedTreeOf } from '../../domain/formats/settings/several-prefixes.js'
 
 export interface ClosedSecret {
   readonly path: string

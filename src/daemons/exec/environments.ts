@@ -1,9 +1,9 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
 import { badInput } from '../../base/failures.js'
-import { SecretOpener } from '../../client/secret-opener.js'
-import { isUnset } from '../../unit/index.js'
-import { deliver, type Environment } from '../../formats/settings/deliver.js'
-import type { Json } from '../../signing/index.js'
+import { SecretOpener } from '../../client/api/secrets/secret-opener.js'
+import { isUnset } from '../../client/replica/index.js'
+import { deliver, type Environment } from '../../domain/formats/settings/deliver.js'
+import type { Json } from '../../core/signing/index.js'
 import { withoutClosedSecrets, type ClosedSecret } from './closed-secrets.js'
 
 export type { Environment }

@@ -2,8 +2,8 @@
  * The nodes select the units of each staged change on their own, a moment apart. A program that started in between would
  * get a part of its first values. What the nodes answer here can only delay the start, and not for long.
  */
-import { isLayoutPath } from '../../approval/index.js'
-import type { UnitSource } from '../../library/open-config.js'
+import { isLayoutPath } from '../../core/approval/index.js'
+import type { UnitSource } from '../../client/library/open-config.js'
 
 /** Time for staged new values to reach a first start. Exceeded: it starts without them. See docs/reference/limits.md#exec. */
 export const selectionWaitMsMax = 15_000

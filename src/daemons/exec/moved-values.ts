@@ -2,13 +2,13 @@
  * `exec` takes an added prefix only at its next start, because a change of scope has no stages or turns. Until then, a
  * value that moves there looks deleted, and the program must not restart without it.
  */
-import { defaultPrefixesIn, documentIn, serviceScopeOf } from '../../approval/index.js'
+import { defaultPrefixesIn, documentIn, serviceScopeOf } from '../../core/approval/index.js'
 import { badInput, failure } from '../../base/failures.js'
 import { rangeOf } from '../../base/prefixes.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
-import { findClashes } from '../../formats/settings/several-prefixes.js'
-import { Undeliverable } from '../../formats/settings/undeliverable.js'
-import type { Values } from '../../unit/index.js'
+import { valueOf, type CountersignClient } from '../../client/api/index.js'
+import { findClashes } from '../../domain/formats/settings/several-prefixes.js'
+import { Undeliverable } from '../../domain/formats/settings/undeliverable.js'
+import type { Values } from '../../client/replica/index.js'
 
 interface Reader {
   readonly client: Pick<CountersignClient, 'list'>

@@ -5,7 +5,7 @@ import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { asksToStop, forwardedSignals, onSignals } from '../../base/process-signals.js'
 import { workDone } from '../../base/work-done.js'
-import type { UnitSource } from '../../library/open-config.js'
+import type { UnitSource } from '../../client/library/open-config.js'
 import {
   isUnset,
   refusalBy,
@@ -15,7 +15,7 @@ import {
   type Program as UnitProgram,
   type Step,
   type Values,
-} from '../../unit/index.js'
+} from '../../client/replica/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'

@@ -1,5 +1,5 @@
 /** Lets a template or a plan name a setting as the imported file does: `/shop/orders:refund`, or `/shop/"GET /cart"`. */
-import { segmentsOfName } from '../../approval/index.js'
+import { segmentsOfName } from '../../core/approval/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 
 const step = String.raw`\/("(?:[^"\\]|\\.)*"|[^\s/#"]*)`

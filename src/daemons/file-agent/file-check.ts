@@ -1,7 +1,7 @@
 /** Says why values cannot become the files of a plan, before anything is written. */
 import { readFile } from 'node:fs/promises'
 import { CountersignError } from '../../base/errors.js'
-import { blameOf, type Fault, type Values } from '../../unit/index.js'
+import { blameOf, type Fault, type Values } from '../../client/replica/index.js'
 import type { InstallerOptions } from './installer.js'
 import { readingOf } from './layouts-above.js'
 import { configurationOf } from './memory.js'

@@ -1,10 +1,10 @@
 /** The service of a file agent, as the program of its unit: checks files, installs them, and probes the service. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { limits } from '../../approval/index.js'
+import { limits } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { prefixesIn, type Range } from '../../base/prefixes.js'
-import type { CountersignClient } from '../../client/index.js'
-import { textsIn } from '../../formats/settings/deliver.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { textsIn } from '../../domain/formats/settings/deliver.js'
 import {
   contactOf,
   replicasOf,
@@ -22,7 +22,7 @@ import {
   type Snapshot,
   type Step,
   type Values,
-} from '../../unit/index.js'
+} from '../../client/replica/index.js'
 import { askHealth } from '../health.js'
 import { DriftWatch } from './drift-watch.js'
 import { FileCheck } from './file-check.js'

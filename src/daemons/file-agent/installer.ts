@@ -1,9 +1,9 @@
 /** What the installers of files and of releases share. */
-import { limits, type Reader, type ReadMode } from '../../approval/index.js'
+import { limits, type Reader, type ReadMode } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import type { CountersignClient, ReadAs } from '../../client/index.js'
-import { Reporter, withoutSecrets, type Snapshot } from '../../unit/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
+import type { CountersignClient, ReadAs } from '../../client/api/index.js'
+import { Reporter, withoutSecrets, type Snapshot } from '../../client/replica/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
 import { askHealth, checkMsMax } from '../health.js'
 import type { Memory } from './memory.js'
 import type { Plan } from './read-plan.js'

@@ -2,12 +2,12 @@
  * Finds the range that a plan needs. A layout lies at the prefix of the imported file, which may be above everything that
  * the plan reads, and the secrets of a list lie under its path.
  */
-import { isAtOrBelow, limits, placesOf } from '../../approval/index.js'
+import { isAtOrBelow, limits, placesOf } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { prefixesIn, rangeOf, withoutCovered, type Range } from '../../base/prefixes.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
-import { gapsIn, layoutPathsOver, listOfPart } from '../../formats/index.js'
-import type { Json } from '../../signing/index.js'
+import { valueOf, type CountersignClient } from '../../client/api/index.js'
+import { gapsIn, layoutPathsOver, listOfPart } from '../../domain/formats/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { Plan } from './read-plan.js'
 
 /** What a program reads. The range covers all of `reads`. */

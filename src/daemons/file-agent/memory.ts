@@ -7,19 +7,23 @@
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
-import type { Occasion } from '../../kubernetes/index.js'
+import type { Occasion } from '../../domain/kubernetes/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
-import type { Skip } from '../../client/follow/index.js'
-import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/sealed-mark.js'
+import type { Skip } from '../../client/api/follow/index.js'
+import {
+  restoreSignedNotes,
+  signedNotesOf,
+  type SignedNotes,
+} from '../../client/api/secrets/sealed-mark.js'
 import {
   recordOf,
   storedOf,
   valuesIn as valuesInRecord,
   type UnitRecord,
   type Values,
-} from '../../unit/index.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+} from '../../client/replica/index.js'
+import type { Json, JsonObject } from '../../core/signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { recordIn, type OlderFields } from './older-memory.js'
 import { placeOwnFile, statFile, writeFailure } from './place-file.js'

@@ -1,6 +1,6 @@
 /** Makes the record of a unit from a memory file of release 0.3 or 0.4, which kept its parts in several fields. */
-import type { Json } from '../../signing/index.js'
-import { digestOf, Values, type StoredRecord } from '../../unit/index.js'
+import type { Json } from '../../core/signing/index.js'
+import { digestOf, Values, type StoredRecord } from '../../client/replica/index.js'
 
 type Plain = Readonly<Record<string, Json>>
 

@@ -2,7 +2,7 @@
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { badInput } from '../../base/failures.js'
-import type { Fields } from '../../formats/index.js'
+import type { Fields } from '../../domain/formats/index.js'
 
 export function wordsOf(fields: Fields, name: string): readonly string[] {
   return typeof fields.any(name) === 'string' ? [] : fields.texts(name).map(fromHome)

@@ -1,14 +1,14 @@
 /** The plan: which files a service reads, and the command that reloads it. Or which release to apply, and where. */
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { isPath, validateCheckReport, type ReadMode } from '../../approval/index.js'
-import { releasePath } from '../../kubernetes/index.js'
+import { isPath, validateCheckReport, type ReadMode } from '../../core/approval/index.js'
+import { releasePath } from '../../domain/kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
 import { commonFolderOf } from '../../base/prefixes.js'
-import { isTarget } from '../../deployments/index.js'
-import { revertAfterMsMin, timerMsMax } from '../../unit/index.js'
+import { isTarget } from '../../domain/deployments/index.js'
+import { revertAfterMsMin, timerMsMax } from '../../client/replica/index.js'
 import {
   Fields,
   formatOf,
@@ -16,11 +16,11 @@ import {
   readDocument,
   readTextFile,
   settingsFormats,
-} from '../../formats/index.js'
+} from '../../domain/formats/index.js'
 import { parseTime } from '../../base/time-text.js'
 import { parseHealthUrl, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
-import { checkPrefixes } from '../../formats/settings/several-prefixes.js'
+import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { escapeNames } from './escape-names.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'

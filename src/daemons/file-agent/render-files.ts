@@ -1,9 +1,9 @@
 /** Renders the files of a plan. The agent and its check share this, so that a check refuses what the agent would. */
-import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
+import { isAtOrBelow, readSealedFor } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import type { SealedContent } from '../../client/index.js'
-import { SecretOpener, type OpenedValues } from '../../client/secret-opener.js'
+import type { SealedContent } from '../../client/api/index.js'
+import { SecretOpener, type OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import type { Configuration } from './memory.js'
 import type { Plan, PlannedFile } from './read-plan.js'
 import { blankStamp, stampOf } from './stamp.js'

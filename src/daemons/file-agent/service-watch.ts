@@ -1,5 +1,5 @@
 /** Says which revision the agent's service runs with. New files count only once it is healthy with them. */
-import type { DatedProblem, Health as UnitHealth } from '../../unit/index.js'
+import type { DatedProblem, Health as UnitHealth } from '../../client/replica/index.js'
 import { Health } from '../health.js'
 
 interface Options {

@@ -2,7 +2,7 @@
  * Recognises a value that a plain tag writes so that the file's reader gets another one. The format is known only from
  * the file's name and the tag's own line, so the result is a warning and never a refusal.
  */
-import { formatOf } from '../../formats/index.js'
+import { formatOf } from '../../domain/formats/index.js'
 
 /** The text of the template on the line of a tag. Other tags on it count as a letter. */
 export interface Around {

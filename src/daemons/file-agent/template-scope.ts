@@ -1,7 +1,7 @@
 /** Looks up what a template refers to: a value, the values under a prefix, or the item of a loop. */
-import { isLayoutPath, nameOfSegment } from '../../approval/index.js'
+import { isLayoutPath, nameOfSegment } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedIn } from '../../client/sealed-mark.js'
+import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
 import {
   isRawMap,
   joinParts,
@@ -14,9 +14,9 @@ import {
   treeOf,
   withoutFilledMappings,
   type RawValue,
-} from '../../formats/index.js'
-import type { Secrets } from '../../formats/settings/deliver.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+} from '../../domain/formats/index.js'
+import type { Secrets } from '../../domain/formats/settings/deliver.js'
+import { compareCodeUnits, type Json } from '../../core/signing/index.js'
 
 export type Values = ReadonlyMap<string, Json>
 

@@ -2,19 +2,19 @@
  * The template language of the file agent (docs/guides/file-agent.md). Parsing finds every path that a
  * template reads, so the agent fetches nothing else. This file does no I/O.
  */
-import { isPath, listOfPart, type FileInput } from '../../approval/index.js'
+import { isPath, listOfPart, type FileInput } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedIn } from '../../client/sealed-mark.js'
-import type { FindingPlace } from '../../review/index.js'
-import { Plain, quotedFor, quotedTreeFor } from '../../formats/index.js'
+import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
+import type { FindingPlace } from '../../domain/wording/review/index.js'
+import { Plain, quotedFor, quotedTreeFor } from '../../domain/formats/index.js'
 import {
   deliver,
   refuseHiddenLines,
   requireText,
   Undeliverable,
   type Secrets,
-} from '../../formats/settings/deliver.js'
-import type { Json } from '../../signing/index.js'
+} from '../../domain/formats/settings/deliver.js'
+import type { Json } from '../../core/signing/index.js'
 import { badInput, failure } from '../../base/failures.js'
 import { escapeNames } from './escape-names.js'
 import { isMisread, openQuote, syntaxOf } from './template-misreading.js'

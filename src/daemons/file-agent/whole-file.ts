@@ -1,9 +1,9 @@
 /** A file without a template: the values under a prefix, or one value, in a format. */
-import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../approval/index.js'
+import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
-import { sealedIn } from '../../client/sealed-mark.js'
-import type { FindingPlace } from '../../review/index.js'
+import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
+import type { FindingPlace } from '../../domain/wording/review/index.js'
 import {
   formatOf,
   isEmptyMapping,
@@ -11,9 +11,9 @@ import {
   treeAt,
   writeSettings,
   type SettingsFormat,
-} from '../../formats/index.js'
-import { deliver, Undeliverable } from '../../formats/settings/deliver.js'
-import { joinedTreeOf } from '../../formats/settings/several-prefixes.js'
+} from '../../domain/formats/index.js'
+import { deliver, Undeliverable } from '../../domain/formats/settings/deliver.js'
+import { joinedTreeOf } from '../../domain/formats/settings/several-prefixes.js'
 import type { Values } from './template-scope.js'
 import type { Template } from './template.js'
 

@@ -8,7 +8,7 @@ import {
   parseDuration,
   type Person,
   type ProposeBody,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -19,8 +19,13 @@ import {
   type Composed,
   type CountersignClient,
   type ProposedOp,
-} from '../../client/index.js'
-import { sha256OfText, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
+} from '../../client/api/index.js'
+import {
+  sha256OfText,
+  type Json,
+  type JsonObject,
+  type AsyncSigner,
+} from '../../core/signing/index.js'
 import {
   composeRoutine,
   isChoice,
@@ -38,9 +43,9 @@ import {
   awaitTrials,
   type ChangeRequest,
   type ClusterAccess,
-} from '../../changes/index.js'
+} from '../../client/changes/index.js'
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
-import { needText, shownState, timingText, stageText } from '../../review/index.js'
+import { needText, shownState, timingText, stageText } from '../../domain/wording/review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
@@ -53,7 +58,7 @@ import {
   type SeenRevisions,
   type Wording,
 } from './views.js'
-import { standingText } from '../../describe/index.js'
+import { standingText } from '../../domain/wording/documents/index.js'
 
 interface ChangeArguments {
   readonly title: string

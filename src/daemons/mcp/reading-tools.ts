@@ -1,10 +1,10 @@
-import { isSystemPath, openStates, type ChangeState } from '../../approval/index.js'
+import { isSystemPath, openStates, type ChangeState } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { openEvidence, type CountersignClient } from '../../client/index.js'
-import { changeStates, plainWords, recoveredText } from '../../review/index.js'
-import { readEvidence } from '../../incidents/index.js'
-import { describeTimeline } from '../../queries/index.js'
+import { openEvidence, type CountersignClient } from '../../client/api/index.js'
+import { changeStates, plainWords, recoveredText } from '../../domain/wording/review/index.js'
+import { readEvidence } from '../../domain/incidents/index.js'
+import { describeTimeline } from '../../domain/queries/index.js'
 import {
   adoptionIfKnown,
   findChangeId,
@@ -13,8 +13,8 @@ import {
   type ClusterAccess,
   readTemporaryValues,
   temporaryChangeText,
-} from '../../changes/index.js'
-import { checkNamedFile, trustInFolder } from '../../auditing/index.js'
+} from '../../client/changes/index.js'
+import { checkNamedFile, trustInFolder } from '../../tasks/verify-log/index.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
 import {

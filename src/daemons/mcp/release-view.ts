@@ -1,6 +1,6 @@
 /** Shows a model what people see of a release. Its two values could be larger than the model's context. */
 import { definedFields } from '../../base/defined-fields.js'
-import type { PreviousVersion } from '../../changes/index.js'
+import type { PreviousVersion } from '../../client/changes/index.js'
 import {
   foldedText,
   shownRelease,
@@ -10,8 +10,8 @@ import {
   type ShownDiff,
   type ShownField,
   type SourceFact,
-} from '../../review/index.js'
-import type { JsonObject } from '../../signing/index.js'
+} from '../../domain/wording/review/index.js'
+import type { JsonObject } from '../../core/signing/index.js'
 
 /** Returns undefined unless the values are releases. */
 export function releaseView(item: ShownDiff): JsonObject | undefined {

@@ -1,9 +1,9 @@
 /** Offers the configuration as MCP resources, such as `countersign:///prod/payments/timeout_ms` or a whole prefix. */
 import type { ListResourcesResult, ResourceTemplateType } from '@modelcontextprotocol/server'
-import { isPath, isSystemPath } from '../../approval/index.js'
+import { isPath, isSystemPath } from '../../core/approval/index.js'
 import { ignoring } from '../../base/failures.js'
-import type { CountersignClient } from '../../client/index.js'
-import type { Json } from '../../signing/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { jsonText } from './marked-text.js'
 import { plainContent } from './views.js'
 

@@ -26,7 +26,7 @@ import {
 import { serveStdio } from '@modelcontextprotocol/server/stdio'
 import { CountersignError } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { jsonText, withMarks } from './marked-text.js'
 import type { Resources } from './resources.js'
 import type { Explain, Tool } from './tool.js'

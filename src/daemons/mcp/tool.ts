@@ -1,7 +1,7 @@
 import { Ajv, type ErrorObject } from 'ajv'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import type { Json, JsonObject } from '../../core/signing/index.js'
 import { badInput } from '../../base/failures.js'
 
 /** All tools share one validator, because each instance compiles the meta-schema again. */

@@ -2,12 +2,12 @@
  * Shapes data for a model: few fields, whole sentences, readable times. Digests and diffs are computed locally from the
  * signed bytes, as they are for people.
  */
-import { isOpen, type PathRevision, type ProposeBody } from '../../approval/index.js'
+import { isOpen, type PathRevision, type ProposeBody } from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
-import { keepsRunningText, type Sentence } from '../../describe/index.js'
+import { keepsRunningText, type Sentence } from '../../domain/wording/documents/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import { openReport } from '../../client/index.js'
+import { openReport } from '../../client/api/index.js'
 import {
   rolloutAdvice,
   rolloutCommand,
@@ -44,10 +44,10 @@ import {
   trialWarning,
   writeFinding,
   type ShownDiff,
-} from '../../review/index.js'
-import type { Adoption } from '../../incidents/index.js'
-import { readReport } from '../../risk/index.js'
-import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Adoption } from '../../domain/incidents/index.js'
+import { readReport } from '../../domain/risk/index.js'
+import { shortCode, type Json, type JsonObject } from '../../core/signing/index.js'
 import type {
   ChangeListed,
   ChangeView,
@@ -55,9 +55,9 @@ import type {
   DiffView,
   Explanation,
   RiskReportView,
-} from '../../queries/index.js'
-import type { WrittenPath } from '../../state-machine/index.js'
-import type { OpenChange, Reviewed, UnitsOfChange } from '../../changes/index.js'
+} from '../../domain/queries/index.js'
+import type { WrittenPath } from '../../core/state-machine/index.js'
+import type { OpenChange, Reviewed, UnitsOfChange } from '../../client/changes/index.js'
 import { timeText } from '../../base/time-text.js'
 import { previousView, releaseView } from './release-view.js'
 

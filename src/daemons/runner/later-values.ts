@@ -1,11 +1,11 @@
 /** Reads the values that a service will have after the ends that are pending. */
 import { isDeepStrictEqual } from 'node:util'
-import { durationMs, isAtOrBelow, isLayoutPath, listOfPart } from '../../approval/index.js'
+import { durationMs, isAtOrBelow, isLayoutPath, listOfPart } from '../../core/approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { prefixesIn } from '../../base/prefixes.js'
-import { valueOf, type CountersignClient, type OpenedRevision } from '../../client/index.js'
-import { afterEndText, type PendingEnd } from '../../queries/index.js'
-import type { Json } from '../../signing/index.js'
+import { valueOf, type CountersignClient, type OpenedRevision } from '../../client/api/index.js'
+import { afterEndText, type PendingEnd } from '../../domain/queries/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { rememberedRange, type Reading } from '../file-agent/index.js'
 import { written, writtenBy, type Values } from './open-change.js'
 

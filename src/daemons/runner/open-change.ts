@@ -1,5 +1,5 @@
 /** Opens a change that is to be tried, and computes the values that it would leave. */
-import { isOpen, type ProposeBody } from '../../approval/index.js'
+import { isOpen, type ProposeBody } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import {
@@ -7,9 +7,9 @@ import {
   valueOf,
   type CountersignClient,
   type OpenedRevision,
-} from '../../client/index.js'
-import { openChange } from '../../review/index.js'
-import type { Json } from '../../signing/index.js'
+} from '../../client/api/index.js'
+import { openChange } from '../../domain/wording/review/index.js'
+import type { Json } from '../../core/signing/index.js'
 
 export type Values = ReadonlyMap<string, Json>
 

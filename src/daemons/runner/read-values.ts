@@ -5,10 +5,10 @@ import {
   overlapsSome,
   restrictionsAgainst,
   type Group,
-} from '../../approval/index.js'
+} from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
-import type { Json } from '../../signing/index.js'
+import { valueOf, type CountersignClient } from '../../client/api/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { rangeWithLayouts, type Reading } from '../file-agent/index.js'
 
 /** Reads the latest writes, also those of a rollout in progress, because every unit will get them. */

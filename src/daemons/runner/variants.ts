@@ -1,8 +1,8 @@
 /** Tries all values that a revision can bring into effect: its own, also after pending ends, its rollback plan's, or its choices. */
 import { isDeepStrictEqual } from 'node:util'
-import { isAtOrBelow, type CheckOutcome, type Op } from '../../approval/index.js'
-import type { OpenedRevision } from '../../client/index.js'
-import { choiceName, choicesToTry } from '../../risk/index.js'
+import { isAtOrBelow, type CheckOutcome, type Op } from '../../core/approval/index.js'
+import type { OpenedRevision } from '../../client/api/index.js'
+import { choiceName, choicesToTry } from '../../domain/risk/index.js'
 import type { Reading } from '../file-agent/index.js'
 import type { LaterValues } from './later-values.js'
 import { written, writtenBy, type Values } from './open-change.js'

@@ -1,8 +1,8 @@
 /** The trial of a program under `exec`. */
 import { badInput } from '../../base/failures.js'
 import { rangeOf } from '../../base/prefixes.js'
-import { isUnset } from '../../unit/index.js'
-import { deliver } from '../../formats/settings/deliver.js'
+import { isUnset } from '../../client/replica/index.js'
+import { deliver } from '../../domain/formats/settings/deliver.js'
 import { programIdOf, trialMemoryBytes, trialStartMs, type TriedProgram } from './program.js'
 import { inheritedStandIns } from './stand-ins/index.js'
 

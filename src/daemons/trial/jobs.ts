@@ -1,10 +1,10 @@
 /** Trials as jobs of the runner. The leader gives one unit the lease of a program, and tells it which changes are due. */
 import { randomBytes } from 'node:crypto'
-import { features } from '../../approval/index.js'
+import { features } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import type { DueTrial, TrialObstacle } from '../../wire/index.js'
 import { runJobs, type JobKind, type Pace } from '../runner/index.js'
 

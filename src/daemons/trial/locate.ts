@@ -1,8 +1,8 @@
 /** Finds the place in a change's difference that a program's message is about. */
 import path from 'node:path'
-import { isLayoutPath } from '../../approval/index.js'
-import type { FindingPlace } from '../../review/index.js'
-import type { Json } from '../../signing/index.js'
+import { isLayoutPath } from '../../core/approval/index.js'
+import type { FindingPlace } from '../../domain/wording/review/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { TriedFile } from './program.js'
 
 type Values = ReadonlyMap<string, Json>

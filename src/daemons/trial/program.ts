@@ -1,8 +1,8 @@
 /** The program that a trial runs, as `exec` or a plan describes it. */
 import path from 'node:path'
-import type { FindingPlace } from '../../review/index.js'
-import type { OpenedValues } from '../../client/secret-opener.js'
-import { sha256OfText } from '../../signing/index.js'
+import type { FindingPlace } from '../../domain/wording/review/index.js'
+import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
+import { sha256OfText } from '../../core/signing/index.js'
 import type { Reading } from '../file-agent/index.js'
 import type { HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'

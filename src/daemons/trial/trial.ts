@@ -1,8 +1,8 @@
 /** Tries values against the active ones. The runs follow each other, so that the machine carries only one at a time. */
 import { isDeepStrictEqual } from 'node:util'
-import { isAtOrBelow, isLayoutPath, listOfPart } from '../../approval/index.js'
+import { isAtOrBelow, isLayoutPath, listOfPart } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedSetting } from '../../client/sealed-mark.js'
+import { sealedSetting } from '../../client/api/secrets/sealed-mark.js'
 import type { Values } from '../runner/index.js'
 import { failedStep, type StepName } from './observation.js'
 import type { Observe, Run } from './observe.js'

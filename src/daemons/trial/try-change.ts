@@ -1,20 +1,20 @@
 /** Reads an open change and the active values, tries them, and signs the result. */
-import { isOpen, trialName } from '../../approval/index.js'
+import { isOpen, trialName } from '../../core/approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { Author } from '../../changes/index.js'
+import type { Author } from '../../client/changes/index.js'
 import {
   composeAck,
   composeCheck,
   signAsync,
   type CountersignClient,
   type OpenedRevision,
-} from '../../client/index.js'
-import type { ChangeView, TrialView } from '../../queries/index.js'
-import { checkFindingsMax } from '../../review/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
+} from '../../client/api/index.js'
+import type { ChangeView, TrialView } from '../../domain/queries/index.js'
+import { checkFindingsMax } from '../../domain/wording/review/index.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
 import {
   appendFindings,
   coverageOf,

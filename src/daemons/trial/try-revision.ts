@@ -1,6 +1,6 @@
 /** Tries the variants of a revision, and words their results as one. */
 import { counted } from '../../base/wording.js'
-import { triedChoicesMax } from '../../risk/index.js'
+import { triedChoicesMax } from '../../domain/risk/index.js'
 import { laterAdvice, tryVariants, type Subject, type TriedWrites } from '../runner/index.js'
 import { Trial, type TrialOptions, type TrialResult } from './trial.js'
 import { cannotTell } from './verdict.js'

@@ -1,7 +1,7 @@
 /** The configuration file of a witness: its name, its address, and the logs that it cosigns. */
 import path from 'node:path'
-import { decodeGenesis } from '../../approval/index.js'
-import { isOrigin, type WitnessedLog } from '../../audit/index.js'
+import { decodeGenesis } from '../../core/approval/index.js'
+import { isOrigin, type WitnessedLog } from '../../core/audit/index.js'
 import {
   decodeVerifierKey,
   encodeVerifierKey,
@@ -9,10 +9,10 @@ import {
   verifierKey,
   type Json,
   type VerifierKey,
-} from '../../signing/index.js'
+} from '../../core/signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { Fields, readDocument, readJsonBytes } from '../../formats/index.js'
-import { createMachine } from '../../queries/index.js'
+import { Fields, readDocument, readJsonBytes } from '../../domain/formats/index.js'
+import { createMachine } from '../../domain/queries/index.js'
 
 /** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/reference/limits.md#witness-port. */
 // The whole state is rewritten for each cosignature.

@@ -11,11 +11,11 @@ import {
   type WitnessAnswer,
   type Witnessed,
   type WitnessedLog,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { membersOf } from '../../base/unknown-json.js'
-import { renderNote, sha256OfText, toHex } from '../../signing/index.js'
-import type { WitnessState } from '../../storage/index.js'
+import { renderNote, sha256OfText, toHex } from '../../core/signing/index.js'
+import type { WitnessState } from '../../server/storage/index.js'
 import { badInput } from '../../base/failures.js'
 
 /** Connections. Enough for many logs. Exceeded: the new one is closed. See docs/reference/limits.md#witness-port. */

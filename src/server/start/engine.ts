@@ -1,4 +1,4 @@
-import { featureLevelPath } from '../../approval/index.js'
+import { featureLevelPath } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { afterEachIteration, timeSlices } from '../../base/time-slices.js'
 import { commit, version as versionOfBuild } from '../../base/version.js'
@@ -16,12 +16,12 @@ import {
   startOwnClock,
   type ClockAnchorStore,
   type RecoveredNode,
-} from '../../node/index.js'
-import type { NodeConfig } from '../../node/config/index.js'
-import type { Tracing } from '../../node/ports/index.js'
-import { Raft } from '../../raft/index.js'
-import { verifyStrict, whyVerifierIsSlow } from '../../signing/index.js'
-import type { Machine } from '../../queries/index.js'
+} from '../node/index.js'
+import type { NodeConfig } from '../node/config/index.js'
+import type { Tracing } from '../node/ports/index.js'
+import { Raft } from '../../core/raft/index.js'
+import { verifyStrict, whyVerifierIsSlow } from '../../core/signing/index.js'
+import type { Machine } from '../../domain/queries/index.js'
 import {
   bootId,
   endDataDirectory,
@@ -42,9 +42,9 @@ import {
   type SetBackRecord,
   type UsualTrip,
   type StateStore,
-} from '../../storage/index.js'
+} from '../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './parts.js'
-import type { StopOrder } from '../stop-order.js'
+import type { StopOrder } from './stop-order.js'
 
 export interface Engine {
   readonly node: ClusterNode
@@ -218,7 +218,7 @@ async function startTracingOf(
 ): Promise<Tracing | null> {
   const { url, share } = config.tracing
   if (url === undefined) return null
-  const { startTracing } = await import('../../node/tracing/index.js')
+  const { startTracing } = await import('../node/tracing/index.js')
   const tracing = startTracing({
     url,
     share,

@@ -1,8 +1,8 @@
 /** Reads the keys that the page of an example cluster may act with. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { Genesis } from '../../approval/index.js'
-import { exampleKeys, type NodeConfig } from '../../node/config/index.js'
+import type { Genesis } from '../../core/approval/index.js'
+import { exampleKeys, type NodeConfig } from '../node/config/index.js'
 
 interface ExampleSource {
   readonly config: Pick<NodeConfig, 'genesisFile' | 'advertise'>

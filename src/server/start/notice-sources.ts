@@ -1,12 +1,12 @@
 import { timeSlices } from '../../base/time-slices.js'
-import type { Adoption } from '../../incidents/index.js'
-import type { NoticeSources } from '../../node/index.js'
-import type { ConfigReads } from '../../node/ports/index.js'
-import { isSuspect } from '../../risk/index.js'
-import type { FirstWrites } from '../../queries/index.js'
-import { publicReads } from '../access/index.js'
-import { differenceOf } from '../reading/index.js'
-import { adoptionsOf, type Fleet } from '../reports/index.js'
+import type { Adoption } from '../../domain/incidents/index.js'
+import type { NoticeSources } from '../node/index.js'
+import type { ConfigReads } from '../node/ports/index.js'
+import { isSuspect } from '../../domain/risk/index.js'
+import type { FirstWrites } from '../../domain/queries/index.js'
+import { publicReads } from '../api/access/index.js'
+import { differenceOf } from '../api/reading/index.js'
+import { adoptionsOf, type Fleet } from '../api/reports/index.js'
 
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
 export const noticeSources: NoticeSources = {

@@ -1,7 +1,7 @@
 /** Operations that use a node's files without starting the node. */
 import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
-import type { NodeConfig } from '../../node/config/index.js'
+import type { NodeConfig } from '../node/config/index.js'
 import {
   askForTransfer,
   callerIdentityOf,
@@ -11,8 +11,8 @@ import {
   transferBy,
   type Survivor,
   type TransferResult,
-} from '../../node/index.js'
-import { openStores, type Successor } from '../../storage/index.js'
+} from '../node/index.js'
+import { openStores, type Successor } from '../storage/index.js'
 import { identityOf } from './parts.js'
 
 export interface SurvivorOptions {

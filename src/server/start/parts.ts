@@ -1,8 +1,8 @@
 /** Everything that a node reads before it opens its stores: genesis, its identity, keys and certificates. */
 import type { Logger } from 'pino'
-import { featureLevelMax, type Genesis } from '../../approval/index.js'
+import { featureLevelMax, type Genesis } from '../../core/approval/index.js'
 import { commit, version } from '../../base/version.js'
-import { pageUrlOf, type NodeConfig } from '../../node/config/index.js'
+import { pageUrlOf, type NodeConfig } from '../node/config/index.js'
 import {
   configuredSources,
   configuredWebhooks,
@@ -21,11 +21,11 @@ import {
   type ConfiguredWebhook,
   type Self,
   type WitnessLink,
-} from '../../node/index.js'
-import type { PeerMember, Peers } from '../../node/ports/index.js'
-import type { Signer } from '../../signing/index.js'
-import { systemDisk, type Disk, type StorageWrappers } from '../../storage/index.js'
-import { defaultLimits, fittingShare, openFilesMax } from '../grpc/index.js'
+} from '../node/index.js'
+import type { PeerMember, Peers } from '../node/ports/index.js'
+import type { Signer } from '../../core/signing/index.js'
+import { systemDisk, type Disk, type StorageWrappers } from '../storage/index.js'
+import { defaultLimits, fittingShare, openFilesMax } from '../api/grpc/index.js'
 
 export interface StartOptions {
   readonly config: NodeConfig

@@ -1,24 +1,24 @@
-import { features } from '../../approval/index.js'
+import { features } from '../../core/approval/index.js'
 import { parseAddress } from '../../base/address.js'
-import { pageUrlOf } from '../../node/config/index.js'
-import { asJson, canonicalText } from '../../signing/index.js'
+import { pageUrlOf } from '../node/config/index.js'
+import { asJson, canonicalText } from '../../core/signing/index.js'
 import {
   DiskWatch,
   keepBackups,
   keepInvitations,
   readBackups,
   readInvitations,
-} from '../../storage/index.js'
-import { Callers, RateLimit } from '../access/index.js'
+} from '../storage/index.js'
+import { Callers, RateLimit } from '../api/access/index.js'
 import type { Engine } from './engine.js'
 import { readExampleKeys } from './example.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { Watching } from './watching.js'
-import { defaultLimits, logInTunnel, startApi } from '../grpc/index.js'
-import { Mailbox, Register, repeatWithdrawals } from '../invitations/index.js'
-import { Maintenance } from '../maintenance/index.js'
-import { showingExpectedStages } from '../reading/index.js'
-import type { StopOrder } from '../stop-order.js'
+import { defaultLimits, logInTunnel, startApi } from '../api/grpc/index.js'
+import { Mailbox, Register, repeatWithdrawals } from '../api/invitations/index.js'
+import { Maintenance } from '../api/maintenance/index.js'
+import { showingExpectedStages } from '../api/reading/index.js'
+import type { StopOrder } from './stop-order.js'
 
 export async function startPorts(
   parts: NodeParts,
@@ -112,8 +112,8 @@ export async function startPorts(
   stopOrder.set('api', api)
 
   // The HTTP server is slow to load, so it is imported only after the client port is open.
-  const { startStatus } = await import('../admin/index.js')
-  const { connect } = await import('../../client/client.js')
+  const { startStatus } = await import('../api/admin/index.js')
+  const { connect } = await import('../../client/api/client.js')
   // This client forwards messages signed on the page to the leader, so that any node's page can be used.
   const client = connect({ addresses: [config.advertise.client], ca })
   // Requests and withdrawals are repeated, so a node that misses one gets it the next time.

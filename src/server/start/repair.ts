@@ -5,9 +5,9 @@ import {
   RepairMode,
   systemClock,
   type RepairStorage,
-} from '../../node/index.js'
-import { requireKnownLevel } from '../../approval/index.js'
-import { createMachine } from '../../queries/index.js'
+} from '../node/index.js'
+import { requireKnownLevel } from '../../core/approval/index.js'
+import { createMachine } from '../../domain/queries/index.js'
 import {
   examineStores,
   holdingWithDamage,
@@ -20,7 +20,7 @@ import {
   type Disk,
   type ExaminedStores,
   type OpenedStores,
-} from '../../storage/index.js'
+} from '../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './parts.js'
 
 /** Opens and checks this node's stores. Throws on problems that no other node can repair. */
@@ -78,7 +78,7 @@ async function repair(parts: NodeParts, report: DamageReport, stop: AbortSignal)
       await signedTrees.rely(on).finally(() => signedTrees.close())
     },
   })
-  const { startRepairStatus } = await import('../admin/index.js')
+  const { startRepairStatus } = await import('../api/admin/index.js')
   const status = await startRepairStatus({
     listen: config.listen.status,
     nodeId: self.id,

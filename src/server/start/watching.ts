@@ -1,8 +1,8 @@
-import { readersLevel } from '../../approval/index.js'
-import { durationMs } from '../../approval/index.js'
+import { readersLevel } from '../../core/approval/index.js'
+import { durationMs } from '../../core/approval/index.js'
 import { caches } from '../../base/caches.js'
 import { timeSlices } from '../../base/time-slices.js'
-import type { SignalProblem } from '../../incidents/index.js'
+import type { SignalProblem } from '../../domain/incidents/index.js'
 import {
   Healer,
   inRounds,
@@ -16,15 +16,15 @@ import {
   systemClock,
   RecordKeeper,
   UnitResponder,
-} from '../../node/index.js'
-import type { OpenedStores } from '../../storage/index.js'
-import { NodeReports, reportTickMs, type Fleet } from '../reports/index.js'
-import { TrialDispatcher } from '../trials/index.js'
+} from '../node/index.js'
+import type { OpenedStores } from '../storage/index.js'
+import { NodeReports, reportTickMs, type Fleet } from '../api/reports/index.js'
+import { TrialDispatcher } from '../api/trials/index.js'
 import type { Engine } from './engine.js'
-import { keepDelivered, readDelivered } from '../../storage/index.js'
+import { keepDelivered, readDelivered } from '../storage/index.js'
 import { noticeSources, publicAdoption } from './notice-sources.js'
 import { partLog, type NodeParts } from './parts.js'
-import type { StopOrder } from '../stop-order.js'
+import type { StopOrder } from './stop-order.js'
 
 export interface Watching {
   readonly signals: Signals

@@ -11,9 +11,9 @@ import {
   type Growth,
   type TrustPolicy,
   type Verdict,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import { maxOf } from '../../base/lists.js'
-import { parseNote, toHex } from '../../signing/index.js'
+import { parseNote, toHex } from '../../core/signing/index.js'
 import type { ServedLog, SignedCheckpoint } from './served-log.js'
 
 /** A checkpoint that the browser has stored. The signed note is evidence against its signers. */

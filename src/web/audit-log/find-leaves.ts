@@ -15,10 +15,10 @@ import {
   type LeafType,
   type Tile,
   type TileContent,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
-import { decodeCanonical, fromBase64, fromHex, type Json } from '../../signing/index.js'
+import { decodeCanonical, fromBase64, fromHex, type Json } from '../../core/signing/index.js'
 import type { ServedLog } from './served-log.js'
 
 export interface LeafQuery {

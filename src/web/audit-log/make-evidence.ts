@@ -1,6 +1,6 @@
 /** Makes the files of evidence in the browser, with the code of `countersign audit export --evidence`. */
-import { standingPrefix, type Readers } from '../../approval/index.js'
-import { tileAt, tileWidthMax } from '../../audit/index.js'
+import { standingPrefix, type Readers } from '../../core/approval/index.js'
+import { tileAt, tileWidthMax } from '../../core/audit/index.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -16,13 +16,13 @@ import {
   type evidenceFiles,
   type EvidenceSource,
   type Scope,
-} from '../../auditing/evidence/index.js'
-import type { JsonObject } from '../../signing/index.js'
+} from '../../tasks/evidence/index.js'
+import type { JsonObject } from '../../core/signing/index.js'
 import { fetchBytes, fetchJson, type Settled } from '../http.js'
 import { readToken } from '../keys/read-token.js'
 import { namedRestores } from '../named-restores.js'
 import { ServedLog } from './served-log.js'
-import type { ChangesView } from '../../server/admin/index.js'
+import type { ChangesView } from '../../server/api/admin/index.js'
 
 export interface MadeEvidence extends Pick<EvidenceCheck, 'verdict' | 'findings'> {
   readonly evidence: Evidence

@@ -15,10 +15,10 @@ import {
   type ParsedCheckpoint,
   type Tile,
   type TileContent,
-} from '../../audit/index.js'
+} from '../../core/audit/index.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { parseNote, type Note } from '../../signing/index.js'
+import { parseNote, type Note } from '../../core/signing/index.js'
 import { addressOf } from '../addresses.js'
 import { ignoring } from '../../base/failures.js'
 

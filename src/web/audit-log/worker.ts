@@ -1,9 +1,9 @@
 /** Verifies the log in a worker, so that the cryptography does not block the page. */
-import { decodeGenesis, logOriginName } from '../../approval/index.js'
+import { decodeGenesis, logOriginName } from '../../core/approval/index.js'
 import { jsonBytes } from '../../base/text.js'
-import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
+import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { malformed, parsed, type Parsed } from '../../signing/index.js'
+import { malformed, parsed, type Parsed } from '../../core/signing/index.js'
 import type { Calls, WorkerRequest, Reply } from './call-worker.js'
 import { findLeaves } from './find-leaves.js'
 import { checkLog } from './check-log.js'

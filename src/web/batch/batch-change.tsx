@@ -1,7 +1,13 @@
 /** One change of a batch. No dialog follows, so nothing that is signed is folded. */
 import { counted } from '../../base/wording.js'
-import { consequenceOf, escapeLine, linkText, rulesText, timingText } from '../../review/index.js'
-import { shortCode } from '../../signing/index.js'
+import {
+  consequenceOf,
+  escapeLine,
+  linkText,
+  rulesText,
+  timingText,
+} from '../../domain/wording/review/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { Folders, missingReason } from '../changes/change-header.js'
 import { Checks } from '../changes/checks.js'
 import { setbacks } from '../changes/concerns.js'

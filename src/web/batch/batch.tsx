@@ -1,8 +1,8 @@
 /** The review of all changes that wait for the person, with one button that approves them. */
 import { useState } from 'preact/hooks'
-import { partOf } from '../../approval/index.js'
+import { partOf } from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
-import { linkedTitle } from '../../review/index.js'
+import { linkedTitle } from '../../domain/wording/review/index.js'
 import type { Signed } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'

@@ -1,8 +1,8 @@
 /** Reads all that a person sees of the changes that wait for them. It is read once, so nothing joins the list unseen. */
 import { pushAll } from '../../base/lists.js'
-import { earlierObjections } from '../../client/in-browser.js'
-import { escapeLine, groupLinked, planBatch } from '../../review/index.js'
-import type { WaitingAnswer, WaitingRow } from '../../server/admin/index.js'
+import { earlierObjections } from '../../client/api/in-browser.js'
+import { escapeLine, groupLinked, planBatch } from '../../domain/wording/review/index.js'
+import type { WaitingAnswer, WaitingRow } from '../../server/api/admin/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'

@@ -1,11 +1,11 @@
 /** Leads from a linked change or a part to the review of all that belong with it, so that a person approves once. */
-import { groupLinked, planBatch } from '../../review/index.js'
-import type { WaitingAnswer } from '../../server/admin/index.js'
+import { groupLinked, planBatch } from '../../domain/wording/review/index.js'
+import type { WaitingAnswer } from '../../server/api/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { waitingShownMax } from '../find/waiting.js'
 import { useAnswer } from '../http.js'
 import { linkTo, routeWith } from '../routes.js'
-import { partOf } from '../../approval/index.js'
+import { partOf } from '../../core/approval/index.js'
 
 export function ReviewLinked({
   shown,

@@ -1,5 +1,10 @@
 /** Approves the changes of a batch one after the other, each exactly as it was shown or not at all. */
-import { consequenceOf, movedSince, planBatch, type Consequence } from '../../review/index.js'
+import {
+  consequenceOf,
+  movedSince,
+  planBatch,
+  type Consequence,
+} from '../../domain/wording/review/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { signShown, type Signed } from '../changes/sign-shown.js'
 import type { Signer } from '../keys/signer.js'

@@ -1,6 +1,6 @@
 /** The approval status of a change: who has signed, who still has to, what blocks it, and what happens next. */
 import type { ComponentChildren } from 'preact'
-import { asksForDeviceBound, isOpen } from '../../approval/index.js'
+import { asksForDeviceBound, isOpen } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { firstFew } from '../../base/wording.js'
 import {
@@ -14,8 +14,8 @@ import {
   plainWords,
   rejectersOf,
   whyRulesApply,
-} from '../../review/index.js'
-import type { ChangeView, Explanation } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView, Explanation } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'

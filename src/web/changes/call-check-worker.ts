@@ -1,4 +1,4 @@
-import type { PageReport } from '../../audit/receipt/in-browser.js'
+import type { PageReport } from '../../core/audit/receipt/in-browser.js'
 import { namedRestores } from '../named-restores.js'
 import { connectWorker } from '../workers.js'
 import type { ReceiptRequest, CheckReply, WritesRequest } from './check-worker.js'

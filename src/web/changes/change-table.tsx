@@ -1,6 +1,6 @@
 /** A table of changes with their signers and times. Rows update in place, so nothing jumps under the pointer. */
 import { Fragment, type ComponentChildren } from 'preact'
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import {
   checkSummaryText,
@@ -9,7 +9,7 @@ import {
   linkedPlace,
   summariesBesideTrials,
   trialSummaryText,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'

@@ -1,7 +1,7 @@
 /** Verifies receipts in a worker, so that the cryptography does not block the page. */
-import { checkForPage, clusterIn, type PageReport } from '../../audit/receipt/in-browser.js'
-import { createWriteCheck, type ClaimedWrite } from '../../client/in-browser.js'
-import { encodeCanonical, type JsonObject } from '../../signing/index.js'
+import { checkForPage, clusterIn, type PageReport } from '../../core/audit/receipt/in-browser.js'
+import { createWriteCheck, type ClaimedWrite } from '../../client/api/in-browser.js'
+import { encodeCanonical, type JsonObject } from '../../core/signing/index.js'
 
 export interface ReceiptRequest {
   readonly receipt: Uint8Array

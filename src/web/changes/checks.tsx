@@ -1,5 +1,5 @@
 /** The checks that the rules require of a change, with the result that each service has signed. */
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import {
   checkAdvice,
   checkPhrase,
@@ -8,8 +8,8 @@ import {
   checksBesideTrials,
   type ShownCheck,
   type ShownResult,
-} from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'

@@ -1,8 +1,8 @@
 /** The field in which a person writes and signs a comment, on a change or on one of its paths. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { features, hasFeature, limits } from '../../approval/index.js'
-import { escapeLine } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { features, hasFeature, limits } from '../../core/approval/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'

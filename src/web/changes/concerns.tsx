@@ -1,7 +1,12 @@
 /** Lists above the difference what speaks against a change and is shown further down. Each line leads there. */
-import { isOpen } from '../../approval/index.js'
-import { contentLine, escapeLine, rejectersOf, checksBesideTrials } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { isOpen } from '../../core/approval/index.js'
+import {
+  contentLine,
+  escapeLine,
+  rejectersOf,
+  checksBesideTrials,
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { withArrows } from '../parts/arrows.js'
 import { Unbroken } from '../parts/diff-line.js'
 import { findingKey, toneOfRating } from '../parts/risk-findings.js'

@@ -1,6 +1,6 @@
 /** The signed fields of a change besides its values: origin, deployment, timing and rollback. */
 import type { ComponentChildren } from 'preact'
-import { unitReportsTrigger, type ProposeBody } from '../../approval/index.js'
+import { unitReportsTrigger, type ProposeBody } from '../../core/approval/index.js'
 import {
   conditionTerms,
   describeRollback,
@@ -11,8 +11,8 @@ import {
   ungrantedPlanText,
   type Term,
   type TermContext,
-} from '../../review/index.js'
-import type { RollbackView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { RollbackView } from '../../domain/queries/index.js'
 import { Id } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'

@@ -1,7 +1,7 @@
 /** The confirmation dialog before a signature. It shows the effect, the content and its short code. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { isSystemPath } from '../../approval/index.js'
-import { clocksDifferMs } from '../../client/in-browser.js'
+import { isSystemPath } from '../../core/approval/index.js'
+import { clocksDifferMs } from '../../client/api/in-browser.js'
 import {
   clockTerms,
   consequenceOf,
@@ -19,9 +19,9 @@ import {
   endorses,
   type ChangeAction,
   type Move,
-} from '../../review/index.js'
-import { coverageText } from '../../risk/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../../domain/wording/review/index.js'
+import { coverageText } from '../../domain/risk/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import type { Signer, Submitted } from '../keys/signer.js'

@@ -1,13 +1,13 @@
 import { useEffect, useState } from 'preact/hooks'
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import {
   consequenceOf,
   meaningOf,
   possibleActions,
   shownState,
   type ChangeAction,
-} from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { ReviewLinked } from '../batch/review-linked.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'

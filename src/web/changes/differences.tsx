@@ -1,8 +1,13 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { isLayoutPath } from '../../approval/index.js'
-import { contentLine, releaseContext, splitIntoFiles, type ShownDiff } from '../../review/index.js'
-import type { Finding } from '../../risk/index.js'
+import { isLayoutPath } from '../../core/approval/index.js'
+import {
+  contentLine,
+  releaseContext,
+  splitIntoFiles,
+  type ShownDiff,
+} from '../../domain/wording/review/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import { FileDiff } from '../parts/file-diff.js'
 import { editOf, ValueDiff, type PathDifference } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'

@@ -11,8 +11,8 @@ import {
   waivedStageText,
   whyNotCounted,
   signedRating,
-} from '../../review/index.js'
-import type { ChangeView, CommentView, DecisionView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView, CommentView, DecisionView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { UserProse } from '../parts/user-text.js'

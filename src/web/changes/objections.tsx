@@ -1,8 +1,12 @@
-import { isOpen } from '../../approval/index.js'
-import { earlierObjections, warnOfLeftOut, type ObjectionSource } from '../../client/in-browser.js'
-import { escapeLine, revokedKeyText, shownReport } from '../../review/index.js'
-import { isTrueCopyText } from '../../describe/index.js'
-import type { ChangeAnswer } from '../../server/admin/index.js'
+import { isOpen } from '../../core/approval/index.js'
+import {
+  earlierObjections,
+  warnOfLeftOut,
+  type ObjectionSource,
+} from '../../client/api/in-browser.js'
+import { escapeLine, revokedKeyText, shownReport } from '../../domain/wording/review/index.js'
+import { isTrueCopyText } from '../../domain/wording/documents/index.js'
+import type { ChangeAnswer } from '../../server/api/admin/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'

@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { verifyOldValues, withDelivery } from '../../client/in-browser.js'
+import { verifyOldValues, withDelivery } from '../../client/api/in-browser.js'
 import {
   isShownAsDiff,
   withDoubt,
@@ -11,7 +11,7 @@ import {
   type ClaimedDiff,
   type RollbackWrites,
   type ShownDiff,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { fetchBytes, type Settled } from '../http.js'
 import { firstEntries, nodeValues, settle, useSettled } from '../values/node-values.js'
 import { checkWrites } from './call-check-worker.js'

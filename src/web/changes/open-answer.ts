@@ -1,5 +1,5 @@
 /** Decodes the node's HTTP answer about a change, and opens it with the checks of `openChange`. */
-import { diffRollbackPlan, openRevision, type OpenedRevision } from '../../client/in-browser.js'
+import { diffRollbackPlan, openRevision, type OpenedRevision } from '../../client/api/in-browser.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   compareRevisions,
@@ -11,11 +11,11 @@ import {
   type RollbackWrites,
   type RevisionDifference,
   type ShownDiff,
-} from '../../review/index.js'
-import type { ChangeView, EntryView } from '../../queries/index.js'
-import { readReport, type RiskReport } from '../../risk/index.js'
-import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../signing/index.js'
-import type { ChangeAnswer } from '../../server/admin/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView, EntryView } from '../../domain/queries/index.js'
+import { readReport, type RiskReport } from '../../domain/risk/index.js'
+import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../core/signing/index.js'
+import type { ChangeAnswer } from '../../server/api/admin/index.js'
 import { failureOf, fetchJson, type Settled } from '../http.js'
 import { momentText } from '../parts/moments.js'
 

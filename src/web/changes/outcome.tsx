@@ -1,6 +1,6 @@
 /** Shows how a change ended or when it took effect, with the verified receipt. */
-import { restoreId } from '../../approval/index.js'
-import { keepsRunningText } from '../../describe/index.js'
+import { restoreId } from '../../core/approval/index.js'
+import { keepsRunningText } from '../../domain/wording/documents/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
   curedText,
@@ -13,8 +13,8 @@ import {
   selectionText,
   stageText,
   waiverNeedsText,
-} from '../../review/index.js'
-import type { ChangeView, RolloutView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView, RolloutView } from '../../domain/queries/index.js'
 import { Notice } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { shortTimeText } from '../parts/units.js'

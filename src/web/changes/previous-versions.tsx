@@ -1,4 +1,4 @@
-import { previousVersions } from '../../client/in-browser.js'
+import { previousVersions } from '../../client/api/in-browser.js'
 import { useSigner } from '../keys/signer.js'
 import { Panel } from '../parts/layout.js'
 import { Source } from '../parts/release-diff.js'

@@ -1,7 +1,7 @@
 /** Verifies in the browser that a change shown as active really took effect. */
 import { useEffect, useState } from 'preact/hooks'
-import type { PageReport } from '../../audit/receipt/in-browser.js'
-import type { ChangeView } from '../../queries/index.js'
+import type { PageReport } from '../../core/audit/receipt/in-browser.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { fetchBytes } from '../http.js'
 import { lostMajorityText } from '../nodes/majority.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'

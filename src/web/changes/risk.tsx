@@ -10,8 +10,8 @@ import {
   shownReport,
   unevaluatedTexts,
   findingsOfTrials,
-} from '../../review/index.js'
-import { riskLabel, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
+} from '../../domain/wording/review/index.js'
+import { riskLabel, type Finding, type RiskReport, type Severity } from '../../domain/risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'

@@ -8,7 +8,7 @@ import {
   composeStage,
   notAfterBy,
   type Composed,
-} from '../../client/in-browser.js'
+} from '../../client/api/in-browser.js'
 import {
   consequenceOf,
   meaningOf,
@@ -16,8 +16,8 @@ import {
   refuseUnread,
   type ChangeAction,
   type Consequence,
-} from '../../review/index.js'
-import type { ChangeAnswer } from '../../server/admin/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeAnswer } from '../../server/api/admin/index.js'
 import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'

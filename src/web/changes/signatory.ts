@@ -1,7 +1,11 @@
 /** The signer, cluster and expiry of a message. They are shown first, and then signed as shown. */
 import { useMemo } from 'preact/hooks'
-import { clocksDifferMs, notAfterBy } from '../../client/in-browser.js'
-import { signatoryText, type ShownSignatory, type Signatory } from '../../review/index.js'
+import { clocksDifferMs, notAfterBy } from '../../client/api/in-browser.js'
+import {
+  signatoryText,
+  type ShownSignatory,
+  type Signatory,
+} from '../../domain/wording/review/index.js'
 import type { Signer } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { useLive } from '../store.js'

@@ -1,12 +1,12 @@
 import { useMemo } from 'preact/hooks'
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import {
   earlierDecision,
   isSameContent,
   type RevisionDifference,
   type TermDifference,
   type WriteDifference,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { useSentences } from './use-sentences.js'

@@ -1,7 +1,7 @@
 /** Warns that units fail with the values that a change promotes. */
-import { adoptionText, findSourceFailure } from '../../review/index.js'
-import type { Adoption } from '../../incidents/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { adoptionText, findSourceFailure } from '../../domain/wording/review/index.js'
+import type { Adoption } from '../../domain/incidents/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { fetchJson } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { useBeat } from '../parts/time.js'

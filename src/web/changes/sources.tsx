@@ -1,6 +1,6 @@
 /** The changes whose values a promotion takes, and how those have stood. */
-import { stoodSentences } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { stoodSentences } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { shortTimeText, Units } from '../parts/units.js'
 import { UserText } from '../parts/user-text.js'

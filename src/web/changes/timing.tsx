@@ -1,5 +1,5 @@
-import { timingText } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { timingText } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { Notice } from '../parts/layout.js'
 
 /** Says when the change can take effect. */

@@ -9,8 +9,8 @@ import {
   writeFinding,
   type ChangeAction,
   type TrialRow,
-} from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { ToService } from '../services/links.js'
 

@@ -1,9 +1,9 @@
 /** Computes the sentences about a diff in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { computeClusterId, type Genesis, type Path } from '../../approval/index.js'
-import type { Sentence } from '../../describe/index.js'
-import { sentencesOf, type WrittenDiff } from '../../review/index.js'
-import { asJson, encodeCanonical } from '../../signing/index.js'
+import { computeClusterId, type Genesis, type Path } from '../../core/approval/index.js'
+import type { Sentence } from '../../domain/wording/documents/index.js'
+import { sentencesOf, type WrittenDiff } from '../../domain/wording/review/index.js'
+import { asJson, encodeCanonical } from '../../core/signing/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'

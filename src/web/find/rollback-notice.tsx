@@ -1,5 +1,5 @@
-import { escapeLine, triggerText } from '../../review/index.js'
-import type { RollbacksAnswer } from '../../server/admin/index.js'
+import { escapeLine, triggerText } from '../../domain/wording/review/index.js'
+import type { RollbacksAnswer } from '../../server/api/admin/index.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'

@@ -1,7 +1,7 @@
 /** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
-import { renewalCommand } from '../../describe/index.js'
-import { escapeLine, standingWarning } from '../../review/index.js'
-import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/admin/index.js'
+import { renewalCommand } from '../../domain/wording/documents/index.js'
+import { escapeLine, standingWarning } from '../../domain/wording/review/index.js'
+import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/api/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
 import { JoinRequest, useJoinRequests } from '../join/requests.js'
 import { keyLink } from '../keys/key-link.js'

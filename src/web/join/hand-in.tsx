@@ -4,7 +4,7 @@ import {
   signRequest,
   type HandedIn,
   type MemberInvitation,
-} from '../../client/invitations/index.js'
+} from '../../client/api/invitations/index.js'
 import { fetchJson, type Answer } from '../http.js'
 import { keyRequestOf } from '../keys/key-request.js'
 import type { Signer } from '../keys/signer.js'

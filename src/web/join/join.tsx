@@ -1,13 +1,13 @@
 /** The view behind an invitation's link. Each step follows from the open key and the log, so a reload loses nothing. */
 import { useRef } from 'preact/hooks'
-import { computeClusterId } from '../../approval/index.js'
+import { computeClusterId } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   decodeInvitation,
   isForHuman,
   type MemberInvitation,
-} from '../../client/invitations/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../../client/api/invitations/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { fetchBytes } from '../http.js'
 import { Acknowledge } from '../keys/acknowledge.js'
 import { useKeyObstacle } from '../keys/can-sign.js'

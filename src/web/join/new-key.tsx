@@ -1,6 +1,6 @@
 /** The first step of joining: a passkey where one can work, otherwise a key that stays in this browser. */
 import { CountersignError } from '../../base/errors.js'
-import type { Terms } from '../../client/invitations/index.js'
+import type { Terms } from '../../client/api/invitations/index.js'
 import { makeKey } from '../keys/key-files.js'
 import { passkeyObstacle } from '../keys/passkey-form.js'
 import { otherOrigins, scopeOf } from '../keys/passkey-origins.js'

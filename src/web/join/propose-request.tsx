@@ -1,13 +1,13 @@
 /** Proposes the person, the key or the recipient of a request to join. The request is verified here, and not taken from the node's row. */
-import type { PersonKey, Service } from '../../approval/index.js'
+import type { PersonKey, Service } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent } from '../../client/in-browser.js'
+import { readCurrent } from '../../client/api/in-browser.js'
 import {
   isSignedBy,
   openRequest,
   proposalOfRequest,
   servicePath,
-} from '../../client/invitations/index.js'
+} from '../../client/api/invitations/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'

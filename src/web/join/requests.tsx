@@ -1,5 +1,5 @@
 /** Requests to join that nobody has proposed yet, among what waits for a person. */
-import { asksText, type JoinRequestRow } from '../../client/invitations/index.js'
+import { asksText, type JoinRequestRow } from '../../client/api/invitations/index.js'
 import { useAnswer } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { useBeat } from '../parts/time.js'

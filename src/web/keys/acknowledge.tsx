@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { composeAck, notAfterBy } from '../../client/in-browser.js'
+import { composeAck, notAfterBy } from '../../client/api/in-browser.js'
 import type { Failure } from '../http.js'
 import { outageText } from '../nodes/majority.js'
 import { FailureNote } from '../parts/answered.js'

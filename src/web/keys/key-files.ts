@@ -13,7 +13,7 @@ import {
   usualCost,
   writeContainer,
   type SealedKey,
-} from '../../signing/index.js'
+} from '../../core/signing/index.js'
 
 export interface OwnKey {
   readonly keyId: string

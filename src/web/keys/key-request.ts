@@ -1,5 +1,5 @@
-import { composeAck } from '../../client/in-browser.js'
-import { toBase64 } from '../../signing/index.js'
+import { composeAck } from '../../client/api/in-browser.js'
+import { toBase64 } from '../../core/signing/index.js'
 import { signed, type Signer } from './signer.js'
 
 /** A signed message may be valid for at most 30 days. One day is left for clock skew. */

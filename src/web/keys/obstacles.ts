@@ -2,9 +2,9 @@
  * Why a signature would be refused, in the order in which a person can fix it. This only spares a useless signature:
  * the nodes check every message again.
  */
-import { isKeyAdmitted, type KeyUse } from '../../approval/index.js'
-import type { ChangeAction } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { isKeyAdmitted, type KeyUse } from '../../core/approval/index.js'
+import type { ChangeAction } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { momentText } from '../parts/moments.js'
 import type { KeyStatus, RegisteredKey } from './key-status.js'
 

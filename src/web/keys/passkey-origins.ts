@@ -1,6 +1,12 @@
 /** The origins on which a passkey can sign. They are fixed at creation, and each node's page has its own origin. */
 import { isLoopback } from '../../base/address.js'
-import { isOriginUnder, malformed, originsMax, parsed, type Parsed } from '../../signing/index.js'
+import {
+  isOriginUnder,
+  malformed,
+  originsMax,
+  parsed,
+  type Parsed,
+} from '../../core/signing/index.js'
 
 /** WebAuthn does not accept IP addresses. */
 export const takesPasskeys = ({ origin, hostname }: URL): boolean => isOriginUnder(origin, hostname)

@@ -1,5 +1,5 @@
 /** Passkeys and security keys, through the browser's WebAuthn. Each call asks the person for a touch. */
-import { laterSignature } from '../../approval/index.js'
+import { laterSignature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   decodePersonKey,
@@ -13,7 +13,7 @@ import {
   whyAssertionMisfits,
   type AuthenticatorAlgorithm,
   type KeyDescription,
-} from '../../signing/index.js'
+} from '../../core/signing/index.js'
 
 /** The public part of a passkey, as it is registered. */
 export interface Passkey extends Required<KeyDescription> {

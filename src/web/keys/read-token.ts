@@ -1,6 +1,6 @@
 /** Read tokens signed with the open key, so that its owner sees the restricted values that they may read. */
-import { composeReadClaim, readTokenLifeMs } from '../../client/in-browser.js'
-import { encodeCanonical, payloadType, toBase64 } from '../../signing/index.js'
+import { composeReadClaim, readTokenLifeMs } from '../../client/api/in-browser.js'
+import { encodeCanonical, payloadType, toBase64 } from '../../core/signing/index.js'
 import { currentAudience } from '../store.js'
 import { currentSigner, signed, type Signer } from './signer.js'
 

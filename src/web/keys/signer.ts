@@ -1,9 +1,9 @@
 /** The key that this browser signs with. No script can read the private key. */
-import { featureLevelMax } from '../../approval/index.js'
+import { featureLevelMax } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Composed } from '../../client/in-browser.js'
-import type { PreviewAnswer } from '../../server/admin/index.js'
-import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../signing/index.js'
+import type { Composed } from '../../client/api/in-browser.js'
+import type { PreviewAnswer } from '../../server/api/admin/index.js'
+import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../core/signing/index.js'
 import { failureOf, fetchJson, type Settled } from '../http.js'
 import { createState } from '../state.js'
 import { currentFeatureLevel } from '../store.js'

@@ -1,6 +1,6 @@
 /** The health of the services and the running rollouts, in a few lines. */
-import { serviceRolloutText } from '../../review/index.js'
-import type { ServiceList, ServiceRollout } from '../../queries/index.js'
+import { serviceRolloutText } from '../../domain/wording/review/index.js'
+import type { ServiceList, ServiceRollout } from '../../domain/queries/index.js'
 import type { Answer } from '../http.js'
 import { Panel } from '../parts/layout.js'
 import { TitleLink, UserText } from '../parts/user-text.js'

@@ -1,6 +1,6 @@
 /** Adapts the node's HTTP routes to what `readTrouble` asks for. */
-import type { TroubleSource } from '../../client/in-browser.js'
-import type { ChangeAnswer, IncidentAnswer, TimelineAnswer } from '../../server/admin/index.js'
+import type { TroubleSource } from '../../client/api/in-browser.js'
+import type { ChangeAnswer, IncidentAnswer, TimelineAnswer } from '../../server/api/admin/index.js'
 import { changeIn } from '../changes/open-answer.js'
 import { fetchJson } from '../http.js'
 import { routeWith } from '../routes.js'

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { plainWords } from '../../review/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
 import type { Answer, Failure } from '../http.js'
 import { keyLink } from '../keys/key-link.js'
 

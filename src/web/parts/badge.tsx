@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
-import type { PageReport } from '../../audit/receipt/in-browser.js'
+import type { PageReport } from '../../core/audit/receipt/in-browser.js'
 import { shortId } from '../../base/short-id.js'
-import { escapeLine, plainReason, shownState } from '../../review/index.js'
+import { escapeLine, plainReason, shownState } from '../../domain/wording/review/index.js'
 
 /** `good`: nothing to do. `open`: in progress. `warn`: late or risky. `bad`: needs attention now. */
 export type Tone = 'good' | 'open' | 'warn' | 'bad' | 'plain'

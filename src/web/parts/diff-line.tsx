@@ -1,6 +1,6 @@
 /** One line of a diff, and text whose numbers are never broken across lines. */
 import type { ComponentChild } from 'preact'
-import { numbersIn, type DiffLine, type DiffPart } from '../../review/index.js'
+import { numbersIn, type DiffLine, type DiffPart } from '../../domain/wording/review/index.js'
 
 export const tagOf = { '+': 'ins', '-': 'del', ' ': 'span' } as const
 

@@ -6,8 +6,8 @@ import {
   type ContentDifference,
   type DiffLine,
   type PlacedFindings,
-} from '../../review/index.js'
-import type { Finding } from '../../risk/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import { Line } from './diff-line.js'
 import { RiskFindings } from './risk-findings.js'
 

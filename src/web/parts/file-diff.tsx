@@ -8,9 +8,9 @@ import {
   type FileRow,
   type Fold,
   type ShownFile,
-} from '../../review/index.js'
-import { layoutPathOf } from '../../approval/index.js'
-import type { Finding } from '../../risk/index.js'
+} from '../../domain/wording/review/index.js'
+import { layoutPathOf } from '../../core/approval/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import { Line } from './diff-line.js'
 import { Folded, MoreLines } from './diff-lines.js'
 import { RiskFindings } from './risk-findings.js'

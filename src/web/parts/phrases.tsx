@@ -1,7 +1,7 @@
 /** Shows the wording that the page shares with the terminal. */
 import type { ComponentChildren } from 'preact'
-import { isTicket } from '../../approval/index.js'
-import { renderPhrase, type Mark, type Phrase } from '../../review/index.js'
+import { isTicket } from '../../core/approval/index.js'
+import { renderPhrase, type Mark, type Phrase } from '../../domain/wording/review/index.js'
 import { linkTo } from '../routes.js'
 import { Age, Time } from './time.js'
 

@@ -8,7 +8,7 @@ import {
   type ShownObject,
   type ShownRelease,
   type SourceFact,
-} from '../../review/index.js'
+} from '../../domain/wording/review/index.js'
 import { Unbroken } from './diff-line.js'
 import { Lines, Remarks } from './diff-lines.js'
 

@@ -1,5 +1,10 @@
-import { checkLabel, escapeLine, isOfCheck, severityText } from '../../review/index.js'
-import type { Finding, Rating } from '../../risk/index.js'
+import {
+  checkLabel,
+  escapeLine,
+  isOfCheck,
+  severityText,
+} from '../../domain/wording/review/index.js'
+import type { Finding, Rating } from '../../domain/risk/index.js'
 import { Unbroken } from './diff-line.js'
 
 export const toneOfRating = {

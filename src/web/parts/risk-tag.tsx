@@ -1,5 +1,5 @@
-import { raisedRiskText } from '../../review/index.js'
-import type { Rating } from '../../risk/index.js'
+import { raisedRiskText } from '../../domain/wording/review/index.js'
+import type { Rating } from '../../domain/risk/index.js'
 import { toneOfRating } from './risk-findings.js'
 
 /** Marks a raised tier or a missing report. Other changes get no tag, so that a tag is worth a look. */

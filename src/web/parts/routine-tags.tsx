@@ -1,6 +1,6 @@
 /** Marks the use of a standing approval, and a change that ends by itself. */
-import { endText, escapeLine } from '../../review/index.js'
-import type { EndView } from '../../queries/index.js'
+import { endText, escapeLine } from '../../domain/wording/review/index.js'
+import type { EndView } from '../../domain/queries/index.js'
 import { linkTo } from '../routes.js'
 import { ageText } from './moments.js'
 import { useNow } from './time.js'

@@ -1,7 +1,7 @@
 /** The sentences about a change to a document under `/sys/`. Users' text is shown under them, as a value. */
-import type { Sentence } from '../../describe/index.js'
-import { compareValues, escapeLine, repeats } from '../../review/index.js'
-import type { Finding } from '../../risk/index.js'
+import type { Sentence } from '../../domain/wording/documents/index.js'
+import { compareValues, escapeLine, repeats } from '../../domain/wording/review/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import { Line, Unbroken } from './diff-line.js'
 
 /** A finding that repeats a sentence is shown as its severity, and its advice once for each rule. */

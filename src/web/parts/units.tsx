@@ -9,9 +9,9 @@ import {
   stragglerStateText,
   waitsForText,
   type Liveness,
-} from '../../review/index.js'
-import type { Adoption, Straggler } from '../../incidents/index.js'
-import type { ChangeView } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Adoption, Straggler } from '../../domain/incidents/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { useAnswer } from '../http.js'
 import { ToService } from '../services/links.js'
 import { useLive } from '../store.js'

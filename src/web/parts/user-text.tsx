@@ -1,5 +1,5 @@
 /** Text that users wrote. It is escaped and has its own direction, so it cannot reorder the words around it. */
-import { escapeLine } from '../../review/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
 import { linkTo } from '../routes.js'
 
 /** A title or a name, within a line. */

@@ -1,8 +1,8 @@
 /** The diff of one path: exact, in canonical order, and with each risk finding beside its line. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Sentence } from '../../describe/index.js'
-import { deploymentAt } from '../../deployments/index.js'
+import type { Sentence } from '../../domain/wording/documents/index.js'
+import { deploymentAt } from '../../domain/deployments/index.js'
 import {
   approvedImages,
   compareContents,
@@ -24,8 +24,8 @@ import {
   type ShownDiff,
   type WrittenContent,
   repeats,
-} from '../../review/index.js'
-import type { Finding } from '../../risk/index.js'
+} from '../../domain/wording/review/index.js'
+import type { Finding } from '../../domain/risk/index.js'
 import { Parts, tagOf } from './diff-line.js'
 import { Lines, Remarks } from './diff-lines.js'
 import { Notice } from './layout.js'

@@ -6,8 +6,8 @@ import {
   type CellFact,
   type Mark,
   type Phrase,
-} from '../../review/index.js'
-import type { ServiceCell, ServiceRow } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ServiceCell, ServiceRow } from '../../domain/queries/index.js'
 import { capitalised, Words } from '../parts/phrases.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'

@@ -1,6 +1,11 @@
 /** The settings in which each environment of a service differs from the one that it is promoted from. */
-import { environmentText, escapeJson, escapeLine, uncomparedText } from '../../review/index.js'
-import type { ServiceDetail, SettingDifference } from '../../queries/index.js'
+import {
+  environmentText,
+  escapeJson,
+  escapeLine,
+  uncomparedText,
+} from '../../domain/wording/review/index.js'
+import type { ServiceDetail, SettingDifference } from '../../domain/queries/index.js'
 import { Empty } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
 import { Table } from '../parts/table.js'

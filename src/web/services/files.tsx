@@ -1,9 +1,9 @@
 /** A service's settings as its files. Each line leads to its value, where a change can be proposed. */
 import { useState } from 'preact/hooks'
-import { layoutPathsOver } from '../../approval/index.js'
-import { readCurrent } from '../../client/in-browser.js'
-import { currentFiles, escapeLine, type CurrentFile } from '../../review/index.js'
-import type { EntryView, ServiceCell } from '../../queries/index.js'
+import { layoutPathsOver } from '../../core/approval/index.js'
+import { readCurrent } from '../../client/api/in-browser.js'
+import { currentFiles, escapeLine, type CurrentFile } from '../../domain/wording/review/index.js'
+import type { EntryView, ServiceCell } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'

@@ -5,8 +5,8 @@ import {
   unitStateText,
   unitStateTones,
   type ServiceTone,
-} from '../../review/index.js'
-import type { ServiceCell, ServiceHealth, UnitState } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import type { ServiceCell, ServiceHealth, UnitState } from '../../domain/queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 
 const tones: Readonly<Record<ServiceTone, Tone>> = {

@@ -1,7 +1,7 @@
 /** Leads from a name or a path in another view to its service. */
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { ServiceCell, ServiceList, ServiceRow } from '../../queries/index.js'
+import type { ServiceCell, ServiceList, ServiceRow } from '../../domain/queries/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { UserText } from '../parts/user-text.js'

@@ -1,6 +1,6 @@
 /** Chooses the rows and columns of the table of services. */
 import { groupedBy } from '../../base/grouped-by.js'
-import type { ServiceCell, ServiceList, ServiceRow } from '../../queries/index.js'
+import type { ServiceCell, ServiceList, ServiceRow } from '../../domain/queries/index.js'
 
 /** `place` is a prefix, or one path. */
 export const holdsPath = (place: string, path: string): boolean =>

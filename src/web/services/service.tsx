@@ -1,8 +1,8 @@
 /** One service: its environments and units, how they differ, its file and its history. */
 import { useRef } from 'preact/hooks'
 import { counted } from '../../base/wording.js'
-import { environmentText, escapeLine } from '../../review/index.js'
-import type { ServiceCell, ServiceDetail } from '../../queries/index.js'
+import { environmentText, escapeLine } from '../../domain/wording/review/index.js'
+import type { ServiceCell, ServiceDetail } from '../../domain/queries/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { keyLink } from '../keys/key-link.js'
 import { Empty, FailureNote, Loading } from '../parts/answered.js'

@@ -1,6 +1,6 @@
 /** The units of one service, those in trouble first. */
-import { environmentText, unitValuesPhrase } from '../../review/index.js'
-import type { ServiceDetail, ServiceUnit } from '../../queries/index.js'
+import { environmentText, unitValuesPhrase } from '../../domain/wording/review/index.js'
+import type { ServiceDetail, ServiceUnit } from '../../domain/queries/index.js'
 import { SearchField } from '../find/search-field.js'
 import { Empty } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'

@@ -1,10 +1,14 @@
 /** One standing approval, with what the owner of the open key can do under it. */
 import { useState } from 'preact/hooks'
-import { deploymentsPrefix, pathsOfStanding, type AllowedValues } from '../../approval/index.js'
-import { readCurrent } from '../../client/in-browser.js'
-import { escapeLine, standingWarning, arrivalTexts } from '../../review/index.js'
-import { standingText, renewalCommand } from '../../describe/index.js'
-import type { EntryView, StandingView } from '../../queries/index.js'
+import {
+  deploymentsPrefix,
+  pathsOfStanding,
+  type AllowedValues,
+} from '../../core/approval/index.js'
+import { readCurrent } from '../../client/api/in-browser.js'
+import { escapeLine, standingWarning, arrivalTexts } from '../../domain/wording/review/index.js'
+import { standingText, renewalCommand } from '../../domain/wording/documents/index.js'
+import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'

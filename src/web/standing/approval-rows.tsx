@@ -1,6 +1,6 @@
 /** Lists standing approvals with one sentence each. A name leads to the buttons. */
-import { standingText } from '../../describe/index.js'
-import type { StandingView } from '../../queries/index.js'
+import { standingText } from '../../domain/wording/documents/index.js'
+import type { StandingView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'

@@ -1,5 +1,5 @@
-import { standingStateText } from '../../review/index.js'
-import type { StandingView } from '../../queries/index.js'
+import { standingStateText } from '../../domain/wording/review/index.js'
+import type { StandingView } from '../../domain/queries/index.js'
 import { Badge } from '../parts/badge.js'
 
 export function ApprovalState({ approval }: { readonly approval: StandingView }) {

@@ -1,10 +1,10 @@
 /** One choice of a standing approval: the current values, and the controls that set others. */
 import { useState } from 'preact/hooks'
-import { allowsValue, type AllowedValues } from '../../approval/index.js'
-import { contentLine, isSameWritten } from '../../review/index.js'
-import { allowedText } from '../../describe/index.js'
-import type { EntryView } from '../../queries/index.js'
-import type { Json } from '../../signing/index.js'
+import { allowsValue, type AllowedValues } from '../../core/approval/index.js'
+import { contentLine, isSameWritten } from '../../domain/wording/review/index.js'
+import { allowedText } from '../../domain/wording/documents/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
+import type { Json } from '../../core/signing/index.js'
 import { submitTo } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 

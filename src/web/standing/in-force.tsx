@@ -1,5 +1,5 @@
 /** The temporary changes, for the overview. The view of a value shows those of its path, and its standing approvals. */
-import { sharesPath } from '../../approval/index.js'
+import { sharesPath } from '../../core/approval/index.js'
 import { useSigner } from '../keys/signer.js'
 import { onDemand } from '../parts/on-demand.js'
 import { ownFirst, useStandingList } from './standing-list.js'

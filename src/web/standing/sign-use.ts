@@ -1,7 +1,7 @@
 /** Signs a choice under a standing approval. It has no preview, which would cost a second touch of a passkey. */
 import { CountersignError } from '../../base/errors.js'
-import { composeProposal, requestOfUse, type ProposalRequest } from '../../client/in-browser.js'
-import type { EntryView, StandingView } from '../../queries/index.js'
+import { composeProposal, requestOfUse, type ProposalRequest } from '../../client/api/in-browser.js'
+import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { valueIn } from '../values/node-values.js'

@@ -1,6 +1,6 @@
 /** Keeps the node's list of standing approvals and temporary changes current. */
-import { hasFeature } from '../../approval/index.js'
-import type { StandingList, StandingView } from '../../queries/index.js'
+import { hasFeature } from '../../core/approval/index.js'
+import type { StandingList, StandingView } from '../../domain/queries/index.js'
 import { useAnswer, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { useBeat } from '../parts/time.js'

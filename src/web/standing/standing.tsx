@@ -1,6 +1,6 @@
 /** The standing approvals and temporary changes. Cards keep their order, and what comes and goes stands below them. */
-import { pathsOfStanding } from '../../approval/index.js'
-import type { StandingList, StandingView } from '../../queries/index.js'
+import { pathsOfStanding } from '../../core/approval/index.js'
+import type { StandingList, StandingView } from '../../domain/queries/index.js'
 import { SearchField } from '../find/search-field.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'

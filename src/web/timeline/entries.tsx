@@ -1,9 +1,9 @@
 /** Everything that happened in a period, in one form for the marks of the chart and for the lists. */
 import type { ComponentChildren } from 'preact'
-import { isSystemPath } from '../../approval/index.js'
-import { escapeLine } from '../../review/index.js'
-import type { TimelineAnswer } from '../../server/admin/index.js'
-import type { TimelineEvent } from '../../queries/index.js'
+import { isSystemPath } from '../../core/approval/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import type { TimelineAnswer } from '../../server/api/admin/index.js'
+import type { TimelineEvent } from '../../domain/queries/index.js'
 import { withArrows } from '../parts/arrows.js'
 import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import type { Period } from '../../queries/index.js'
+import type { Period } from '../../domain/queries/index.js'
 import { Field, submitTo } from '../parts/layout.js'
 import { fixed, presets, type Choice } from './range.js'
 

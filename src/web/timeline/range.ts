@@ -1,5 +1,5 @@
 /** The timeline's choices, which are kept in the address, and the arithmetic of its time axis. */
-import type { Period } from '../../queries/index.js'
+import type { Period } from '../../domain/queries/index.js'
 import { clockText, dayText, secondsText } from '../parts/moments.js'
 import type { Query } from '../routes.js'
 

@@ -1,7 +1,7 @@
 /** What a series of samples says: where it is beyond its threshold, and where there is none. */
 import { upperMedianOf } from '../../base/numbers.js'
-import type { TimelineSeries } from '../../server/admin/index.js'
-import type { Period } from '../../queries/index.js'
+import type { TimelineSeries } from '../../server/api/admin/index.js'
+import type { Period } from '../../domain/queries/index.js'
 
 interface Spike extends Period {
   readonly worst: number

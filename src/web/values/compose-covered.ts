@@ -1,5 +1,5 @@
 /** Composes and previews a request as a choice under a standing approval if one covers it, and else as an ordinary change. */
-import { hasFeature } from '../../approval/index.js'
+import { hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   composeProposal,
@@ -8,10 +8,10 @@ import {
   type NamedStanding,
   type Proposal,
   type ProposalRequest,
-} from '../../client/in-browser.js'
-import { isSameWritten, unusableText } from '../../review/index.js'
-import { readReport } from '../../risk/index.js'
-import type { PreviewAnswer } from '../../server/admin/index.js'
+} from '../../client/api/in-browser.js'
+import { isSameWritten, unusableText } from '../../domain/wording/review/index.js'
+import { readReport } from '../../domain/risk/index.js'
+import type { PreviewAnswer } from '../../server/api/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { preview, type Signer } from '../keys/signer.js'
 import { currentFeatureLevel } from '../store.js'

@@ -1,4 +1,4 @@
-import { escapeLine } from '../../review/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
 import { Field, Notice } from '../parts/layout.js'
 import { inForm, type Edit, type EditForm, type Problems } from './edits.js'
 

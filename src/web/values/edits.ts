@@ -1,14 +1,14 @@
-import { isPath, readSealedFor } from '../../approval/index.js'
+import { isPath, readSealedFor } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import {
   recipientsOf,
   sealValue,
   verifyRecipients,
   type ProposedOp,
-} from '../../client/in-browser.js'
-import { escapeLine } from '../../review/index.js'
-import type { Json } from '../../signing/index.js'
-import type { EntryContent } from '../../state-machine/index.js'
+} from '../../client/api/in-browser.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import type { Json } from '../../core/signing/index.js'
+import type { EntryContent } from '../../core/state-machine/index.js'
 import { readChoice } from './recipients.js'
 import { readTypedJson } from './typed-json.js'
 

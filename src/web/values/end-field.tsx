@@ -1,5 +1,5 @@
 /** The time after which a proposed change ends by itself. */
-import { durationText, hasFeature, limits, parseDuration } from '../../approval/index.js'
+import { durationText, hasFeature, limits, parseDuration } from '../../core/approval/index.js'
 import { Field } from '../parts/layout.js'
 import { useFeatureLevel } from '../store.js'
 

@@ -1,16 +1,16 @@
 /** Adapts the node's HTTP routes to the client's `get` and `history`, so that the page can reuse client code. */
 import { useEffect, useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
-import type { VersionSource } from '../../client/in-browser.js'
-import type { CountersignClient, Read } from '../../client/index.js'
-import type { EntryView } from '../../queries/index.js'
+import type { VersionSource } from '../../client/api/in-browser.js'
+import type { CountersignClient, Read } from '../../client/api/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import type {
   ChangesView,
   CurrentAnswer,
   EntriesAnswer,
   HistoryAnswer,
   ValuesAnswer,
-} from '../../server/admin/index.js'
+} from '../../server/api/admin/index.js'
 import { failureOf, fetchJson, type Answer, type Failure, type Settled } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { routeWith } from '../routes.js'

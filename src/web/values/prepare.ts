@@ -7,9 +7,9 @@ import {
   type ProposalRequest,
   verifiedDocuments,
   withoutOrdinaryTerms,
-} from '../../client/in-browser.js'
-import { escapeLine, timelyResult } from '../../review/index.js'
-import type { PreviewAnswer } from '../../server/admin/index.js'
+} from '../../client/api/in-browser.js'
+import { escapeLine, timelyResult } from '../../domain/wording/review/index.js'
+import type { PreviewAnswer } from '../../server/api/admin/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import type { Signer } from '../keys/signer.js'

@@ -8,9 +8,9 @@ import {
   timingText,
   plainWords,
   planDiff,
-} from '../../review/index.js'
-import { readReport, type RiskReport } from '../../risk/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../../domain/wording/review/index.js'
+import { readReport, type RiskReport } from '../../domain/risk/index.js'
+import { shortCode } from '../../core/signing/index.js'
 import { Conditions, inLocalTime, RollbackTerms, termRows } from '../changes/conditions.js'
 import { Differences } from '../changes/differences.js'
 import { RiskSummary } from '../changes/risk.js'

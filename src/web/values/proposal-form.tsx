@@ -1,9 +1,9 @@
 /** The form to edit, preview and sign a proposal. The previewed bytes are signed, so any edit discards the preview. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { isTicket, limits } from '../../approval/index.js'
-import type { ProposalRequest } from '../../client/in-browser.js'
-import { withFalseAlarms } from '../../risk/index.js'
+import { isTicket, limits } from '../../core/approval/index.js'
+import type { ProposalRequest } from '../../client/api/in-browser.js'
+import { withFalseAlarms } from '../../domain/risk/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import type { Settled } from '../http.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'

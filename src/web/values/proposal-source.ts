@@ -1,8 +1,12 @@
 /** What the client's code needs from the node to compose a proposal. */
-import type { Stage } from '../../approval/index.js'
+import type { Stage } from '../../core/approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import { notAfterBy, type composeProposal, type ProposalRequest } from '../../client/in-browser.js'
-import type { CountersignClient } from '../../client/index.js'
+import {
+  notAfterBy,
+  type composeProposal,
+  type ProposalRequest,
+} from '../../client/api/in-browser.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { firstEntries, listFolder, nodeValues } from './node-values.js'
 
 export function proposalSource(

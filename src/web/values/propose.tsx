@@ -7,8 +7,8 @@ import {
   requestOf,
   requestOfExtension,
   type ProposalRequest,
-} from '../../client/in-browser.js'
-import type { RequestedChange } from '../../review/index.js'
+} from '../../client/api/in-browser.js'
+import type { RequestedChange } from '../../domain/wording/review/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'

@@ -1,9 +1,9 @@
 /** What a revision adds to the proposal form: its place after the current revision, and what it costs in approvals. */
-import { isOpen } from '../../approval/index.js'
+import { isOpen } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Proposal } from '../../client/in-browser.js'
-import { compareRevisions, escapeLine, isSameContent } from '../../review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import type { Proposal } from '../../client/api/in-browser.js'
+import { compareRevisions, escapeLine, isSameContent } from '../../domain/wording/review/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { RevisionChanges } from '../changes/since-revision.js'
 import { Notice, Panel } from '../parts/layout.js'

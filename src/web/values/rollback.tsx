@@ -1,11 +1,16 @@
 /** Rolls a change back: at once if a rollback was approved with it and is still open, else by a new change. */
 import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
-import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/in-browser.js'
-import { consequenceOf, escapeLine, plainWords, rollbackNeedsText } from '../../review/index.js'
-import type { ChangeAnswer } from '../../server/admin/index.js'
-import type { DiffView, RollbackView } from '../../queries/index.js'
-import type { EntryContent } from '../../state-machine/index.js'
+import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/api/in-browser.js'
+import {
+  consequenceOf,
+  escapeLine,
+  plainWords,
+  rollbackNeedsText,
+} from '../../domain/wording/review/index.js'
+import type { ChangeAnswer } from '../../server/api/admin/index.js'
+import type { DiffView, RollbackView } from '../../domain/queries/index.js'
+import type { EntryContent } from '../../core/state-machine/index.js'
 import { Differences } from '../changes/differences.js'
 import { NodeWarnings } from '../changes/objections.js'
 import { useRollbackWrites, useVerified } from '../changes/old-values.js'

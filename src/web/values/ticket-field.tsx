@@ -8,9 +8,9 @@ import {
   limits,
   ticketRefusal,
   Effect,
-} from '../../approval/index.js'
-import { readPolicies, type ProposalRequest } from '../../client/in-browser.js'
-import { escapeLine, plainWords } from '../../review/index.js'
+} from '../../core/approval/index.js'
+import { readPolicies, type ProposalRequest } from '../../client/api/in-browser.js'
+import { escapeLine, plainWords } from '../../domain/wording/review/index.js'
 import { Field } from '../parts/layout.js'
 import { useFeatureLevel } from '../store.js'
 import { listFolder, useSettled } from './node-values.js'

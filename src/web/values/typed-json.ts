@@ -1,7 +1,7 @@
 /** Parses JSON that a user typed. `JSON.parse` alone would silently round a long number and drop a repeated name. */
 import { numberIn } from '../../base/numbers.js'
 import { pasteFaultInJson } from '../../base/pasted-text.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../core/signing/index.js'
 
 type TypedJson =
   { readonly kind: 'ok'; readonly value: Json } | { readonly kind: 'refused'; readonly why: string }

@@ -1,8 +1,8 @@
 /** The view of one path: its current value, open proposals, and every write with its approvers. */
-import { restoreId } from '../../approval/index.js'
-import { escapeLine, sealedReaders, valueLines } from '../../review/index.js'
-import type { ChangesView, HistoryAnswer } from '../../server/admin/index.js'
-import type { HistoryView } from '../../queries/index.js'
+import { restoreId } from '../../core/approval/index.js'
+import { escapeLine, sealedReaders, valueLines } from '../../domain/wording/review/index.js'
+import type { ChangesView, HistoryAnswer } from '../../server/api/admin/index.js'
+import type { HistoryView } from '../../domain/queries/index.js'
 import { Pages } from '../find/pages.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer } from '../http.js'

@@ -1,8 +1,8 @@
 /** Browses the configuration by folder, or searches it. All choices are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { hasFeature } from '../../approval/index.js'
-import { escapeLine } from '../../review/index.js'
-import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/admin/index.js'
+import { hasFeature } from '../../core/approval/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/api/admin/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { SearchField } from '../find/search-field.js'
 import { fetchJson, useAnswer, type Answer } from '../http.js'

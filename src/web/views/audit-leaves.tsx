@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
-import { escapeLine } from '../../review/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
 import { callWorker } from '../audit-log/call-worker.js'
 import {
   changeIn,

@@ -1,7 +1,7 @@
 /** The audit log of the cluster, which this browser verifies while it shows it. */
 import { useEffect, useState } from 'preact/hooks'
-import { leafTypes, type LeafType } from '../../audit/index.js'
-import { plainWords } from '../../review/index.js'
+import { leafTypes, type LeafType } from '../../core/audit/index.js'
+import { plainWords } from '../../domain/wording/review/index.js'
 import { callWorker } from '../audit-log/call-worker.js'
 import type { LogCheck } from '../audit-log/check-log.js'
 import {

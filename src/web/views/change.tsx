@@ -1,10 +1,16 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { isOpen } from '../../approval/index.js'
-import { contentMove, escapeLine, isRolledBack, linkText, shownReport } from '../../review/index.js'
-import type { ChangeAnswer } from '../../server/admin/index.js'
-import { shortCode } from '../../signing/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import { isOpen } from '../../core/approval/index.js'
+import {
+  contentMove,
+  escapeLine,
+  isRolledBack,
+  linkText,
+  shownReport,
+} from '../../domain/wording/review/index.js'
+import type { ChangeAnswer } from '../../server/api/admin/index.js'
+import { shortCode } from '../../core/signing/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
 import { Approvals } from '../changes/approvals.js'
 import { ChangeHeader } from '../changes/change-header.js'
 import { Checks } from '../changes/checks.js'

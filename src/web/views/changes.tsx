@@ -1,5 +1,5 @@
 /** The list of changes uses pages, not a virtual list, so that text search, screen readers and Back work. */
-import { openStates } from '../../approval/index.js'
+import { openStates } from '../../core/approval/index.js'
 import { ChangeTable, decided, opened } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
 import { Filter, SearchField } from '../find/search-field.js'

@@ -7,10 +7,10 @@ import {
   shortDigest,
   type RecordedDeployment,
   type TargetReleases,
-} from '../../deployments/index.js'
-import { escapeLine } from '../../review/index.js'
-import { releasePath } from '../../kubernetes/index.js'
-import type { DeploymentsAnswer } from '../../server/admin/index.js'
+} from '../../domain/deployments/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import { releasePath } from '../../domain/kubernetes/index.js'
+import type { DeploymentsAnswer } from '../../server/api/admin/index.js'
 import { ChangeTable, opened, Signatures, walk } from '../changes/change-table.js'
 import { Filter, SearchField } from '../find/search-field.js'
 import { Pages } from '../find/pages.js'

@@ -12,8 +12,8 @@ import {
   periodText,
   proofReveals,
   totalsOf,
-} from '../../auditing/evidence/index.js'
-import { plainReason } from '../../review/index.js'
+} from '../../tasks/evidence/index.js'
+import { plainReason } from '../../domain/wording/review/index.js'
 import { makeEvidence, type MadeEvidence } from '../audit-log/make-evidence.js'
 import type { Failure } from '../http.js'
 import { FailureNote } from '../parts/answered.js'

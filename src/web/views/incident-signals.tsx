@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
-import { readEvidence } from '../../incidents/index.js'
-import type { IncidentAnswer, IncidentSignals, SignalAround } from '../../server/admin/index.js'
+import { readEvidence } from '../../domain/incidents/index.js'
+import type { IncidentAnswer, IncidentSignals, SignalAround } from '../../server/api/admin/index.js'
 import { Empty } from '../parts/answered.js'
 import { Id } from '../parts/badge.js'
 import { Plot, type Plotted } from '../parts/plot.js'

@@ -1,4 +1,4 @@
-import { unitReportsTrigger } from '../../approval/index.js'
+import { unitReportsTrigger } from '../../core/approval/index.js'
 import {
   endedByText,
   escapeLine,
@@ -7,11 +7,11 @@ import {
   recoveryTimeText,
   tookText,
   triggerText,
-} from '../../review/index.js'
-import { readEvidence } from '../../incidents/index.js'
-import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
-import { rollbackHarmText } from '../../describe/index.js'
-import { describeTimeline, type IncidentSummary } from '../../queries/index.js'
+} from '../../domain/wording/review/index.js'
+import { readEvidence } from '../../domain/incidents/index.js'
+import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/api/admin/index.js'
+import { rollbackHarmText } from '../../domain/wording/documents/index.js'
+import { describeTimeline, type IncidentSummary } from '../../domain/queries/index.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Badge, Id, type Tone } from '../parts/badge.js'

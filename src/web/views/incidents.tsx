@@ -1,5 +1,10 @@
-import { endedByText, recoveryTimeText, tookText, triggerText } from '../../review/index.js'
-import type { IncidentSummary } from '../../queries/index.js'
+import {
+  endedByText,
+  recoveryTimeText,
+  tookText,
+  triggerText,
+} from '../../domain/wording/review/index.js'
+import type { IncidentSummary } from '../../domain/queries/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
 import { useAnswer } from '../http.js'

@@ -1,5 +1,5 @@
 /** One node: all details of this node, or what this node knows about another one. */
-import { buildText, escapeLine } from '../../review/index.js'
+import { buildText, escapeLine } from '../../domain/wording/review/index.js'
 import { LogPanel } from '../nodes/log-panel.js'
 import { membersOf, type Member } from '../nodes/members.js'
 import { pageOf } from '../nodes/other-pages.js'

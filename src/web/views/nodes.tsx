@@ -1,4 +1,4 @@
-import { differentBuildsLines, groupByBuild } from '../../review/index.js'
+import { differentBuildsLines, groupByBuild } from '../../domain/wording/review/index.js'
 import { ClusterPanel } from '../nodes/cluster-panel.js'
 import { LogPanel } from '../nodes/log-panel.js'
 import { Notice, PageHeader } from '../parts/layout.js'

@@ -5,11 +5,11 @@ import { namedRestores, nameRestores } from '../named-restores.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
-import { canonicalText } from '../../signing/index.js'
+import { canonicalText } from '../../core/signing/index.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
-import type { PageReport } from '../../audit/receipt/in-browser.js'
-import { approvedText, escapeJson, escapeLine } from '../../review/index.js'
+import type { PageReport } from '../../core/audit/receipt/in-browser.js'
+import { approvedText, escapeJson, escapeLine } from '../../domain/wording/review/index.js'
 
 interface ChosenFile {
   readonly name: string

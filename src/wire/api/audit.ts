@@ -30,7 +30,7 @@ export const auditMethods = {
       moreChangeIds: optional(texts),
       asSet: optional(flag),
     }),
-    /** The receipt file (src/audit/receipt/). */
+    /** The receipt file (src/core/audit/receipt/). */
     answer(() => v1.GetReceiptResponse, {
       receipt: bytes,
       moreReceipts: optional(list(bytes)),

@@ -17,8 +17,8 @@ import type {
   TrialSummary,
   TrialView,
   WaitingReview,
-} from '../../queries/index.js'
-import type { CheckSummary, CheckView, Activation } from '../../state-machine/index.js'
+} from '../../domain/queries/index.js'
+import type { CheckSummary, CheckView, Activation } from '../../core/state-machine/index.js'
 import { countersign } from '../protobuf.js'
 import {
   as,

@@ -1,6 +1,6 @@
 import { isErrorCode } from '../../base/error-table.js'
 import type { Refusal } from '../../base/errors.js'
-import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
+import { decodeCanonical, encodeCanonical, type Json } from '../../core/signing/index.js'
 import type {
   DiffView,
   PendingEnd,
@@ -8,8 +8,8 @@ import type {
   WaitingListed,
   WaitingRollout,
   TemporaryListed,
-} from '../../queries/index.js'
-import type { MachineEvent } from '../../state-machine/index.js'
+} from '../../domain/queries/index.js'
+import type { MachineEvent } from '../../core/state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { change, changeSummary, explanation, rollback, timing } from './change-view.js'
 import {

@@ -1,5 +1,5 @@
-import { asJson, decodeCanonical, encodeCanonical } from '../../signing/index.js'
-import type { HealingView, StatusView } from '../../queries/index.js'
+import { asJson, decodeCanonical, encodeCanonical } from '../../core/signing/index.js'
+import type { HealingView, StatusView } from '../../domain/queries/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { waitingReview } from './change-view.js'
 import {

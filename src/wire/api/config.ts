@@ -1,5 +1,5 @@
-import type { EntryView, HistoryView, Viewer } from '../../queries/index.js'
-import type { WrittenPath } from '../../state-machine/index.js'
+import type { EntryView, HistoryView, Viewer } from '../../domain/queries/index.js'
+import type { WrittenPath } from '../../core/state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import {
   answer,
@@ -102,7 +102,7 @@ const batch = message(() => v1.WatchBatch, {
   written: list(written),
   /** True if another activation of the same revision follows. */
   more: flag,
-  /** The receipt file (src/audit/receipt/), if it was requested. */
+  /** The receipt file (src/core/audit/receipt/), if it was requested. */
   receipt: optional(bytes),
   /** In place of `written`, if the reader may not see the receipt. */
   restricted: optional(

@@ -5,7 +5,7 @@ import type {
   IncidentView,
   OngoingIncident,
   TimelineEvent,
-} from '../../queries/index.js'
+} from '../../domain/queries/index.js'
 import { countersign } from '../protobuf.js'
 import { changeSummary } from './change-view.js'
 import {

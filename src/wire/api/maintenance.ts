@@ -1,6 +1,6 @@
 /** The messages about disks, backups and warnings. cluster.proto and audit.proto explain their fields. */
-import type { BackupRecord, DiskUsage, MaintenanceView } from '../../queries/index.js'
-import { sha256OfText } from '../../signing/index.js'
+import type { BackupRecord, DiskUsage, MaintenanceView } from '../../domain/queries/index.js'
+import { sha256OfText } from '../../core/signing/index.js'
 import { countersign } from '../protobuf.js'
 import {
   answer,

@@ -1,7 +1,7 @@
 import { countersign } from '../protobuf.js'
 import { diskUsage } from './maintenance.js'
 import { flag, message, number, optional, text, uint64, type Converts } from './message.js'
-import type { ReaderFinding } from '../../queries/index.js'
+import type { ReaderFinding } from '../../domain/queries/index.js'
 
 export const readerFinding = message(() => countersign.v1.ReaderFinding, {
   kind: text,

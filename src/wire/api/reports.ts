@@ -1,7 +1,7 @@
 /** The methods of `Config` about what units have applied. */
-import type { PlainReport } from '../../approval/index.js'
-import type { Adoption, Straggler } from '../../incidents/index.js'
-import type { Envelope } from '../../signing/index.js'
+import type { PlainReport } from '../../core/approval/index.js'
+import type { Adoption, Straggler } from '../../domain/incidents/index.js'
+import type { Envelope } from '../../core/signing/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import {
   answer,

@@ -1,11 +1,11 @@
-import type { Reader, Stage } from '../../approval/index.js'
+import type { Reader, Stage } from '../../core/approval/index.js'
 import type {
   EntryRollout,
   RolloutSummary,
   RolloutView,
   RunningRollout,
   SourceView,
-} from '../../queries/index.js'
+} from '../../domain/queries/index.js'
 import { countersign } from '../protobuf.js'
 import {
   custom,

@@ -1,5 +1,10 @@
 /** The methods of `Services`. */
-import type { ServiceCell, ServiceHealth, ServiceUnit, UnitState } from '../../queries/index.js'
+import type {
+  ServiceCell,
+  ServiceHealth,
+  ServiceUnit,
+  UnitState,
+} from '../../domain/queries/index.js'
 import { countersign } from '../protobuf.js'
 import {
   answer,

@@ -1,7 +1,7 @@
 /** Standing approvals, and the ends of temporary changes. */
-import type { StandingApproval } from '../../approval/index.js'
-import type { EndView, StandingView } from '../../queries/index.js'
-import { asJson, encodeCanonical } from '../../signing/index.js'
+import type { StandingApproval } from '../../core/approval/index.js'
+import type { EndView, StandingView } from '../../domain/queries/index.js'
+import { asJson, encodeCanonical } from '../../core/signing/index.js'
 import { countersign } from '../protobuf.js'
 import {
   as,

@@ -2,7 +2,7 @@
  * API types that are not views of the state machine. The package exports them, so they are written out here,
  * independent of generated code. The compiler checks the message declarations against them.
  */
-import type { Envelope } from '../../signing/index.js'
+import type { Envelope } from '../../core/signing/index.js'
 
 /** A signed message with the detached parts that it names by digest. */
 export interface SignedMessage {

@@ -1,6 +1,6 @@
-import type { ChangeState } from '../../approval/index.js'
-import { asJson, decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
-import type { ChangeView, EntryView, HistoryView } from '../../queries/index.js'
+import type { ChangeState } from '../../core/approval/index.js'
+import { asJson, decodeCanonical, encodeCanonical, type Json } from '../../core/signing/index.js'
+import type { ChangeView, EntryView, HistoryView } from '../../domain/queries/index.js'
 import {
   countersign,
   envelopeFromWire,

@@ -1,5 +1,5 @@
 /** Sends a number of commands through a cluster, and measures each node's processor time per command. */
-import type { CountersignClient, SignedMessage } from '../../../src/client/index.js'
+import type { CountersignClient, SignedMessage } from '../../../src/client/api/index.js'
 import type { BenchCluster, BenchPeople } from '../bench-cluster.js'
 import { cpuSeconds } from '../cost.js'
 import { freshPath, proposal, withdrawal } from '../messages.js'

@@ -3,12 +3,12 @@
  * Replicas are identical, so the nodes share one state machine, and each sees an entry a few milliseconds late. Raft is
  * replaced by a delay for every entry.
  */
-import type { Rule, Signal } from '../../../src/approval/index.js'
-import type { Applied, Command, MachineEvent } from '../../../src/state-machine/index.js'
-import type { AppliedListener, NodePort, Statement } from '../../../src/node/ports/index.js'
-import { Responder } from '../../../src/node/incidents/responder.js'
-import type { PulledValue } from '../../../src/node/signals/prometheus.js'
-import { Signals, type SignalsOptions } from '../../../src/node/signals/signals.js'
+import type { Rule, Signal } from '../../../src/core/approval/index.js'
+import type { Applied, Command, MachineEvent } from '../../../src/core/state-machine/index.js'
+import type { AppliedListener, NodePort, Statement } from '../../../src/server/node/ports/index.js'
+import { Responder } from '../../../src/server/node/incidents/responder.js'
+import type { PulledValue } from '../../../src/server/node/signals/prometheus.js'
+import { Signals, type SignalsOptions } from '../../../src/server/node/signals/signals.js'
 import {
   json,
   minute,

@@ -1,5 +1,5 @@
 /** Runs a planned incident on a cluster, and reports which changes were rolled back and when. */
-import type { PolicyDocument, Rule } from '../../../src/approval/index.js'
+import type { PolicyDocument, Rule } from '../../../src/core/approval/index.js'
 import { policy, rule } from '../../support/state-machine/harness.js'
 import { byDetectors, DrilledCluster, signalOf, type Measure } from './drilled-cluster.js'
 import { intervalMs, type PlannedChange, type Plan } from './incidents.js'

@@ -1,5 +1,5 @@
 /** Virtual time, which jumps to the next timer once all pending promises have settled. */
-import type { Clock } from '../../../src/node/ports/index.js'
+import type { Clock } from '../../../src/server/node/ports/index.js'
 
 interface Timer {
   readonly atMs: number

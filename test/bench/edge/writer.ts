@@ -1,4 +1,4 @@
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import type { BenchCluster } from '../bench-cluster.js'
 import { rulesInForce } from '../load.js'
 import { approval, freshPath, proposal } from '../messages.js'

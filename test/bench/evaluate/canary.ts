@@ -1,5 +1,5 @@
 /** Measures how often a healthy change is flagged during a staged rollout, and how soon a bad one is detected. */
-import { harmed, healthy, worseAfter } from '../../incidents/fleets.js'
+import { harmed, healthy, worseAfter } from '../../domain/incidents/fleets.js'
 import type { Section } from './section.js'
 
 /** These seeds were not used while the method was developed. */
@@ -24,7 +24,7 @@ export function evaluateCanary(): Section {
   return {
     title: 'canary: units with a change beside those without it, on fleets that are made up',
     protocol: [
-      `${seeds.length} fleets a row of ${fleet.units} units, ${fleet.having} of which have the change; a stage of ${stageRounds} intervals, judged at each (test/incidents/fleets.ts).`,
+      `${seeds.length} fleets a row of ${fleet.units} units, ${fleet.having} of which have the change; a stage of ${stageRounds} intervals, judged at each (test/domain/incidents/fleets.ts).`,
       'Harm adds 50 to each unit that has the change. A healthy one has 50 to 150, and of rare failures mostly 0.',
     ],
     tables: [

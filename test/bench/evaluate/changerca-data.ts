@@ -3,8 +3,8 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import type { Incident, Suspect } from '../../../src/incidents/blame/incident.js'
-import type { Series } from '../../../src/incidents/index.js'
+import type { Incident, Suspect } from '../../../src/domain/incidents/blame/incident.js'
+import type { Series } from '../../../src/domain/incidents/index.js'
 
 export interface Case {
   readonly name: string

@@ -2,9 +2,9 @@
  * Evaluates blame on ChangeRCA (FSE 2024) by its authors' protocol: which of several simultaneous rollouts caused the
  * incident?
  */
-import type { SuspectVerdict } from '../../../src/incidents/blame/blame.js'
-import type { Incident, Suspect } from '../../../src/incidents/blame/incident.js'
-import { blame } from '../../../src/incidents/index.js'
+import type { SuspectVerdict } from '../../../src/domain/incidents/blame/blame.js'
+import type { Incident, Suspect } from '../../../src/domain/incidents/blame/incident.js'
+import { blame } from '../../../src/domain/incidents/index.js'
 import { readCases, type Case } from './changerca-data.js'
 import { rankFigures, rankOf, formatInterval, type RankFigures } from './ranks.js'
 import type { Section } from './section.js'

@@ -1,7 +1,7 @@
 /** Measures the whole risk report on labelled changes: how many bad ones it flags, and how many good ones. */
 import path from 'node:path'
 import { groupedBy } from '../../../src/base/grouped-by.js'
-import type { Finding } from '../../../src/risk/index.js'
+import type { Finding } from '../../../src/domain/risk/index.js'
 import { readLabelledChanges } from './labelled-changes.js'
 import { areaUnderCurve } from './measures.js'
 import { changesPerCluster, reportOn, type ReportedChange } from './replay-changes.js'

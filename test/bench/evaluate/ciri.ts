@@ -5,8 +5,8 @@
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { readConfiguration } from '../../../src/formats/settings/configuration-file.js'
-import { checkSettings, type Setting } from '../../../src/risk/index.js'
+import { readConfiguration } from '../../../src/domain/formats/settings/configuration-file.js'
+import { checkSettings, type Setting } from '../../../src/domain/risk/index.js'
 import type { Section } from './section.js'
 
 interface Truth {

@@ -1,7 +1,7 @@
 /** Measures the detector's false alarms on healthy signals. */
-import { usualSettings } from '../../../src/incidents/detection/detector.js'
-import { Detector, settingsFor } from '../../../src/incidents/index.js'
-import { noise, samplesOf, uniform } from '../../incidents/signals.js'
+import { usualSettings } from '../../../src/domain/incidents/detection/detector.js'
+import { Detector, settingsFor } from '../../../src/domain/incidents/index.js'
+import { noise, samplesOf, uniform } from '../../domain/incidents/signals.js'
 
 /** The number of warm-up samples. A node has watched a signal before it watches a change. */
 const warmUpSamples = 1000

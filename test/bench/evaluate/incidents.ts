@@ -1,6 +1,6 @@
 /** Measures on synthetic incidents how often blame names the guilty change, and how often an innocent one. */
-import { blame } from '../../../src/incidents/index.js'
-import { kinds, makeIncident } from '../../incidents/incidents.js'
+import { blame } from '../../../src/domain/incidents/index.js'
+import { kinds, makeIncident } from '../../domain/incidents/incidents.js'
 import { formatInterval, wilson } from './ranks.js'
 import type { Section } from './section.js'
 
@@ -32,7 +32,7 @@ export async function evaluateIncidents(): Promise<Section> {
   return {
     title: 'incidents: which change did it, when one did, in incidents that are made up',
     protocol: [
-      `Ten services that call each other, rollouts at once, ${seeds.length} incidents of each kind (test/incidents/incidents.ts).`,
+      `Ten services that call each other, rollouts at once, ${seeds.length} incidents of each kind (test/domain/incidents/incidents.ts).`,
       'They show what the method does with faults of known kinds, not how often such faults are.',
       `Precision ${figures.precision.toFixed(3)} (95 %: ${formatInterval(between)}), recall ${figures.recall.toFixed(3)}.`,
     ],

@@ -1,7 +1,7 @@
 /** Reads changes of open-source projects, labelled by whether they introduced a bug: ZZR0/ISSTA21-JIT-DP (MIT). */
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { Example } from '../../../src/risk/models/linear-model.js'
+import type { Example } from '../../../src/domain/risk/models/linear-model.js'
 
 /** The columns, in the order of `changeFeatures`. `entrophy` is the data set's spelling. */
 const columns = [

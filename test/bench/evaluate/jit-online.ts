@@ -3,8 +3,8 @@
  * label can be known (Cabral et al., ICSE 2019). The data does not say when a bug was found, so every label arrives
  * after the same delay.
  */
-import { PendingLabels, RiskLearner } from '../../../src/risk/models/learner.js'
-import { LinearModel } from '../../../src/risk/models/linear-model.js'
+import { PendingLabels, RiskLearner } from '../../../src/domain/risk/models/learner.js'
+import { LinearModel } from '../../../src/domain/risk/models/linear-model.js'
 import { calibrationError, type Scored } from './measures.js'
 import type { CodeChange } from './jit-data.js'
 

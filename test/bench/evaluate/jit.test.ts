@@ -4,7 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import { evaluateJit } from './jit.js'
 import { sectionLines } from './section.js'
-import { integers } from '../../risk/planted.js'
+import { integers } from '../../domain/risk/planted.js'
 
 const columns = 'ns,nd,nf,entrophy,la,ld,lt,fix,ndev,age,nuc,exp,rexp,sexp'
 

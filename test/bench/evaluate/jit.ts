@@ -3,8 +3,8 @@
  * Zeng et al. (ISSTA 2021). Their two best simple models are run too: if `lines added` and `LR-JIT` give the published
  * figures, the harness is correct.
  */
-import { calibrate, chanceOf } from '../../../src/risk/models/learner.js'
-import { LinearModel, type Example } from '../../../src/risk/models/linear-model.js'
+import { calibrate, chanceOf } from '../../../src/domain/risk/models/learner.js'
+import { LinearModel, type Example } from '../../../src/domain/risk/models/linear-model.js'
 import { areaUnderCurve, calibrationError, captureAtGate, type Scored } from './measures.js'
 import { linesAdded, readProjects, type Project } from './jit-data.js'
 import { scoreOnline } from './jit-online.js'

@@ -1,7 +1,7 @@
 /** Reads changes that are labelled as bad or good, one JSON object a line (docs/internals/accuracy.md#risk-reports). */
 import { readFileSync } from 'node:fs'
 import { membersOf, textOf } from '../../../src/base/unknown-json.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 export type Values = Readonly<Record<string, Json>>
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { areaUnderCurve, calibrationError, captureAtGate, type Scored } from './measures.js'
-import { exp, log, magnitude } from '../../../src/risk/models/portable-math.js'
+import { exp, log, magnitude } from '../../../src/domain/risk/models/portable-math.js'
 import '../../support/property-seed.js'
 
 /** Few different scores, so that most samples have ties. */

@@ -1,7 +1,7 @@
 /** Reads time series with labelled anomalies: numenta/NAB (MIT). */
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import type { Sample } from '../../../src/incidents/index.js'
+import type { Sample } from '../../../src/domain/incidents/index.js'
 
 /** The rows of one anomaly, the last one included. */
 export interface Window {

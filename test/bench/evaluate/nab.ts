@@ -3,9 +3,9 @@
  * corpus itself. Here each half of the series gets its threshold from the other half, and the optimum is shown
  * separately.
  */
-import { usualSettings } from '../../../src/incidents/detection/detector.js'
-import { AlarmTrigger, type Persistence } from '../../../src/incidents/detection/verdict.js'
-import { Detector, settingsFor } from '../../../src/incidents/index.js'
+import { usualSettings } from '../../../src/domain/incidents/detection/detector.js'
+import { AlarmTrigger, type Persistence } from '../../../src/domain/incidents/detection/verdict.js'
+import { Detector, settingsFor } from '../../../src/domain/incidents/index.js'
 import { falseAlarms } from './healthy-signals.js'
 import { readSeries, type Series } from './nab-data.js'
 import { figuresOf, tableOf, type Figures } from './nab-figures.js'

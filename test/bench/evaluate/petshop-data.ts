@@ -1,8 +1,8 @@
 /** Reads PetShop (CLeaR 2024): five-minute metrics of a web shop's services, with and without a fault. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import type { Measurement } from '../../../src/incidents/blame/incident.js'
-import type { Call, Series } from '../../../src/incidents/index.js'
+import type { Measurement } from '../../../src/domain/incidents/blame/incident.js'
+import type { Call, Series } from '../../../src/domain/incidents/index.js'
 
 export interface Issue {
   readonly symptom: Symptom

@@ -1,6 +1,6 @@
 /** Evaluates on PetShop (CLeaR 2024) how well the service that causes a symptom is located. */
-import type { Alert } from '../../../src/incidents/blame/incident.js'
-import { localise, type Origin } from '../../../src/incidents/blame/localise.js'
+import type { Alert } from '../../../src/domain/incidents/blame/incident.js'
+import { localise, type Origin } from '../../../src/domain/incidents/blame/localise.js'
 import {
   readScenarios,
   seriesOf,

@@ -1,5 +1,5 @@
 /** Fits one linear model for unseen projects. A new cluster starts with it. */
-import { magnitude } from '../../../src/risk/models/portable-math.js'
+import { magnitude } from '../../../src/domain/risk/models/portable-math.js'
 import type { Project } from './jit-data.js'
 import { fitLogistic, type LogisticFit } from './logistic-fit.js'
 import { momentsOf, standardised, type Moments } from './moments.js'

@@ -1,10 +1,10 @@
 /**
  * `npm run fit-prior -- DIR/jit` fits a model on all projects of that folder and writes
- * src/risk/models/code-change-model.ts. A cluster starts with this model, and `propose --deploy` uses it.
+ * src/domain/risk/models/code-change-model.ts. A cluster starts with this model, and `propose --deploy` uses it.
  */
 import { writeFileSync } from 'node:fs'
 import { format, resolveConfig } from 'prettier'
-import { changeFeatures } from '../../../src/risk/models/features.js'
+import { changeFeatures } from '../../../src/domain/risk/models/features.js'
 import { readProjects } from './jit-data.js'
 import { fitPrior } from './prior-fit.js'
 
@@ -27,7 +27,7 @@ const model = {
   means: rounded(prior.means),
   variances: rounded(prior.variances),
 }
-const file = 'src/risk/models/code-change-model.ts'
+const file = 'src/domain/risk/models/code-change-model.ts'
 const text = `/** Written by \`npm run fit-prior\`. Do not edit. */
 export const codeChangeModel = ${JSON.stringify(model)} as const
 `

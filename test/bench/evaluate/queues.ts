@@ -1,10 +1,10 @@
 /**
- * Compares the queueing model of src/risk/ with long simulations: `node dist/test/bench/evaluate/queues.js [requests]
+ * Compares the queueing model of src/domain/risk/ with long simulations: `node dist/test/bench/evaluate/queues.js [requests]
  * [graph]`. It prints the largest error over all services, averaged over three seeds, for docs/reference/risk.md. There is no
  * public data of this kind.
  */
-import { compareQueues } from '../../risk/impact/compare-queues.js'
-import { frequentTimeouts, queueCases } from '../../risk/impact/queue-cases.js'
+import { compareQueues } from '../../domain/risk/impact/compare-queues.js'
+import { frequentTimeouts, queueCases } from '../../domain/risk/impact/queue-cases.js'
 
 const requests = Number(process.argv[2] ?? 300_000)
 const wanted = process.argv[3]

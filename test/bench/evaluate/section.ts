@@ -1,5 +1,5 @@
 /** The report of `npm run evaluate` on one data set. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 export interface Table {
   /** Describes the cells, such as "AUC, higher is better". */

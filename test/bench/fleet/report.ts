@@ -6,16 +6,16 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import type * as Library from '../../../src/library/index.js'
+import type * as Library from '../../../src/client/library/index.js'
 import {
   composeDecision,
   composePropose,
   sign,
   type CountersignClient,
-} from '../../../src/client/index.js'
-import { keyDocument, makeKeyRequest } from '../../../src/provisioning/key-request.js'
-import type { Json, Signer } from '../../../src/signing/index.js'
-import { generateSigner } from '../../../src/signing/key-file.js'
+} from '../../../src/client/api/index.js'
+import { keyDocument, makeKeyRequest } from '../../../src/tasks/provisioning/key-request.js'
+import type { Json, Signer } from '../../../src/core/signing/index.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds } from '../cost.js'

@@ -2,8 +2,8 @@
  * Runs a real node that does nothing with a signed message above the layer in BENCH_LAYER. It replaces methods of the
  * unbundled build, so that the product needs no switch that turns a check off.
  */
-import type { CommandResult } from '../../../src/state-machine/index.js'
-import { StateMachine } from '../../../src/state-machine/machine.js'
+import type { CommandResult } from '../../../src/core/state-machine/index.js'
+import { StateMachine } from '../../../src/core/state-machine/machine.js'
 import type { Layer } from './layers.js'
 
 const layer = process.env['BENCH_LAYER'] as Layer

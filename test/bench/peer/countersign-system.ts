@@ -1,8 +1,8 @@
 /** Three real nodes of this build as a {@link System}, with TLS, signatures and approvals. */
 import path from 'node:path'
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import { changesMethods, configMethods } from '../../../src/wire/index.js'
-import type { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
+import type { NodeProcess } from '../../../src/tasks/provisioning/launcher/node-process.js'
 import { startBenchCluster, type BenchCluster, type BenchOptions } from '../bench-cluster.js'
 import { approval, freshPath, proposal, rulesDigestOf, withdrawal } from '../messages.js'
 import { MemberCalls } from './member-calls.js'

@@ -4,8 +4,8 @@
  */
 import { setMaxListeners } from 'node:events'
 import { toBuffer } from '../../../src/base/bytes.js'
-import { attempt } from '../../../src/client/attempt.js'
-import { Connections } from '../../../src/client/connections.js'
+import { attempt } from '../../../src/client/api/attempt.js'
+import { Connections } from '../../../src/client/api/connections.js'
 import type { Method } from '../../../src/wire/index.js'
 
 export class MemberCalls {

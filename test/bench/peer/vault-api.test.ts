@@ -8,7 +8,7 @@ import {
   authorityPem,
   issueServerCertificate,
   makeAuthority,
-} from '../../../src/provisioning/index.js'
+} from '../../../src/tasks/provisioning/index.js'
 import { lanesOf, rateOf } from './load.js'
 import { VaultApi } from './vault-api.js'
 

@@ -8,7 +8,7 @@ import {
   authorityPem,
   issueServerCertificate,
   makeAuthority,
-} from '../../../src/provisioning/index.js'
+} from '../../../src/tasks/provisioning/index.js'
 import { PeerProcess, removeCluster, type PeerCluster } from './peer-process.js'
 import { VaultApi } from './vault-api.js'
 

@@ -1,5 +1,5 @@
 /** Builds a large configuration with past and open changes, by applying signed entries to a state machine. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { StateMachineHarness, day, hour, minute } from '../../support/state-machine/harness.js'
 
 export type Values = Readonly<Record<string, Json>>

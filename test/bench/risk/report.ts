@@ -3,7 +3,7 @@
  * hundred paths in a large configuration. No change is analysed twice.
  */
 import { atOnce } from '../../../src/base/steps.js'
-import { AnalysisThread } from '../../../src/node/analysis/analysis-thread.js'
+import { AnalysisThread } from '../../../src/server/node/analysis/analysis-thread.js'
 import { progress } from '../command-line.js'
 import { cores, percentile } from '../cost.js'
 import { LargeTree } from './large-tree.js'

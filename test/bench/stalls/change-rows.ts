@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { limits } from '../../../src/approval/index.js'
+import { limits } from '../../../src/core/approval/index.js'
 import {
   composeAck,
   composeCheck,
@@ -13,7 +13,7 @@ import {
   sign,
   signForPreview,
   type SignedMessage,
-} from '../../../src/client/index.js'
+} from '../../../src/client/api/index.js'
 import {
   encodeDetached,
   envelopeToJson,
@@ -21,8 +21,8 @@ import {
   signBody,
   toBase64,
   type Signer,
-} from '../../../src/signing/index.js'
-import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
+} from '../../../src/core/signing/index.js'
+import { generateSigner, readKeyFile } from '../../../src/core/signing/key-file.js'
 import { proposal, withdrawal } from '../messages.js'
 import { exporterToken } from './large-cluster.js'
 import { largePath, largeValue, smallPath } from './large-state.js'

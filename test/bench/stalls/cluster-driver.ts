@@ -3,7 +3,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterNode } from '../../../src/provisioning/launcher/cluster-file.js'
+import type { ClusterNode } from '../../../src/tasks/provisioning/launcher/cluster-file.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import {
   composeAction,
@@ -15,9 +15,9 @@ import {
   type CountersignClient,
   type ProposeInput,
   type SignedMessage,
-} from '../../../src/client/index.js'
-import type { StatusView } from '../../../src/server/admin/status-view.js'
-import type { Json } from '../../../src/signing/index.js'
+} from '../../../src/client/api/index.js'
+import type { StatusView } from '../../../src/server/api/admin/status-view.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import type { BenchPeople, BenchPerson } from '../bench-cluster.js'
 import type { LargeCluster } from './large-cluster.js'
 import { nextChangeId } from '../../../cluster/testing/harness/change-ids.js'

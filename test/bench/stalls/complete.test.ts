@@ -5,8 +5,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { FastifyInstance } from 'fastify'
 import t from 'tap'
-import { createStatusServer, type StatusOptions } from '../../../src/server/admin/server.js'
-import { order } from '../../../src/server/stop-order.js'
+import { createStatusServer, type StatusOptions } from '../../../src/server/api/admin/server.js'
+import { order } from '../../../src/server/start/stop-order.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 import { StateMachineHarness } from '../../support/state-machine/harness.js'
@@ -26,7 +26,7 @@ function rpcs(): readonly string[] {
         ([, method = '']) => `${service.slice(0, service.indexOf(' '))}.${method}`,
       ),
     )
-  const standard = readRepositoryFile('src/server/grpc/standard-services.ts').matchAll(
+  const standard = readRepositoryFile('src/server/api/grpc/standard-services.ts').matchAll(
     /'\/grpc\.[\w.]+\.(\w+)\/(\w+)'/g,
   )
   return [...own, ...[...standard].map(([, service = '', method = '']) => `${service}.${method}`)]
@@ -51,9 +51,9 @@ async function routes(): Promise<readonly string[]> {
   return found
 }
 
-/** Lists the jobs that a node starts and the folders of src/node/, except those that do no work themselves. */
+/** Lists the jobs that a node starts and the folders of src/server/node/, except those that do no work themselves. */
 function jobs(): readonly string[] {
-  const folders = readdirSync(path.join(repositoryRoot, 'src/node'), { withFileTypes: true })
+  const folders = readdirSync(path.join(repositoryRoot, 'src/server/node'), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name)
   return [...order, ...folders].filter((name) => !['ports', 'config', 'client'].includes(name))

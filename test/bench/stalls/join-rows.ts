@@ -1,9 +1,9 @@
 /** The rows of the mailbox for requests to join. */
-import { fetchPublicFiles } from '../../../src/client/index.js'
+import { fetchPublicFiles } from '../../../src/client/api/index.js'
 import { certificatesIn, summaryOf } from '../../../src/base/certificates.js'
-import { signInvitation, signRequest } from '../../../src/client/invitations/index.js'
-import { makeKeyRequest } from '../../../src/provisioning/index.js'
-import { generateSigner } from '../../../src/signing/key-file.js'
+import { signInvitation, signRequest } from '../../../src/client/api/invitations/index.js'
+import { makeKeyRequest } from '../../../src/tasks/provisioning/index.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
 import type { Row } from './cluster-driver.js'
 
 export const joinRows: readonly Row[] = [

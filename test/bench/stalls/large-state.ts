@@ -1,5 +1,5 @@
 /** The size of the large cluster's state, and the paths of its values. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 export interface Size {
   /** The number of small values, a thousand per folder. */

@@ -1,7 +1,7 @@
 /** Times the page's overview in a browser, after an import of many values and after one of few. */
 import { existsSync } from 'node:fs'
 import { chromium, type Browser } from 'playwright-core'
-import { limits } from '../../../src/approval/index.js'
+import { limits } from '../../../src/core/approval/index.js'
 import { median } from '../cost.js'
 import { startLargeCluster } from './large-cluster.js'
 

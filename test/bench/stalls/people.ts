@@ -1,6 +1,6 @@
 /** Reads the keys of an example cluster's people from its folder. */
 import path from 'node:path'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import type { BenchPeople } from '../bench-cluster.js'
 
 export async function readPeople(directory: string, clusterId: string): Promise<BenchPeople> {

@@ -1,11 +1,11 @@
 /** Runs a whole scrub on a stopped node, because a running node scrubs only once a day: `node scrub.js NODE.JSON`. */
-import { systemClock } from '../../../src/node/clock.js'
-import { loadNodeConfig } from '../../../src/node/config/index.js'
-import { findSelf, readGenesis } from '../../../src/node/membership/identity.js'
-import { recoverNode } from '../../../src/node/recovery/recover-node.js'
-import { Scrub } from '../../../src/node/recovery/scrub.js'
+import { systemClock } from '../../../src/server/node/clock.js'
+import { loadNodeConfig } from '../../../src/server/node/config/index.js'
+import { findSelf, readGenesis } from '../../../src/server/node/membership/identity.js'
+import { recoverNode } from '../../../src/server/node/recovery/recover-node.js'
+import { Scrub } from '../../../src/server/node/recovery/scrub.js'
 import { identityOf } from '../../../src/server/start/parts.js'
-import { openStores } from '../../../src/storage/index.js'
+import { openStores } from '../../../src/server/storage/index.js'
 
 const config = await loadNodeConfig({ file: process.argv[2] ?? '', environment: {} })
 const { genesis, clusterId } = await readGenesis(config.genesisFile)

@@ -1,6 +1,6 @@
 /** The rows of the view of services: 500 services in two environments, with 20 settings and 10 units in each. */
 import { randomBytes } from 'node:crypto'
-import { composeReport, sign } from '../../../src/client/index.js'
+import { composeReport, sign } from '../../../src/client/api/index.js'
 import { keyOfNode, many, poster } from './change-rows.js'
 import type { ClusterDriver, Row } from './cluster-driver.js'
 

@@ -1,6 +1,6 @@
 /** Measures one cluster through the client library: whole changes, idle cost, and failover. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { progress } from '../command-line.js'
 import { cpuSeconds, median } from '../cost.js'

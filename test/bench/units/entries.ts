@@ -1,5 +1,5 @@
 /** Says what the log entries of a rollout were, from the leaves of the audit log. */
-import { exportedLeaves, openLogSource } from '../../../src/auditing/index.js'
+import { exportedLeaves, openLogSource } from '../../../src/tasks/verify-log/index.js'
 
 /** How many entries there were of each kind, in order of their first. */
 export type EntryCounts = Record<string, number>

@@ -1,6 +1,6 @@
 /** Plays the units of one edge, in plain reports of many units, so that the load costs little to make. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { limits } from '../../../src/approval/index.js'
+import { limits } from '../../../src/core/approval/index.js'
 import type { EdgeStatus } from '../../../src/daemons/edge/index.js'
 
 export const prefix = '/prod/fleet/'

@@ -6,8 +6,13 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { startServer, type ServerProcess } from '../../../cluster/testing/harness/server-process.js'
-import type { Stage } from '../../../src/approval/index.js'
-import { composeDecision, composePropose, readCurrent, sign } from '../../../src/client/index.js'
+import type { Stage } from '../../../src/core/approval/index.js'
+import {
+  composeDecision,
+  composePropose,
+  readCurrent,
+  sign,
+} from '../../../src/client/api/index.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds } from '../cost.js'
 import { entriesBetween } from './entries.js'

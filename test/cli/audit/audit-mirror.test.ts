@@ -3,7 +3,7 @@
 import { cp, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { verifyConsistency, verifyInclusion } from '../../../src/audit/index.js'
+import { verifyConsistency, verifyInclusion } from '../../../src/core/audit/index.js'
 import { ExampleLog, exampleCosigner, vkeyOf } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { madeMirror } from '../made-mirror.js'

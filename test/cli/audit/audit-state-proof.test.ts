@@ -3,7 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { StaticLog } from '../static-log.js'

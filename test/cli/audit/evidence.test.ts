@@ -4,16 +4,16 @@ import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parse } from 'csv-parse/sync'
 import t, { type Test } from 'tap'
-import { appendLeaf, emptyFrontier, leafHash } from '../../../src/audit/index.js'
+import { appendLeaf, emptyFrontier, leafHash } from '../../../src/core/audit/index.js'
 import type { ErrorCode } from '../../../src/base/error-table.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import {
   detachedDigest,
   encodeCanonical,
   encodeDetached,
   toBase64,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import { auditedDays, noteOf, period, ticket } from '../../support/state-machine/audited-days.js'
 import { day, hour, json, minute, nodeAt } from '../../support/state-machine/harness.js'
 import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -1,13 +1,13 @@
 import t from 'tap'
 import { decodeChange, jsonOrString } from '../../../src/cli/changes/change-options.js'
-import { titleOf } from '../../../src/client/index.js'
-import { mergeRequests } from '../../../src/changes/change-request.js'
-import { parseMoment } from '../../../src/formats/parse-moment.js'
+import { titleOf } from '../../../src/client/api/index.js'
+import { mergeRequests } from '../../../src/client/changes/change-request.js'
+import { parseMoment } from '../../../src/domain/formats/parse-moment.js'
 import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
-import { policyAsSigned } from '../../../src/formats/documents/policy-spelling.js'
+import { policyAsSigned } from '../../../src/domain/formats/documents/policy-spelling.js'
 import { parseTime } from '../../../src/base/time-text.js'
-import { parseYaml } from '../../../src/formats/documents/read-document.js'
-import type { Json } from '../../../src/signing/index.js'
+import { parseYaml } from '../../../src/domain/formats/documents/read-document.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 await t.test(
   'a value is a number or JSON where that keeps what was typed, else a string',

@@ -3,9 +3,9 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { limits } from '../../../src/approval/index.js'
+import { limits } from '../../../src/core/approval/index.js'
 import { commandGroups } from '../../../src/cli/command-table.js'
-import { openRevision } from '../../../src/client/index.js'
+import { openRevision } from '../../../src/client/api/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

@@ -4,8 +4,12 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { generateIdentity, openSealed, type CountersignClient } from '../../../src/client/index.js'
-import type { EntryView } from '../../../src/queries/index.js'
+import {
+  generateIdentity,
+  openSealed,
+  type CountersignClient,
+} from '../../../src/client/api/index.js'
+import type { EntryView } from '../../../src/domain/queries/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

@@ -3,9 +3,9 @@
 import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { CountersignClient } from '../../../src/client/index.js'
-import { messageDigest } from '../../../src/signing/index.js'
-import type { EntryView } from '../../../src/queries/views.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
+import { messageDigest } from '../../../src/core/signing/index.js'
+import type { EntryView } from '../../../src/domain/queries/views.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

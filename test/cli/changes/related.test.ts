@@ -3,7 +3,7 @@
 import path from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { linkedId, partIds } from '../../../src/approval/index.js'
+import { linkedId, partIds } from '../../../src/core/approval/index.js'
 import { ignoreFailure } from '../../../src/base/failures.js'
 import {
   composePropose,
@@ -14,10 +14,10 @@ import {
   sign,
   type ProposedOp,
   type ProposeInput,
-} from '../../../src/client/index.js'
-import type { ChangeView } from '../../../src/queries/index.js'
-import type { Json } from '../../../src/signing/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+} from '../../../src/client/api/index.js'
+import type { ChangeView } from '../../../src/domain/queries/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { casesOf } from '../../support/property-seed.js'
 import { loneMachine, tick, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'

@@ -4,8 +4,12 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'
-import type { Rule, Tier } from '../../../src/approval/index.js'
-import { composeProposal, openRevision, type CountersignClient } from '../../../src/client/index.js'
+import type { Rule, Tier } from '../../../src/core/approval/index.js'
+import {
+  composeProposal,
+  openRevision,
+  type CountersignClient,
+} from '../../../src/client/api/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

@@ -2,8 +2,8 @@
 /** Commands keep paths with different readers in separate changes, and `--rewrite` separates those of earlier ones. */
 import path from 'node:path'
 import t from 'tap'
-import { generateIdentity } from '../../../src/client/index.js'
-import { shownByReceipt } from '../../../src/queries/index.js'
+import { generateIdentity } from '../../../src/client/api/index.js'
+import { shownByReceipt } from '../../../src/domain/queries/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

@@ -2,10 +2,10 @@
 /** The risk report stands there before the question, and the question names the worst of it. */
 import path from 'node:path'
 import t from 'tap'
-import { analysesWith } from '../../../src/node/analysis/analyses.js'
-import { assess } from '../../../src/risk/index.js'
-import type { Json } from '../../../src/signing/index.js'
-import { viewOf } from '../../risk/view.js'
+import { analysesWith } from '../../../src/server/node/analysis/analyses.js'
+import { assess } from '../../../src/domain/risk/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
+import { viewOf } from '../../domain/risk/view.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

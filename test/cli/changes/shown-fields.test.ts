@@ -3,25 +3,34 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { tokenBody } from '../../../src/approval/bodies/unlogged.js'
-import { head } from '../../../src/approval/bodies/propose.js'
-import { person as personForm } from '../../../src/approval/documents/person.js'
-import { object } from '../../../src/approval/forms/shape.js'
-import type { Person, ProposeBody } from '../../../src/approval/index.js'
+import { tokenBody } from '../../../src/core/approval/bodies/unlogged.js'
+import { head } from '../../../src/core/approval/bodies/propose.js'
+import { person as personForm } from '../../../src/core/approval/documents/person.js'
+import { object } from '../../../src/core/approval/forms/shape.js'
+import type { Person, ProposeBody } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { readChange, type OpenChange } from '../../../src/changes/read-change.js'
+import { readChange, type OpenChange } from '../../../src/client/changes/read-change.js'
 import { changeOf } from '../../../src/daemons/mcp/views.js'
 import { decisionSheet } from '../../../src/cli/present/change-sheet.js'
 import { codeLines } from '../../../src/cli/present/review.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { timeText } from '../../../src/base/time-text.js'
-import { openRevision, readClusterDirectory } from '../../../src/client/index.js'
-import { compareRevisions, stageText } from '../../../src/review/index.js'
-import { envelopeFromJson, type Json } from '../../../src/signing/index.js'
-import type { ChangeView } from '../../../src/queries/views.js'
+import { openRevision, readClusterDirectory } from '../../../src/client/api/index.js'
+import { compareRevisions, stageText } from '../../../src/domain/wording/review/index.js'
+import { envelopeFromJson, type Json } from '../../../src/core/signing/index.js'
+import type { ChangeView } from '../../../src/domain/queries/views.js'
 import { fieldEdits, unseen } from '../../support/field-edits.js'
-import { decisionHarness, notShown, withRollbacks } from '../../review/decision-harness.js'
-import { proposalEdits, viewOf, withoutFingerprint, harness } from '../../review/proposal-edits.js'
+import {
+  decisionHarness,
+  notShown,
+  withRollbacks,
+} from '../../domain/wording/review/decision-harness.js'
+import {
+  proposalEdits,
+  viewOf,
+  withoutFingerprint,
+  harness,
+} from '../../domain/wording/review/proposal-edits.js'
 import { casesOf } from '../../support/property-seed.js'
 import { day, exampleAgent, json, person } from '../../support/state-machine/harness.js'
 import { harnessTerminal } from '../harness-terminal.js'

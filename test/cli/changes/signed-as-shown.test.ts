@@ -5,12 +5,12 @@
  */
 import path from 'node:path'
 import t from 'tap'
-import { stateOldCluster, type RecoverBody } from '../../../src/approval/index.js'
+import { stateOldCluster, type RecoverBody } from '../../../src/core/approval/index.js'
 import {
   readRestoreFile,
   unsigned,
   writeRestoreFile,
-} from '../../../src/provisioning/restore/restore-file.js'
+} from '../../../src/tasks/backups/restore-file.js'
 import { nodeOf } from '../../support/state-machine/harness.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'

@@ -2,7 +2,7 @@
 /** A change that goes out in stages, at the terminal: who has it, where it stands, and who stops it. */
 import path from 'node:path'
 import t from 'tap'
-import { isReached } from '../../../src/approval/delivery.js'
+import { isReached } from '../../../src/core/approval/delivery.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

@@ -4,9 +4,13 @@ import { writeFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import t from 'tap'
 import { changeReport } from '../../../src/cli/settings/pull-request-report.js'
-import { quotableTrials } from '../../../src/workflows/pull-requests/quotable-trials.js'
-import { awaitTrials } from '../../../src/changes/index.js'
-import { compareWithCurrent, openChange, shownTrials } from '../../../src/review/index.js'
+import { quotableTrials } from '../../../src/tasks/pull-requests/quotable-trials.js'
+import { awaitTrials } from '../../../src/client/changes/index.js'
+import {
+  compareWithCurrent,
+  openChange,
+  shownTrials,
+} from '../../../src/domain/wording/review/index.js'
 import { checkedCluster } from '../checked-cluster.js'
 import { tryingServices } from '../trying-services.js'
 

@@ -2,7 +2,7 @@
 /** A cluster that is ahead, because the clocks of its nodes were, at the command line. */
 import path from 'node:path'
 import t from 'tap'
-import type { CountersignClient, StatusView } from '../../../src/client/index.js'
+import type { CountersignClient, StatusView } from '../../../src/client/api/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

@@ -2,7 +2,7 @@
 /** Commands that ask each node by itself: a silent one holds nobody up, unless the caller wants to wait. */
 import path from 'node:path'
 import t from 'tap'
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'

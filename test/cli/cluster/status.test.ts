@@ -2,9 +2,9 @@
 /** `status` at a terminal of 80 columns, also when nodes are down. */
 import path from 'node:path'
 import t from 'tap'
-import { featureLevelMax } from '../../../src/approval/index.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { StatusView } from '../../../src/client/index.js'
+import type { StatusView } from '../../../src/client/api/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

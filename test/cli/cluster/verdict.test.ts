@@ -2,17 +2,17 @@
 import t from 'tap'
 import { verdictLines } from '../../../src/cli/present/node-health.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { evaluateCluster } from '../../../src/review/index.js'
-import { statusView } from '../../../src/server/admin/status-view.js'
-import { reportStatus } from '../../../src/server/reading/index.js'
-import { Sightings } from '../../../src/server/reports/index.js'
+import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
+import { statusView } from '../../../src/server/api/admin/status-view.js'
+import { reportStatus } from '../../../src/server/api/reading/index.js'
+import { Sightings } from '../../../src/server/api/reports/index.js'
 import { clusterMethods } from '../../../src/wire/index.js'
 import type {
   BackupRecord,
   DiskUsage,
   MaintenanceView,
   StatusView,
-} from '../../../src/queries/index.js'
+} from '../../../src/domain/queries/index.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 import { fakeSignals } from '../../support/fake-signals.js'
 

@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { parseDocument } from 'yaml'
-import type { ChangeSummary } from '../../../src/queries/index.js'
+import type { ChangeSummary } from '../../../src/domain/queries/index.js'
 import { loneMachine, tick, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

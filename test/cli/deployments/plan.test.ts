@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { deploymentLimits } from '../../../src/deployments/index.js'
+import { deploymentLimits } from '../../../src/domain/deployments/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

@@ -1,7 +1,7 @@
 // @integration
 /** `verify-artifact --max-age` with an approval from before a restore. */
 import t from 'tap'
-import { deploymentPath } from '../../../src/deployments/index.js'
+import { deploymentPath } from '../../../src/domain/deployments/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { minute, policy, rule } from '../../support/state-machine/harness.js'
 import { run } from '../terminal.js'

@@ -1,8 +1,8 @@
 // @integration
 /** `verify-artifact` with an approval under a standing approval, and with one that ends. */
 import t from 'tap'
-import { deploymentPath } from '../../../src/deployments/index.js'
-import { approving, byAgent, forms, pass } from '../../audit/receipt/standing-cases.js'
+import { deploymentPath } from '../../../src/domain/deployments/index.js'
+import { approving, byAgent, forms, pass } from '../../core/audit/receipt/standing-cases.js'
 import {
   exampleAgent,
   hour,

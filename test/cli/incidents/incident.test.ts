@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { encodeDetached } from '../../../src/signing/index.js'
+import { encodeDetached } from '../../../src/core/signing/index.js'
 import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { second } from '../../support/state-machine/harness.js'
 import { loneMachine } from '../lone-machine.js'

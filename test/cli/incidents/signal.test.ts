@@ -6,13 +6,13 @@ import type {
   ListSignalsResponse,
   SampleOutcome,
   UnitsComparisonView,
-} from '../../../src/client/index.js'
-import { decodeDocument } from '../../../src/approval/index.js'
-import { parseYaml } from '../../../src/formats/documents/read-document.js'
+} from '../../../src/client/api/index.js'
+import { decodeDocument } from '../../../src/core/approval/index.js'
+import { parseYaml } from '../../../src/domain/formats/documents/read-document.js'
 import { badSignalsOf } from '../../../src/cli/incidents/bad-signals.js'
 import { plotText, valueText } from '../../../src/cli/incidents/signals.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'

@@ -3,8 +3,8 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { makeKeyRequest } from '../../../src/provisioning/key-request.js'
-import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/signing/key-file.js'
+import { makeKeyRequest } from '../../../src/tasks/provisioning/key-request.js'
+import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/core/signing/key-file.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

@@ -6,13 +6,13 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { durationMs } from '../../../src/approval/forms/duration.js'
+import { durationMs } from '../../../src/core/approval/forms/duration.js'
 import {
   exampleGenesisPlan,
   makeGenesis,
   type GenesisPlan,
-} from '../../../src/provisioning/genesis.js'
-import { readGenesisPlan } from '../../../src/provisioning/genesis-file.js'
+} from '../../../src/tasks/provisioning/genesis.js'
+import { readGenesisPlan } from '../../../src/tasks/provisioning/genesis-file.js'
 import {
   group,
   json,

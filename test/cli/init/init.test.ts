@@ -9,13 +9,16 @@ import {
   type Genesis,
   foundingLevelOf,
   readersLevel,
-} from '../../../src/approval/index.js'
-import { loadNodeConfig } from '../../../src/node/config/index.js'
-import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
-import { toBase64 } from '../../../src/signing/index.js'
-import { exampleGenesisPlan, examplePeople } from '../../../src/provisioning/genesis.js'
-import { createCluster, genesisKey } from '../../../src/provisioning/cluster-folder.js'
-import { loopbackNodes, parseNodeEndpoints } from '../../../src/provisioning/node-addresses.js'
+} from '../../../src/core/approval/index.js'
+import { loadNodeConfig } from '../../../src/server/node/config/index.js'
+import { generateSigner, readKeyFile } from '../../../src/core/signing/key-file.js'
+import { toBase64 } from '../../../src/core/signing/index.js'
+import { exampleGenesisPlan, examplePeople } from '../../../src/tasks/provisioning/genesis.js'
+import { createCluster, genesisKey } from '../../../src/tasks/provisioning/cluster-folder.js'
+import {
+  loopbackNodes,
+  parseNodeEndpoints,
+} from '../../../src/tasks/provisioning/node-addresses.js'
 import { run } from '../terminal.js'
 
 const base = t.testdir()

@@ -6,15 +6,15 @@ import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
-import type { Genesis } from '../../../src/approval/index.js'
+import type { Genesis } from '../../../src/core/approval/index.js'
 import { Roster } from '../../../src/cli/init/invite-roster.js'
-import { readClusterDirectory } from '../../../src/client/index.js'
+import { readClusterDirectory } from '../../../src/client/api/index.js'
 import {
   decodeInvitation,
   encodeInvitation,
   type FoundingInvitation,
-} from '../../../src/client/invitations/index.js'
-import type { PublicFiles } from '../../../src/provisioning/founding/public-files.js'
+} from '../../../src/client/api/invitations/index.js'
+import type { PublicFiles } from '../../../src/tasks/provisioning/founding/public-files.js'
 import {
   foundingLimits,
   genesisKey,
@@ -27,10 +27,10 @@ import {
   pinOf,
   waitForCluster,
   type KeyRequest,
-} from '../../../src/provisioning/index.js'
-import { encodeCanonical, shortCode, type Json } from '../../../src/signing/index.js'
-import { generateSigner } from '../../../src/signing/key-file.js'
-import { startAgent, withoutOpenSsh } from '../../signing/ssh/ssh-agent.js'
+} from '../../../src/tasks/provisioning/index.js'
+import { encodeCanonical, shortCode, type Json } from '../../../src/core/signing/index.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
+import { startAgent, withoutOpenSsh } from '../../core/signing/ssh/ssh-agent.js'
 import { fitsOneScreen } from '../../support/screen.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

@@ -1,6 +1,6 @@
 // @integration
 import t from 'tap'
-import { limits } from '../../../src/approval/index.js'
+import { limits } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { sharingTeam } from '../sharing-team.js'
 import { run } from '../terminal.js'

@@ -9,7 +9,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { agentSockets } from '../../../src/cli/people/agent-sockets.js'
-import { startAgent, withoutOpenSsh } from '../../signing/ssh/ssh-agent.js'
+import { startAgent, withoutOpenSsh } from '../../core/signing/ssh/ssh-agent.js'
 import { run } from '../terminal.js'
 
 await t.test('the agents are those of the variable, the configuration and Windows', (t) => {

@@ -1,7 +1,7 @@
 // @integration
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { valueOf } from '../../../src/client/index.js'
+import { valueOf } from '../../../src/client/api/index.js'
 import { exampleTeam } from '../example-team.js'
 
 const { cs, carry, write, client, pass } = await exampleTeam(t, { certifies: true })

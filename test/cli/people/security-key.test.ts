@@ -5,7 +5,10 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { genesisFileText } from '../../../src/cli/init/genesis-document.js'
 import { readFounder, defaults } from '../../../src/cli/init/settings.js'
-import { securityKeyTypes, startSecurityKeyAgent } from '../../signing/ssh/security-key-agent.js'
+import {
+  securityKeyTypes,
+  startSecurityKeyAgent,
+} from '../../core/signing/ssh/security-key-agent.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type TerminalOptions } from '../terminal.js'
 

@@ -4,7 +4,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { startAgent, withoutOpenSsh } from '../../signing/ssh/ssh-agent.js'
+import { startAgent, withoutOpenSsh } from '../../core/signing/ssh/ssh-agent.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

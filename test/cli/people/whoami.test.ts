@@ -1,10 +1,10 @@
 // @integration
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { featureLevelMax } from '../../../src/approval/index.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { shortCode } from '../../../src/signing/index.js'
-import { writeKeyFile } from '../../../src/signing/key-file.js'
+import { shortCode } from '../../../src/core/signing/index.js'
+import { writeKeyFile } from '../../../src/core/signing/key-file.js'
 import {
   group,
   json,

@@ -1,6 +1,6 @@
 /** `policy check` warns of rules about rollouts that would block changes, or protect less than they seem to. */
 import t from 'tap'
-import { governedBy, overlay, type Rule } from '../../../src/approval/index.js'
+import { governedBy, overlay, type Rule } from '../../../src/core/approval/index.js'
 import { rolloutRemarks } from '../../../src/cli/policies/rollout-remarks.js'
 import { genesisOf, group, person, policy } from '../../support/state-machine/harness.js'
 import {

@@ -4,7 +4,7 @@ import { cut, table } from '../../../src/cli/columns.js'
 import { escapeLine, escapeLines, plainStyle } from '../../../src/cli/terminal-text.js'
 import { contentLine, contentLines } from '../../../src/cli/present/content.js'
 import { diffLines, writtenLines } from '../../../src/cli/present/diff.js'
-import { unchangedPaths } from '../../../src/changes/preview.js'
+import { unchangedPaths } from '../../../src/client/changes/preview.js'
 import { distanceText, timeText } from '../../../src/base/time-text.js'
 import '../../support/property-seed.js'
 

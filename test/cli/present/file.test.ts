@@ -8,12 +8,16 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { changeLines, diffLines } from '../../../src/cli/present/diff.js'
 import { plainJson } from '../../../src/cli/present/plain-json.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { withDelivery } from '../../../src/client/delivery.js'
-import { maskSecrets } from '../../../src/sync/index.js'
-import { foldFile, splitIntoFiles, type ShownDiff } from '../../../src/review/index.js'
-import { treeOf, writeSettings } from '../../../src/formats/index.js'
-import type { EntryView } from '../../../src/queries/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { withDelivery } from '../../../src/client/api/delivery.js'
+import { maskSecrets } from '../../../src/tasks/file-sync/index.js'
+import {
+  foldFile,
+  splitIntoFiles,
+  type ShownDiff,
+} from '../../../src/domain/wording/review/index.js'
+import { treeOf, writeSettings } from '../../../src/domain/formats/index.js'
+import type { EntryView } from '../../../src/domain/queries/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 /** Values by their paths under /a/. Undefined deletes one, and the text SEALED stands for a sealed value. */
 type Values = Readonly<Record<string, Json | undefined>>

@@ -3,9 +3,13 @@ import fc from 'fast-check'
 import t from 'tap'
 import { changeLines, diffLines } from '../../../src/cli/present/diff.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { reviewLimits, sourceFacts, type ShownDiff } from '../../../src/review/index.js'
+import {
+  reviewLimits,
+  sourceFacts,
+  type ShownDiff,
+} from '../../../src/domain/wording/review/index.js'
 import { releaseView } from '../../../src/daemons/mcp/release-view.js'
-import { canonicalText, type Json, type JsonObject } from '../../../src/signing/index.js'
+import { canonicalText, type Json, type JsonObject } from '../../../src/core/signing/index.js'
 import '../../support/property-seed.js'
 import {
   approvalOf,

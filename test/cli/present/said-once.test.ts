@@ -3,10 +3,10 @@ import t from 'tap'
 import { newServiceLines } from '../../../src/cli/present/new-service.js'
 import { previewLines } from '../../../src/cli/present/risk.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { proposalOfRequest, type OpenedRequest } from '../../../src/client/invitations/index.js'
-import { recipientCode, type ShownDiff } from '../../../src/review/index.js'
-import { shortCode, toBase64 } from '../../../src/signing/index.js'
-import { generateSigner } from '../../../src/signing/key-file.js'
+import { proposalOfRequest, type OpenedRequest } from '../../../src/client/api/invitations/index.js'
+import { recipientCode, type ShownDiff } from '../../../src/domain/wording/review/index.js'
+import { shortCode, toBase64 } from '../../../src/core/signing/index.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
 
 const program = { kind: 'service', scope: ['/prod/shop/**'], uses: ['report'] }
 const request = {

@@ -3,7 +3,7 @@ import t from 'tap'
 import { fitLines } from '../../../src/cli/layout/fit-lines.js'
 import { changeLines, diffLines, planLines } from '../../../src/cli/present/diff.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import '../../support/property-seed.js'
 
 const value = (value: Json) => ({ kind: 'value', value }) as const

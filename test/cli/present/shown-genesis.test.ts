@@ -1,10 +1,10 @@
 /** Founders compare one code, so `genesis` has to show everything that the code stands for. */
 import t from 'tap'
 import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
-import { genesisDocument } from '../../../src/approval/genesis.js'
-import { featureLevelMax, type Genesis, type PersonKey } from '../../../src/approval/index.js'
+import { genesisDocument } from '../../../src/core/approval/genesis.js'
+import { featureLevelMax, type Genesis, type PersonKey } from '../../../src/core/approval/index.js'
 import { genesisLines } from '../../../src/cli/present/genesis-sheet.js'
-import { compareCodeUnits } from '../../../src/signing/index.js'
+import { compareCodeUnits } from '../../../src/core/signing/index.js'
 import { fieldEdits, replaced, unseen } from '../../support/field-edits.js'
 import { breakGlass } from '../../support/state-machine/emergencies.js'
 import {

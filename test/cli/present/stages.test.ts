@@ -1,6 +1,6 @@
 /** Stages as people write and read them. */
 import t from 'tap'
-import type { Stage } from '../../../src/approval/index.js'
+import type { Stage } from '../../../src/core/approval/index.js'
 import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
 import {
   pendingRolloutText,
@@ -8,10 +8,10 @@ import {
   rolloutLines,
   rolloutText,
 } from '../../../src/cli/present/rollout.js'
-import { stageText } from '../../../src/review/index.js'
+import { stageText } from '../../../src/domain/wording/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
-import type { ChangeView, RolloutView } from '../../../src/queries/views.js'
+import type { ChangeView, RolloutView } from '../../../src/domain/queries/views.js'
 import { rolloutHarness } from '../../support/state-machine/required-rollouts.js'
 
 const eu = { name: 'region', value: 'eu' }

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { diffLines } from '../../../src/cli/present/diff.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { canonicalText, type Json } from '../../../src/signing/index.js'
+import { canonicalText, type Json } from '../../../src/core/signing/index.js'
 import '../../support/property-seed.js'
 
 /** Each list holds spellings that are easy to take for each other. */

@@ -5,20 +5,20 @@ import { readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { exampleCosigner, vkeyOf } from '../../support/example-log.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
-import { renderReceipt } from '../../../src/audit/receipt/index.js'
+import { renderReceipt } from '../../../src/core/audit/receipt/index.js'
 import {
   bringingTheKey,
   signedStep,
   withInventedKey,
   withSteps,
-} from '../../audit/receipt/lineage-cases.js'
+} from '../../core/audit/receipt/lineage-cases.js'
 import { run } from '../terminal.js'
 
 const harness = new ReceiptHarness()

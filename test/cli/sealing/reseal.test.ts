@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { openSealedContent } from '../../../src/client/sealing.js'
+import { openSealedContent } from '../../../src/client/api/secrets/sealing.js'
 import { exampleTeam } from '../example-team.js'
 
 const { cs, carry, write, client } = await exampleTeam(t, { certifies: true })

@@ -4,7 +4,7 @@ import { copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
-import { generateIdentity, type CountersignClient } from '../../../src/client/index.js'
+import { generateIdentity, type CountersignClient } from '../../../src/client/api/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

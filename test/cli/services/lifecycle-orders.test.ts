@@ -3,10 +3,10 @@
 import { rmSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { featureLevelMax, kindOfPath } from '../../../src/approval/index.js'
-import type { ServiceDetail } from '../../../src/queries/index.js'
-import type { Json } from '../../../src/signing/index.js'
-import { writeKeyFile } from '../../../src/signing/key-file.js'
+import { featureLevelMax, kindOfPath } from '../../../src/core/approval/index.js'
+import type { ServiceDetail } from '../../../src/domain/queries/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
+import { writeKeyFile } from '../../../src/core/signing/key-file.js'
 import { approvalOf, listed } from '../../support/choices.js'
 import {
   day,

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { openStates } from '../../../src/approval/index.js'
-import { generateIdentity, openSealedJson, valueOf } from '../../../src/client/index.js'
-import type { ServiceDetail } from '../../../src/queries/index.js'
+import { openStates } from '../../../src/core/approval/index.js'
+import { generateIdentity, openSealedJson, valueOf } from '../../../src/client/api/index.js'
+import type { ServiceDetail } from '../../../src/domain/queries/index.js'
 import { exampleTeam } from '../example-team.js'
 
 const { cs, write, client, pass } = await exampleTeam(t, { certifies: true })

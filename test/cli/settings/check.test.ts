@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { readConfiguration } from '../../../src/formats/settings/configuration-file.js'
+import { readConfiguration } from '../../../src/domain/formats/settings/configuration-file.js'
 import { run } from '../terminal.js'
 
 const read = (text: string, file = 'a') =>

@@ -2,10 +2,10 @@
 /** An import is one change, and says so if it cannot be. */
 import path from 'node:path'
 import t from 'tap'
-import { changeLimits, commandBytesMaxFor, limits } from '../../../src/approval/index.js'
-import { opOf, splitImport } from '../../../src/sync/index.js'
-import { composePropose, generateIdentity } from '../../../src/client/index.js'
-import type { DiffView } from '../../../src/queries/index.js'
+import { changeLimits, commandBytesMaxFor, limits } from '../../../src/core/approval/index.js'
+import { opOf, splitImport } from '../../../src/tasks/file-sync/index.js'
+import { composePropose, generateIdentity } from '../../../src/client/api/index.js'
+import type { DiffView } from '../../../src/domain/queries/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

@@ -7,7 +7,7 @@ import {
   generateIdentity,
   type CountersignClient,
   type SignedMessage,
-} from '../../../src/client/index.js'
+} from '../../../src/client/api/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

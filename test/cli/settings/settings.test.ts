@@ -3,10 +3,10 @@
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { mayHold, type LeftOut } from '../../../src/sync/read/read-folder.js'
-import { readSettings } from '../../../src/sync/read/read-settings.js'
+import { mayHold, type LeftOut } from '../../../src/tasks/file-sync/read/read-folder.js'
+import { readSettings } from '../../../src/tasks/file-sync/read/read-settings.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { generateIdentity, openSealed } from '../../../src/client/index.js'
+import { generateIdentity, openSealed } from '../../../src/client/api/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type TerminalOptions } from '../terminal.js'
 

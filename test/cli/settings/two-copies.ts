@@ -1,8 +1,8 @@
 /** A cluster with the service `shop`, and people who each have their own machine and their own copy of one file. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { generateIdentity, openSealedJson } from '../../../src/client/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { generateIdentity, openSealedJson } from '../../../src/client/api/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { loneMachine, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 

@@ -10,10 +10,10 @@ import { drawTop } from '../../../src/cli/top/draw.js'
 import { Rates, type ClusterSnapshot } from '../../../src/cli/top/cluster-watch.js'
 import { openScreen, type Screen, type ScreenEvents } from '../../../src/cli/top/screen.js'
 import { firstView, press, type View } from '../../../src/cli/top/view.js'
-import type { CountersignClient } from '../../../src/client/index.js'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
+import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
-import { callClock, plentyMs } from '../../client/call-clock.js'
+import { callClock, plentyMs } from '../../client/api/call-clock.js'
 import { run } from '../terminal.js'
 
 /**

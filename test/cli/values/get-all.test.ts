@@ -2,7 +2,7 @@
 /** A team that leaves takes its values along, and deletes them. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { generateIdentity } from '../../../src/client/index.js'
+import { generateIdentity } from '../../../src/client/api/index.js'
 import { exampleTeam } from '../example-team.js'
 
 const { cs, carry, write, client } = await exampleTeam(t, { certifies: true })

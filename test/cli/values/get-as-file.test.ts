@@ -2,8 +2,8 @@
 /** `get --format` prints a prefix or a value as a file. */
 import t from 'tap'
 import { readAtOneRevision } from '../../../src/cli/values/get-as-file.js'
-import { canonicalText, type Json } from '../../../src/signing/index.js'
-import type { EntryView } from '../../../src/queries/views.js'
+import { canonicalText, type Json } from '../../../src/core/signing/index.js'
+import type { EntryView } from '../../../src/domain/queries/views.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -1,7 +1,7 @@
 // @integration
 /** `--proven`: the command line believes genesis.json, and no node. */
 import t from 'tap'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -3,9 +3,9 @@
 import { writeFile } from 'node:fs/promises'
 import t from 'tap'
 import { changeReport } from '../../../src/cli/settings/pull-request-report.js'
-import { readChange } from '../../../src/changes/index.js'
-import { readClusterDirectory } from '../../../src/client/cluster-directory.js'
-import { findingsOfChecks, readFindings } from '../../../src/review/index.js'
+import { readChange } from '../../../src/client/changes/index.js'
+import { readClusterDirectory } from '../../../src/client/api/cluster-directory.js'
+import { findingsOfChecks, readFindings } from '../../../src/domain/wording/review/index.js'
 import { readSarif } from '../../../src/daemons/check/read-sarif.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
 

@@ -9,7 +9,7 @@ import { coveringPaths } from '../../../src/daemons/runner/read-values.js'
 import { runCommand } from '../../../src/daemons/sandbox/run-command.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const folder = t.testdir({ template: 'text' })
 

@@ -5,13 +5,13 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { CountersignClient } from '../../../src/client/index.js'
+import type { CountersignClient } from '../../../src/client/api/index.js'
 import { Checks, type CheckEvent } from '../../../src/daemons/check/index.js'
 import { readPlan } from '../../../src/daemons/file-agent/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
 import { approvalOf, listed, range } from '../../support/choices.js'
-import type { JsonObject } from '../../../src/signing/index.js'
+import type { JsonObject } from '../../../src/core/signing/index.js'
 
 const cluster = await checkedCluster(t)
 const { at, client, cs, csWith, signed, propose, approve, put, change, checkOf } = cluster

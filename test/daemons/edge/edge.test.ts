@@ -2,9 +2,9 @@
 /** An edge with nodes above it that are gone, that lie, or that are edges themselves. */
 import path from 'node:path'
 import t from 'tap'
-import { composeReadToken, connect } from '../../../src/client/index.js'
+import { composeReadToken, connect } from '../../../src/client/api/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { upstream, edgeBelow, newHarness } from './upstream.js'

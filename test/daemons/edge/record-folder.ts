@@ -8,7 +8,7 @@
 import { writeFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
-import { systemDisk } from '../../../src/storage/index.js'
+import { systemDisk } from '../../../src/server/storage/index.js'
 import { until } from '../../support/in-process-cluster.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import type { Json } from '../../../src/signing/index.js'
-import { systemDisk } from '../../../src/storage/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
+import { systemDisk } from '../../../src/server/storage/index.js'
 import { repositoryRoot } from '../../support/repository.js'
 
 interface Recording {

@@ -1,13 +1,13 @@
 // @slow
 /** Reports of units through real edges and chains of them, up to the registry of a node. */
 import t, { type Test } from 'tap'
-import type { UnitReport } from '../../../src/approval/index.js'
+import type { UnitReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { composeReport, connect, sign } from '../../../src/client/index.js'
+import { composeReport, connect, sign } from '../../../src/client/api/index.js'
 import type { EdgeOptions } from '../../../src/daemons/edge/index.js'
-import { startApi } from '../../../src/server/grpc/index.js'
-import { NodeReports } from '../../../src/server/reports/index.js'
-import { envelopeToJson } from '../../../src/signing/index.js'
+import { startApi } from '../../../src/server/api/grpc/index.js'
+import { NodeReports } from '../../../src/server/api/reports/index.js'
+import { envelopeToJson } from '../../../src/core/signing/index.js'
 import { until } from '../../support/in-process-cluster.js'
 import { signerOf } from '../../support/state-machine/harness.js'
 import { edgeBelow, upstream, type EdgeHarness } from './upstream.js'

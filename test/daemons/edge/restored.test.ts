@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { day, json, minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
-import { EdgeStore } from '../../../src/storage/index.js'
+import { EdgeStore } from '../../../src/server/storage/index.js'
 import { upstream, edgeBelow, type Upstream } from './upstream.js'
 
 /** What is in the backup. */

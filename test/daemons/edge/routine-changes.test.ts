@@ -3,11 +3,11 @@
 import { deepStrictEqual, strictEqual } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import { Proofs } from '../../../src/client/proofs.js'
-import { ProvenCursor } from '../../../src/client/proven-cursor.js'
+import { Proofs } from '../../../src/client/api/proofs.js'
+import { ProvenCursor } from '../../../src/client/api/proven-cursor.js'
 import { withDelivery } from '../../../src/daemons/edge/rollouts.js'
 import { View } from '../../../src/daemons/edge/view.js'
-import { encodeCanonical } from '../../../src/signing/index.js'
+import { encodeCanonical } from '../../../src/core/signing/index.js'
 import {
   chosen,
   flag,
@@ -15,7 +15,7 @@ import {
   pass,
   replicas,
   routineHarness,
-} from '../../audit/receipt/standing-cases.js'
+} from '../../core/audit/receipt/standing-cases.js'
 import { casesOf } from '../../support/property-seed.js'
 import { emergency } from '../../support/state-machine/emergencies.js'
 import { day, group, hour, json, minute } from '../../support/state-machine/harness.js'

@@ -1,12 +1,12 @@
 // @slow
 /** Staged changes through real edges: their ports, their folders, and upstreams that are older or that lie. */
 import t, { type Test } from 'tap'
-import type { Reader, Stage } from '../../../src/approval/index.js'
-import { connect } from '../../../src/client/index.js'
+import type { Reader, Stage } from '../../../src/core/approval/index.js'
+import { connect } from '../../../src/client/api/index.js'
 import { keys } from '../../../src/daemons/edge/records.js'
-import type { WatchBatch } from '../../../src/node/ports/index.js'
-import { encodeCanonical, type Json, type JsonObject } from '../../../src/signing/index.js'
-import { EdgeStore } from '../../../src/storage/index.js'
+import type { WatchBatch } from '../../../src/server/node/ports/index.js'
+import { encodeCanonical, type Json, type JsonObject } from '../../../src/core/signing/index.js'
+import { EdgeStore } from '../../../src/server/storage/index.js'
 import { until } from '../../support/in-process-cluster.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { View } from '../../../src/daemons/edge/view.js'
-import type { WatchBatch } from '../../../src/node/ports/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { WatchBatch } from '../../../src/server/node/ports/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 function batch(revision: number, set: Readonly<Record<string, Json | undefined>>): WatchBatch {
   const written = Object.entries(set).map(([path, value]) => ({

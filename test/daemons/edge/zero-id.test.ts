@@ -2,9 +2,9 @@
 /** Below feature level 11 a change can have the id under which a restore writes. Readers tell the two apart. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { restoreId } from '../../../src/approval/index.js'
-import { connect } from '../../../src/client/index.js'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { restoreId } from '../../../src/core/approval/index.js'
+import { connect } from '../../../src/client/api/index.js'
+import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { minute } from '../../support/state-machine/harness.js'

@@ -1,10 +1,10 @@
 import t from 'tap'
-import { markSealed } from '../../../src/client/sealed-mark.js'
-import { generateIdentity, sealJson, sealValue } from '../../../src/client/index.js'
-import { canRunCode } from '../../../src/formats/settings/code-names.js'
+import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
+import { generateIdentity, sealJson, sealValue } from '../../../src/client/api/index.js'
+import { canRunCode } from '../../../src/domain/formats/settings/code-names.js'
 import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
-import { variableBytesMax } from '../../../src/formats/settings/deliver.js'
-import type { Json } from '../../../src/signing/index.js'
+import { variableBytesMax } from '../../../src/domain/formats/settings/deliver.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const usual = { prefix: '/p/', command: ['x'], inherited: {}, allowed: [], identity: undefined }
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { expectsMoreValues } from '../../../src/daemons/exec/first-start.js'
-import type { Adoption } from '../../../src/incidents/index.js'
-import type { EntryView } from '../../../src/queries/index.js'
+import type { Adoption } from '../../../src/domain/incidents/index.js'
+import type { EntryView } from '../../../src/domain/queries/index.js'
 
 const changeId = 'c'.repeat(32)
 

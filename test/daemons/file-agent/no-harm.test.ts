@@ -7,7 +7,7 @@ import { putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { renderFiles } from '../../../src/daemons/file-agent/render-files.js'
 import { Validator } from '../../../src/daemons/file-agent/validator.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 async function agentOf(t: Test, files: string) {
   const folder = t.testdir({

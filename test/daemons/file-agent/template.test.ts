@@ -2,11 +2,11 @@
 /** Templates of the file agent: what comes out, and what a mistake is answered with. */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
-import { markSealed } from '../../../src/client/sealed-mark.js'
+import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
 import { parse } from 'yaml'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
-import { quotedFor } from '../../../src/formats/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { quotedFor } from '../../../src/domain/formats/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const values = new Map<string, Json>([
   ['/shop/timeout', 2500],

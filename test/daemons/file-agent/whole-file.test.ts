@@ -2,11 +2,11 @@
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { readFile, writeFile } from 'node:fs/promises'
-import { markSealed, sealedIn } from '../../../src/client/sealed-mark.js'
+import { markSealed, sealedIn } from '../../../src/client/api/secrets/sealed-mark.js'
 import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { openValues, renderFiles } from '../../../src/daemons/file-agent/render-files.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const values = new Map<string, Json>([
   ['/app/~layout', { order: { '': ['port', 'mail'] } }],

@@ -1,11 +1,11 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import t from 'tap'
-import { markSealed } from '../../../src/client/sealed-mark.js'
-import { generateIdentity, sealJson, sealValue } from '../../../src/client/sealing.js'
+import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
+import { generateIdentity, sealJson, sealValue } from '../../../src/client/api/secrets/sealing.js'
 import { hasMadeUpWord, withSecretStandIns } from '../../../src/daemons/made-up/index.js'
-import { deliver } from '../../../src/formats/settings/deliver.js'
-import { issueServerCertificate, makeAuthority } from '../../../src/provisioning/authority.js'
-import type { Json } from '../../../src/signing/index.js'
+import { deliver } from '../../../src/domain/formats/settings/deliver.js'
+import { issueServerCertificate, makeAuthority } from '../../../src/tasks/provisioning/authority.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const targets = [{ name: 'shop', recipient: (await generateIdentity()).recipient }]
 

@@ -3,8 +3,8 @@
 import path from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
-import { openRevision } from '../../../src/client/index.js'
-import { sha256Hex, type Json } from '../../../src/signing/index.js'
+import { openRevision } from '../../../src/client/api/index.js'
+import { sha256Hex, type Json } from '../../../src/core/signing/index.js'
 import { loneMachine } from '../../cli/lone-machine.js'
 import { run, type Ran } from '../../cli/terminal.js'
 

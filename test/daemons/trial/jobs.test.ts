@@ -2,7 +2,7 @@ import { EventEmitter, once } from 'node:events'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { followTrials, listDueTrials, type FollowOptions } from '../../../src/daemons/trial/jobs.js'
-import { dispatcherOn, newScene } from '../../server/trials/lone-dispatcher.js'
+import { dispatcherOn, newScene } from '../../server/api/trials/lone-dispatcher.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
 const web = { program: 'web', reads: ['/site/shop'] }

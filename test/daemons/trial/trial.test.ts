@@ -1,15 +1,15 @@
 /** What a trial concludes from its runs. A table stands in for the program: the value of MODE picks what it does. */
 import t from 'tap'
-import { markSealed } from '../../../src/client/sealed-mark.js'
-import type { OpenedRevision } from '../../../src/client/index.js'
-import { writeFinding } from '../../../src/review/index.js'
+import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
+import type { OpenedRevision } from '../../../src/client/api/index.js'
+import { writeFinding } from '../../../src/domain/wording/review/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
 import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
 import type { Sandbox } from '../../../src/daemons/sandbox/index.js'
 import { Steps } from '../../../src/daemons/trial/steps.js'
 import { Trial, type TrialOptions, type TrialResult } from '../../../src/daemons/trial/trial.js'
 import { tryRevision } from '../../../src/daemons/trial/try-revision.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 
 const program = programOfExec({
   service: 'shop',

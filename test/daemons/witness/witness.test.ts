@@ -15,9 +15,9 @@ import {
   checkProof,
   parseProofFile,
   parseTrustPolicy,
-} from '../../../src/audit/index.js'
-import type { NodeConfig } from '../../../src/node/config/index.js'
-import { configuredWitnesses } from '../../../src/node/certification/witness-link.js'
+} from '../../../src/core/audit/index.js'
+import type { NodeConfig } from '../../../src/server/node/config/index.js'
+import { configuredWitnesses } from '../../../src/server/node/certification/witness-link.js'
 import {
   ed25519NoteVerifier,
   encodeCanonical,
@@ -27,10 +27,10 @@ import {
   toBase64,
   verifyNote,
   type Json,
-} from '../../../src/signing/index.js'
-import { parseSignatureLines } from '../../../src/signing/note.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
-import { WitnessState } from '../../../src/storage/index.js'
+} from '../../../src/core/signing/index.js'
+import { parseSignatureLines } from '../../../src/core/signing/note.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
+import { WitnessState } from '../../../src/server/storage/index.js'
 import { ExampleLog, submissionOf, utf8 } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { StateMachineHarness } from '../../support/state-machine/harness.js'

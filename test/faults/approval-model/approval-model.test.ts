@@ -1,7 +1,7 @@
 // @slow
 /** A sample of the histories that `npm run model` plays. */
 import t from 'tap'
-import { featureLevelMax } from '../../../src/approval/index.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { Coverage } from './coverage.js'
 import type { Run } from './driver/run.js'
 import { explore, faultsAt } from './explore.js'

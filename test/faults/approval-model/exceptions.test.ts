@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { featureLevelMax } from '../../../src/approval/index.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { repositoryRoot } from '../../support/repository.js'
 import { exceptions, Excuses } from './model/exceptions.js'
 

@@ -1,5 +1,5 @@
 /** A history is plain data, so that it can be replayed with parts left out. The driver adds digests and signatures. */
-import type { Rule } from '../../../src/approval/index.js'
+import type { Rule } from '../../../src/core/approval/index.js'
 import type { Refusal } from '../../../src/base/errors.js'
 import type { Entry, Json, Proposal, Statement } from './model/terms.js'
 

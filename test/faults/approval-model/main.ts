@@ -1,7 +1,7 @@
 /** `npm run model`: plays many histories, and tells the first one of each kind of fault (docs/internals/fault-testing.md). */
 import { createHash } from 'node:crypto'
 import { parseArgs } from 'node:util'
-import { featureLevelMax } from '../../../src/approval/index.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { commit } from '../../../src/base/version.js'
 import { familyNamedIn } from './families.js'
 

@@ -1,7 +1,7 @@
 // @integration
 /** Histories in which the model once found a fault. They are written out, because a seed changes its meaning with the generator. */
 import t from 'tap'
-import { featureLevelMax, type Rule } from '../../../src/approval/index.js'
+import { featureLevelMax, type Rule } from '../../../src/core/approval/index.js'
 import { day, monday } from '../../support/state-machine/harness.js'
 import type { Run } from './driver/run.js'
 import { replay } from './explore.js'

@@ -1,7 +1,7 @@
 // @slow
 /** A sample of the histories that `npm run model -- --trials` plays. */
 import t from 'tap'
-import { featureLevelMax as level } from '../../../src/approval/index.js'
+import { featureLevelMax as level } from '../../../src/core/approval/index.js'
 import { Coverage, ofTrials } from './coverage.js'
 import { explore, faultsAt } from './explore.js'
 import { shrink, tell } from './story.js'

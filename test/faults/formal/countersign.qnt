@@ -1,4 +1,4 @@
-// Raft with approvals, at the granularity of src/raft: an action is one event of the core, followed
+// Raft with approvals, at the granularity of src/core/raft: an action is one event of the core, followed
 // by taking its output. Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014).
 // For the scope see docs/internals/fault-testing.md#formal-model. replay.ts replays traces against the core.
 

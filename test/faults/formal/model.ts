@@ -2,7 +2,7 @@
  * The actions and bounds of a search. Timeouts use the fewest ticks that keep them distinct, and the core's randomness
  * is fixed.
  */
-import type { NodeId } from '../../../src/raft/index.js'
+import type { NodeId } from '../../../src/core/raft/index.js'
 
 export interface Bounds {
   readonly nodes: number

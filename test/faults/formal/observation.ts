@@ -2,7 +2,7 @@
  * The state that is compared after each step, in the specification's terms. Commands and messages are rendered to the
  * same text on both sides, which is how a message of the specification is matched with one that the core sent.
  */
-import type { Entry, Message } from '../../../src/raft/index.js'
+import type { Entry, Message } from '../../../src/core/raft/index.js'
 import { integer, list, mapping, record, text, type TraceState } from './itf.js'
 
 export interface Observation {

@@ -16,7 +16,7 @@ import {
   type Message,
   type NodeId,
   type PersistEffect,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import { entryOfCore, messageOfCore, noNode, type Observation } from './observation.js'
 
 interface Member {

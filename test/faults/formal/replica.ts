@@ -12,7 +12,7 @@ import {
   type Message,
   type NodeId,
   type PersistEffect,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import { cloneDeep } from './clone.js'
 import { nodeId, ticks, type InitialState } from './model.js'
 

@@ -1,7 +1,7 @@
 // @integration
 /** A search finds nothing on the real core, and what is planted it finds. */
 import t from 'tap'
-import type { Message } from '../../../src/raft/index.js'
+import type { Message } from '../../../src/core/raft/index.js'
 import { initialStates } from './initial-states.js'
 import type { Bounds } from './model.js'
 import { Symmetry } from './symmetry.js'

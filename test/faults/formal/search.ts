@@ -2,7 +2,7 @@
  * Breadth-first search over the real core: every order of timeouts, deliveries, losses, proposals and crashes within
  * the bounds. A fault is reported with the actions that lead to it.
  */
-import type { Message } from '../../../src/raft/index.js'
+import type { Message } from '../../../src/core/raft/index.js'
 import type { Action, InitialState, Bounds } from './model.js'
 import { VisitedStates } from './visited-states.js'
 import {

@@ -5,7 +5,7 @@
  * The network delivers messages in any order, or never. A crash loses what is not on disk yet. An election timeout is a
  * single step, since its individual ticks have no other effect.
  */
-import type { Message } from '../../../src/raft/index.js'
+import type { Message } from '../../../src/core/raft/index.js'
 import { SafetyViolation, nodeId, type Action, type InitialState, type Bounds } from './model.js'
 import { Symmetry } from './symmetry.js'
 import { initialReplica } from './replica.js'

@@ -2,7 +2,7 @@
  * Symmetry reduction. Nodes are interchangeable, so states that differ only in node names behave alike and the search
  * needs only one of them. In a permutation, node `i` takes the name of node `permutation[i]`.
  */
-import type { NodeId } from '../../../src/raft/index.js'
+import type { NodeId } from '../../../src/core/raft/index.js'
 import { nodeId } from './model.js'
 
 export type Permutation = readonly number[]

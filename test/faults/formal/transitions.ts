@@ -2,7 +2,7 @@
  * Caches the transitions of a single node. The real core runs only for a new pair of node state and stimulus, and the
  * outcome is stored as numbers. The same node state occurs in many cluster states, so this cache makes the search fast.
  */
-import type { Entry, Message, NodeId } from '../../../src/raft/index.js'
+import type { Entry, Message, NodeId } from '../../../src/core/raft/index.js'
 import { nodeIndex, type Symmetry } from './symmetry.js'
 import { Orbits } from './orbits.js'
 import { act, type Moment, type Outcome, type Replica, type Stimulus } from './replica.js'

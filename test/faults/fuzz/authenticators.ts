@@ -1,7 +1,7 @@
 /** Fuzz targets for the keys and signatures of passkeys and security keys. */
 import assert from 'node:assert/strict'
 import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
-import { authenticatorAlgorithms, decodeAssertion } from '../../../src/signing/assertion.js'
+import { authenticatorAlgorithms, decodeAssertion } from '../../../src/core/signing/assertion.js'
 import {
   decodeCanonical,
   decodePersonKey,
@@ -11,7 +11,7 @@ import {
   verifyStrict,
   type Json,
   type KeyDescription,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import { utf8, type Target } from './target.js'
 
 const message = utf8('the message')

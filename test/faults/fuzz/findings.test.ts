@@ -4,11 +4,11 @@
  * read in quadratic time, they would outlast the limit of the test.
  */
 import t from 'tap'
-import { parseTyped, parseValues } from '../../../src/formats/settings/read-values.js'
-import { remarksOn, valueAt } from '../../../src/formats/settings/raw-value.js'
+import { parseTyped, parseValues } from '../../../src/domain/formats/settings/read-values.js'
+import { remarksOn, valueAt } from '../../../src/domain/formats/settings/raw-value.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
-import { readSeries } from '../../../src/formats/series/read-series.js'
-import { parseMoment } from '../../../src/formats/parse-moment.js'
+import { readSeries } from '../../../src/domain/formats/series/read-series.js'
+import { parseMoment } from '../../../src/domain/formats/parse-moment.js'
 
 const numbers = (count: number): readonly string[] =>
   Array.from({ length: count }, (_, n) => String(n))

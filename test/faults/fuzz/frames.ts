@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { CountersignError } from '../../../src/base/errors.js'
-import { logIndex, term } from '../../../src/raft/index.js'
+import { logIndex, term } from '../../../src/core/raft/index.js'
 import {
   decodeCommand,
   decodeFetchAnswer,

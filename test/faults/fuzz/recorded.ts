@@ -1,5 +1,5 @@
 /** Seed inputs from the recorded logs, which contain every kind of message. */
-import type { Command } from '../../../src/state-machine/index.js'
+import type { Command } from '../../../src/core/state-machine/index.js'
 import { decodeCommand } from '../../../src/wire/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
 

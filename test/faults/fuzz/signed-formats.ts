@@ -7,7 +7,7 @@ import {
   decodeGenesis,
   genesisDocuments,
   featureLevelMax,
-} from '../../../src/approval/index.js'
+} from '../../../src/core/approval/index.js'
 import {
   checkProof,
   parseCheckpoint,
@@ -16,8 +16,8 @@ import {
   parseTrustPolicy,
   renderProofFile,
   renderTrustPolicy,
-} from '../../../src/audit/index.js'
-import { checkReceiptFile, decodeReceiptFile } from '../../../src/audit/receipt/index.js'
+} from '../../../src/core/audit/index.js'
+import { checkReceiptFile, decodeReceiptFile } from '../../../src/core/audit/receipt/index.js'
 import {
   decodeCanonical,
   decodeDetached,
@@ -35,7 +35,7 @@ import {
   verifyNote,
   type Json,
   type JsonObject,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import { exampleCosigner, ExampleLog, vkeyOf } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

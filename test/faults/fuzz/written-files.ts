@@ -1,19 +1,19 @@
 /** Fuzz targets for files that users and their tools write: settings in every format, samples, times and templates. */
 import assert from 'node:assert/strict'
 import { decodeText } from '../../../src/base/text.js'
-import { parseYaml } from '../../../src/formats/documents/read-document.js'
-import type { SettingsFormat as Format } from '../../../src/formats/settings/formats.js'
-import { parseTyped, parseValues } from '../../../src/formats/settings/read-values.js'
+import { parseYaml } from '../../../src/domain/formats/documents/read-document.js'
+import type { SettingsFormat as Format } from '../../../src/domain/formats/settings/formats.js'
+import { parseTyped, parseValues } from '../../../src/domain/formats/settings/read-values.js'
 import {
   ParseError,
   remarksOn,
   valueAt,
   type RawValue,
-} from '../../../src/formats/settings/raw-value.js'
+} from '../../../src/domain/formats/settings/raw-value.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
-import { readSeries } from '../../../src/formats/series/read-series.js'
-import { parseMoment } from '../../../src/formats/parse-moment.js'
-import { canonicalText, type Json } from '../../../src/signing/index.js'
+import { readSeries } from '../../../src/domain/formats/series/read-series.js'
+import { parseMoment } from '../../../src/domain/formats/parse-moment.js'
+import { canonicalText, type Json } from '../../../src/core/signing/index.js'
 import { refusedWith, utf8, type Parser, type Target } from './target.js'
 
 function ofText(

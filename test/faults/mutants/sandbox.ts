@@ -28,7 +28,7 @@ const folders = [
   'test/faults/mutants',
 ] as const
 /** Test folders whose helpers the scenarios import. */
-const helpers = ['test/support', 'test/node', 'test/raft'] as const
+const helpers = ['test/support', 'test/server/node', 'test/core/raft'] as const
 
 export interface RunOutput {
   readonly stdout: string

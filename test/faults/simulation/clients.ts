@@ -1,5 +1,5 @@
 /** Clients that write unique values and read them back. Each has one operation in flight at a time. */
-import type { Entry, NodeId, Output } from '../../../src/raft/index.js'
+import type { Entry, NodeId, Output } from '../../../src/core/raft/index.js'
 import type { History } from './history.js'
 import type { SimulationOptions } from './options.js'
 import type { SeededRandom } from '../../support/random.js'

@@ -16,7 +16,7 @@ import {
   type NodeId,
   type PersistEffect,
   type SnapshotMeta,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import type { SimulationOptions } from './options.js'
 import type { SeededRandom } from '../../support/random.js'
 import type { RegisterValues } from './register.js'

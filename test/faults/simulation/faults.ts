@@ -1,6 +1,6 @@
 /** Injects faults at the core level. Each class of fault has its own timer, and is enabled by the options. */
-import type { NodeId, RaftTiming } from '../../../src/raft/index.js'
-import { majorityOf } from '../../../src/raft/majority.js'
+import type { NodeId, RaftTiming } from '../../../src/core/raft/index.js'
+import { majorityOf } from '../../../src/core/raft/majority.js'
 import type { Network } from './network.js'
 import type { SimulationOptions } from './options.js'
 import type { SeededRandom } from '../../support/random.js'

@@ -5,8 +5,8 @@ import type {
   LogAnchor,
   NodeId,
   PersistEffect,
-} from '../../../src/raft/index.js'
-import { majorityOf } from '../../../src/raft/majority.js'
+} from '../../../src/core/raft/index.js'
+import { majorityOf } from '../../../src/core/raft/majority.js'
 
 /** The part of a persist effect or log store batch that changes the log. */
 export type LogChange = Pick<PersistEffect, 'install' | 'truncateAfter' | 'entries' | 'purgeTo'>

@@ -1,7 +1,7 @@
 /**
  * The network between nodes. Messages may be delayed, lost, duplicated or reordered, and links cut in either direction.
  */
-import type { Message, NodeId } from '../../../src/raft/index.js'
+import type { Message, NodeId } from '../../../src/core/raft/index.js'
 import type { EventDigest } from './digest.js'
 import type { SimulationOptions } from './options.js'
 import type { SeededRandom } from '../../support/random.js'

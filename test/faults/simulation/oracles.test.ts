@@ -1,7 +1,7 @@
 /** The observer itself, on orders of events that few seeds reach. */
 import t from 'tap'
-import { logIndex, term, type Output, type RaftOptions } from '../../../src/raft/index.js'
-import { bytes, electionTicksMax, optionsOf } from '../../raft/group.js'
+import { logIndex, term, type Output, type RaftOptions } from '../../../src/core/raft/index.js'
+import { bytes, electionTicksMax, optionsOf } from '../../core/raft/group.js'
 import { ObservedRaft } from './cluster/observed-raft.js'
 import { LogView } from './log-view.js'
 import { Oracles } from './oracles.js'

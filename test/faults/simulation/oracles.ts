@@ -10,7 +10,7 @@ import {
   type Message,
   type NodeId,
   type RaftFacts,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import { isQuorum, type LogView } from './log-view.js'
 
 /** What the oracles need to know about a disk. */

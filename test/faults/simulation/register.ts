@@ -1,5 +1,5 @@
 /** The state machine of the simulation: a few registers. A command sets one to a unique value. */
-import type { Entry } from '../../../src/raft/index.js'
+import type { Entry } from '../../../src/core/raft/index.js'
 import type { History } from './history.js'
 import type { EntryReader } from './oracles.js'
 

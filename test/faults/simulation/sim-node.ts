@@ -17,7 +17,7 @@ import {
   type RaftFacts,
   type RaftOptions,
   type RaftStatus,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import type { EventDigest } from './digest.js'
 import { Disk } from './disk.js'
 import { LogView } from './log-view.js'

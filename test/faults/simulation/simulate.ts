@@ -2,7 +2,7 @@
  * Runs one seed at the core level. During the fault phase only safety is checked. Then a healed majority must commit
  * and converge. A run throws the oracle's finding, with the seed and all options.
  */
-import { membersOf, type Message, type NodeId } from '../../../src/raft/index.js'
+import { membersOf, type Message, type NodeId } from '../../../src/core/raft/index.js'
 import { Clients } from './clients.js'
 import { chooseFrozen, isServable, lastCommitted } from './surviving-majority.js'
 import { EventDigest } from './digest.js'

@@ -9,7 +9,7 @@ import {
   type Event,
   type NodeId,
   type SnapshotMeta,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import type { Disk } from './disk.js'
 import type { EventDigest } from './digest.js'
 import type { Network } from './network.js'

@@ -6,7 +6,7 @@ import {
   configurationOf,
   decodeConfiguration,
   type Configuration,
-} from '../../../src/raft/index.js'
+} from '../../../src/core/raft/index.js'
 import { isQuorum } from './log-view.js'
 import type { Oracles } from './oracles.js'
 import type { SeededRandom } from '../../support/random.js'

@@ -135,7 +135,7 @@ function searches({ minutes }: SoakOptions): Part[] {
 function disks({ minutes }: SoakOptions): Part[] {
   return ['crash-points', 'corruption-sweep'].map((name) => ({
     name,
-    program: `test/storage/${name}-main.js`,
+    program: `test/server/storage/${name}-main.js`,
     parameters: ['--json'],
     limitSeconds: Math.ceil(minutes * 60) + 5 * slackSeconds,
     read: readDisks,

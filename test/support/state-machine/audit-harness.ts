@@ -1,9 +1,9 @@
 /** A harness whose state machine keeps an audit log, and a story that produces every kind of leaf. */
-import { decodeLeaf, type LeafFields } from '../../../src/audit/index.js'
-import type { Machine } from '../../../src/queries/machine.js'
-import type { Leaf } from '../../../src/state-machine/audit/leaves.js'
-import type { Applied, AuditFacts } from '../../../src/state-machine/index.js'
-import { encodeDetached } from '../../../src/signing/index.js'
+import { decodeLeaf, type LeafFields } from '../../../src/core/audit/index.js'
+import type { Machine } from '../../../src/domain/queries/machine.js'
+import type { Leaf } from '../../../src/core/state-machine/audit/leaves.js'
+import type { Applied, AuditFacts } from '../../../src/core/state-machine/index.js'
+import { encodeDetached } from '../../../src/core/signing/index.js'
 import {
   StateMachineHarness,
   day,

@@ -1,8 +1,8 @@
 /** People with passkeys and security keys in addition to their key files. */
 import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
-import type { PersonKey } from '../../../src/approval/index.js'
-import type { Signer } from '../../../src/signing/index.js'
-import type { Applied } from '../../../src/state-machine/index.js'
+import type { PersonKey } from '../../../src/core/approval/index.js'
+import type { Signer } from '../../../src/core/signing/index.js'
+import type { Applied } from '../../../src/core/state-machine/index.js'
 import { ReceiptHarness } from './receipt-harness.js'
 import {
   json,

@@ -2,8 +2,8 @@
  * Stories in which somebody tries to get more than was approved, with how each ends at feature levels 14 and 15. Each
  * has a prefix and a policy of its own, so that all can be recorded in one log.
  */
-import type { Rule } from '../../../src/approval/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Rule } from '../../../src/core/approval/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { check } from './checks.js'
 import { comment } from './comments.js'

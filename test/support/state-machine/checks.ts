@@ -1,6 +1,6 @@
 /** A harness in which changes under `/prod/` need the check `nginx` from the service `runner` or `spare`. */
-import type { CheckOutcome, Rule } from '../../../src/approval/index.js'
-import { composeCheck, sign, type CheckInput } from '../../../src/client/messages.js'
+import type { CheckOutcome, Rule } from '../../../src/core/approval/index.js'
+import { composeCheck, sign, type CheckInput } from '../../../src/client/api/messages.js'
 import {
   encodeDetached,
   payloadType,
@@ -8,8 +8,8 @@ import {
   type Json,
   type JsonObject,
   type Signer,
-} from '../../../src/signing/index.js'
-import type { Applied, Command } from '../../../src/state-machine/index.js'
+} from '../../../src/core/signing/index.js'
+import type { Applied, Command } from '../../../src/core/state-machine/index.js'
 import { AuditHarness, quorum } from './audit-harness.js'
 import { breakGlass } from './emergencies.js'
 import {

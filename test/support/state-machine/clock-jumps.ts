@@ -1,5 +1,5 @@
 /** Clocks that run ahead for a while, and people who set log time back. */
-import type { Command } from '../../../src/state-machine/index.js'
+import type { Command } from '../../../src/core/state-machine/index.js'
 import type { AuditHarness } from './audit-harness.js'
 import { approvers, stagedHarness } from './staged-changes.js'
 import { day, minute, type Proposed } from './harness.js'

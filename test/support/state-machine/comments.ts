@@ -1,13 +1,13 @@
 /** Comments in the state machine's harness, and a story with comments and tickets. */
-import type { Rule } from '../../../src/approval/index.js'
+import type { Rule } from '../../../src/core/approval/index.js'
 import {
   encodeDetached,
   payloadType,
   signBody,
   type Json,
   type JsonObject,
-} from '../../../src/signing/index.js'
-import type { Applied, Command } from '../../../src/state-machine/index.js'
+} from '../../../src/core/signing/index.js'
+import type { Applied, Command } from '../../../src/core/state-machine/index.js'
 import { day, json, policy, rule, signerOf, type StateMachineHarness } from './harness.js'
 import { approved } from './required-rollouts.js'
 

@@ -1,5 +1,5 @@
 /** A policy for emergencies: two people on call activate a change, and two leads ratify it within a day. */
-import { encodeDetached, type Json } from '../../../src/signing/index.js'
+import { encodeDetached, type Json } from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { exampleAgent, group, minute, person, policy } from './harness.js'
 import type { ProposeFields, StateMachineHarness, HarnessOptions } from './harness.js'

@@ -1,9 +1,14 @@
 /** Two federated clusters in memory. A change that is active in `eu` may be proposed in `us` with its proof. */
-import type { FederatedCluster, Origin, ProposeBody, Rule } from '../../../src/approval/index.js'
-import { carriedOps } from '../../../src/state-machine/federation/check-origin.js'
-import type { ReceiptExcerpt } from '../../../src/audit/frozen/fields.js'
-import { excerptOf, renderExcerpt } from '../../../src/audit/receipt/index.js'
-import { encodeDetached, toBase64, type Json } from '../../../src/signing/index.js'
+import type {
+  FederatedCluster,
+  Origin,
+  ProposeBody,
+  Rule,
+} from '../../../src/core/approval/index.js'
+import { carriedOps } from '../../../src/core/state-machine/federation/check-origin.js'
+import type { ReceiptExcerpt } from '../../../src/core/audit/frozen/fields.js'
+import { excerptOf, renderExcerpt } from '../../../src/core/audit/receipt/index.js'
+import { encodeDetached, toBase64, type Json } from '../../../src/core/signing/index.js'
 import { ReceiptHarness } from './receipt-harness.js'
 import {
   group,

@@ -1,5 +1,5 @@
 /** An imported file with a schema for its folder. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { minute, type ProposeFields } from './harness.js'
 import { approved, withRollouts } from './required-rollouts.js'

@@ -1,6 +1,6 @@
 /** Stories about access, lapses and dependent changes, with how each ends at feature levels 15 and 16. */
-import type { Person, Rule } from '../../../src/approval/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Person, Rule } from '../../../src/core/approval/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { glass, type Scene } from './authority-stories.js'
 import { emergency } from './emergencies.js'
 import {

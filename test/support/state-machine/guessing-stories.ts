@@ -1,5 +1,5 @@
 /** Stories in which Dave guesses that a value which he may not read is 37. Each returns what he is told. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import type { Scene } from './authority-stories.js'
 import { hour, outcome, rule } from './harness.js'
 import { undoableRule } from './reader-stories.js'

@@ -3,7 +3,12 @@
  * come from fixed seeds. The default genesis has alice, bob, carol and an agent sponsored by alice, and requires two
  * operators for every change.
  */
-import { clockPath, decodeGenesis, epochPath, logOriginName } from '../../../src/approval/index.js'
+import {
+  clockPath,
+  decodeGenesis,
+  epochPath,
+  logOriginName,
+} from '../../../src/core/approval/index.js'
 import type {
   DecisionWord,
   Genesis,
@@ -16,11 +21,11 @@ import type {
   ProposeBody,
   Rule,
   Tier,
-} from '../../../src/approval/index.js'
-import { cosign, renderCheckpoint, renderTrustPolicy } from '../../../src/audit/index.js'
-import { createMachine, type Machine } from '../../../src/queries/machine.js'
-import type { Applied, Command } from '../../../src/state-machine/index.js'
-import { policyOfNodes } from '../../../src/audit/frozen/nodes-policy.js'
+} from '../../../src/core/approval/index.js'
+import { cosign, renderCheckpoint, renderTrustPolicy } from '../../../src/core/audit/index.js'
+import { createMachine, type Machine } from '../../../src/domain/queries/machine.js'
+import type { Applied, Command } from '../../../src/core/state-machine/index.js'
+import { policyOfNodes } from '../../../src/core/audit/frozen/nodes-policy.js'
 import {
   encodeCanonical,
   encodeDetached,
@@ -33,10 +38,10 @@ import {
   signNote,
   toBase64,
   verifyStrict,
-} from '../../../src/signing/index.js'
-import type { Envelope, Json, JsonObject, Signer } from '../../../src/signing/index.js'
-import { envelopeToJson } from '../../../src/signing/index.js'
-import { signerFromSeed } from '../../../src/signing/key-file.js'
+} from '../../../src/core/signing/index.js'
+import type { Envelope, Json, JsonObject, Signer } from '../../../src/core/signing/index.js'
+import { envelopeToJson } from '../../../src/core/signing/index.js'
+import { signerFromSeed } from '../../../src/core/signing/key-file.js'
 
 export const second = 1000
 export const minute = 60 * second

@@ -1,12 +1,12 @@
 /** A harness with a detector on each node, standby learners and an approved autopilot. */
-import type { Autopilot } from '../../../src/approval/documents/autopilot.js'
-import type { Applied } from '../../../src/state-machine/index.js'
+import type { Autopilot } from '../../../src/core/approval/documents/autopilot.js'
+import type { Applied } from '../../../src/core/state-machine/index.js'
 import {
   encodeDetached,
   payloadType,
   signBody,
   type JsonObject,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { day, exampleAgent, group, json, minute, nodeAt, person, signerOf } from './harness.js'
 

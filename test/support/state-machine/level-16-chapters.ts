@@ -1,6 +1,6 @@
 /** The chapters of one history that uses all of level 16. Each has its own prefix, and begins with `a` and `b` at 1. */
 import { deepStrictEqual } from 'node:assert/strict'
-import { abortOnlyPlan } from '../../../src/approval/index.js'
+import { abortOnlyPlan } from '../../../src/core/approval/index.js'
 import { schemaAt } from './file-stories.js'
 import { asserting } from './gate-stories.js'
 import { group, hour, json, minute, outcome, policy, rule, second } from './harness.js'

@@ -1,6 +1,6 @@
 /** A cluster with the deployment targets `staging/shop` and `prod/shop`, and changes for them. */
-import { linkMark, type Rule } from '../../../src/approval/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { linkMark, type Rule } from '../../../src/core/approval/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { minute, rule, type ProposeFields } from './harness.js'
 import { undoable, withRollouts } from './required-rollouts.js'

@@ -1,5 +1,5 @@
 /** A setting whose earlier value, the text `no`, a rollback can still bring back. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { minute, outcome, policy, rule } from './harness.js'
 

@@ -5,8 +5,8 @@ import {
   writeSealedFor,
   type Op,
   type Rule,
-} from '../../../src/approval/index.js'
-import { sha256OfText, type Json } from '../../../src/signing/index.js'
+} from '../../../src/core/approval/index.js'
+import { sha256OfText, type Json } from '../../../src/core/signing/index.js'
 import { glass } from './authority-stories.js'
 import { day, json, minute, outcome, person, rule, type ProposeFields } from './harness.js'
 import { RoutineScene, twoStages, usualRule } from './routine-scene.js'

@@ -4,16 +4,16 @@
  */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { genesisDocuments } from '../../../src/approval/index.js'
-import type { Genesis, Op, ProposeBody } from '../../../src/approval/index.js'
-import type { Machine } from '../../../src/queries/machine.js'
-import type { Applied } from '../../../src/state-machine/index.js'
+import { genesisDocuments } from '../../../src/core/approval/index.js'
+import type { Genesis, Op, ProposeBody } from '../../../src/core/approval/index.js'
+import type { Machine } from '../../../src/domain/queries/machine.js'
+import type { Applied } from '../../../src/core/state-machine/index.js'
 import {
   canonicalText,
   detachedDigest,
   verifyStrict,
   type Json,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { detectors, signalOf, watched } from './watched-changes.js'
 import { exampleAgent, group, json, keyOf, minute, person, policy, rule } from './harness.js'

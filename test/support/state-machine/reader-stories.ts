@@ -1,5 +1,5 @@
 /** Stories about changes and their readers at feature level 16. Each has its own prefix, so that one log holds all. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { glass, type Scene } from './authority-stories.js'
 import { day, hour, json, minute, outcome, person, rule } from './harness.js'
 import { approved, stages, undoable } from './required-rollouts.js'

@@ -1,13 +1,17 @@
 /** A harness that stores its audit log, so that it can issue receipts without a cluster. */
 import { timeSlices } from '../../../src/base/time-slices.js'
-import { restoreName, stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
-import { cosign, type Cosigner } from '../../../src/audit/index.js'
-import { renderSignatureLine, type Signer } from '../../../src/signing/index.js'
-import { PreviousValues, Receipts } from '../../../src/node/certification/receipts.js'
-import type { ReceiptLevel } from '../../../src/node/ports/index.js'
-import { decodeReceiptFile, type Receipt, type Trust } from '../../../src/audit/receipt/index.js'
+import { restoreName, stateOldCluster, type OldCluster } from '../../../src/core/approval/index.js'
+import { cosign, type Cosigner } from '../../../src/core/audit/index.js'
+import { renderSignatureLine, type Signer } from '../../../src/core/signing/index.js'
+import { PreviousValues, Receipts } from '../../../src/server/node/certification/receipts.js'
+import type { ReceiptLevel } from '../../../src/server/node/ports/index.js'
+import {
+  decodeReceiptFile,
+  type Receipt,
+  type Trust,
+} from '../../../src/core/audit/receipt/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { AuditLogStore } from '../../../src/storage/index.js'
+import type { AuditLogStore } from '../../../src/server/storage/index.js'
 import { MemoryAuditLogDisk } from '../memory-stores.js'
 import { AuditHarness, quorum } from './audit-harness.js'
 import { begun, restored, signed } from './restores.js'

@@ -1,5 +1,5 @@
 /** Proposes changes that replace a running rollout. */
-import { replacesPath, type ProposeBody } from '../../../src/approval/index.js'
+import { replacesPath, type ProposeBody } from '../../../src/core/approval/index.js'
 import { opsOf, type ProposeFields, type StateMachineHarness } from './harness.js'
 import { plan } from './staged-changes.js'
 

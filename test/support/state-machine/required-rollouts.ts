@@ -1,5 +1,5 @@
 /** A cluster whose rules require stages under `/prod/`, and a promotion from `/staging/` to `/live/`. */
-import type { Rule, Stage } from '../../../src/approval/index.js'
+import type { Rule, Stage } from '../../../src/core/approval/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { breakGlass } from './emergencies.js'
 import {

@@ -1,15 +1,15 @@
 /** Restoring a cluster: people sign the end of its log and continue on new nodes. */
-import { epochPath, type RecoverBody } from '../../../src/approval/index.js'
-import { restoreMachine } from '../../../src/queries/machine.js'
-import { beginEpoch, planEpoch, type BegunEpoch } from '../../../src/state-machine/index.js'
-import { signJointly } from '../../../src/signing/sign.js'
+import { epochPath, type RecoverBody } from '../../../src/core/approval/index.js'
+import { restoreMachine } from '../../../src/domain/queries/machine.js'
+import { beginEpoch, planEpoch, type BegunEpoch } from '../../../src/core/state-machine/index.js'
+import { signJointly } from '../../../src/core/signing/sign.js'
 import {
   encodeCanonical,
   payloadType,
   verifyStrict,
   type Json,
   type JointEnvelope,
-} from '../../../src/signing/index.js'
+} from '../../../src/core/signing/index.js'
 import { quorum, type AuditHarness } from './audit-harness.js'
 import { nodeAt, signerOf } from './harness.js'
 

@@ -1,7 +1,7 @@
 /** Random stories of staged changes, emergencies, rollbacks and passing time, and some readers to follow them. */
 import fc from 'fast-check'
-import type { Reader, Stage } from '../../../src/approval/index.js'
-import type { Applied } from '../../../src/state-machine/index.js'
+import type { Reader, Stage } from '../../../src/core/approval/index.js'
+import type { Applied } from '../../../src/core/state-machine/index.js'
 import type { AuditHarness } from './audit-harness.js'
 import { emergency } from './emergencies.js'
 import { minute } from './harness.js'

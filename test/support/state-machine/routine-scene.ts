@@ -1,6 +1,6 @@
 /** The cast and the moves of the stories about standing approvals and temporary changes. */
-import type { Rule, StandingApproval } from '../../../src/approval/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Rule, StandingApproval } from '../../../src/core/approval/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { glass, Scene } from './authority-stories.js'
 import {
   day,

@@ -1,6 +1,6 @@
 /** Five operators who can each veto and roll back alone, and the changes that remove one of them. */
-import type { Group } from '../../../src/approval/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Group } from '../../../src/core/approval/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import {
   json,
   minute,

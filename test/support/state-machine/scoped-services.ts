@@ -1,5 +1,5 @@
 /** Registers a service with a scope. */
-import type { Person, PersonKey } from '../../../src/approval/index.js'
+import type { Person, PersonKey } from '../../../src/core/approval/index.js'
 import { json, person, type ProposeFields, type StateMachineHarness } from './harness.js'
 
 export function joiningShop(

@@ -1,5 +1,5 @@
 /** A harness in which changes under `/prod/` can roll out in stages, be blamed by detectors and be overwritten. */
-import type { Reader, Rule, Stage } from '../../../src/approval/index.js'
+import type { Reader, Rule, Stage } from '../../../src/core/approval/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { breakGlass } from './emergencies.js'
 import { detectors, watched } from './watched-changes.js'

@@ -1,7 +1,7 @@
 /** A cluster whose stages under `/prod/` wait for reports of units, and the tallies of its three detectors. */
-import type { Rule, Selection, Stage } from '../../../src/approval/index.js'
-import { payloadType, signBody, type JsonObject } from '../../../src/signing/index.js'
-import type { Applied, Command } from '../../../src/state-machine/index.js'
+import type { Rule, Selection, Stage } from '../../../src/core/approval/index.js'
+import { payloadType, signBody, type JsonObject } from '../../../src/core/signing/index.js'
+import type { Applied, Command } from '../../../src/core/state-machine/index.js'
 import {
   group,
   person,

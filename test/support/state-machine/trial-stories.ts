@@ -1,6 +1,6 @@
 /** Stories about trials. Each has a prefix and two services of its own, so that all can be recorded in one log. */
-import { limits, type CheckOutcome, type Rule } from '../../../src/approval/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import { limits, type CheckOutcome, type Rule } from '../../../src/core/approval/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { glass } from './authority-stories.js'
 import { check, type CheckFields } from './checks.js'
 import { emergency } from './emergencies.js'

@@ -1,5 +1,5 @@
 /** Stories in which a required trial, or a change that weakens one, has to wait. They fit into one log. */
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { json, minute, person, policy } from './harness.js'
 import { approved } from './required-rollouts.js'
 import { policyFor, type TrialScene, type TrialStory } from './trial-stories.js'

@@ -1,5 +1,5 @@
 /** A harness in which a detector on each node can blame a change that bakes under `/prod/`. */
-import type { Rule } from '../../../src/approval/index.js'
+import type { Rule } from '../../../src/core/approval/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { exampleAgent, group, json, minute, person, second } from './harness.js'
 

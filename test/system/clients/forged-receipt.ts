@@ -1,5 +1,5 @@
 /** Receipts forged by nodes and people together: every digest and signature is valid, whatever the content. */
-import type { Receipt } from '../../../src/audit/receipt/index.js'
+import type { Receipt } from '../../../src/core/audit/receipt/index.js'
 import {
   encodeCanonical,
   messageDigest,
@@ -9,8 +9,8 @@ import {
   type Json,
   type JsonObject,
   type Signer,
-} from '../../../src/signing/index.js'
-import { certifiedLie, type Lie } from '../../audit/receipt/lying-nodes.js'
+} from '../../../src/core/signing/index.js'
+import { certifiedLie, type Lie } from '../../core/audit/receipt/lying-nodes.js'
 import { signerOf } from '../../support/state-machine/harness.js'
 
 export interface Forgery extends Lie {

@@ -9,16 +9,16 @@ import {
   type Rule,
   type Stage,
   type Tier,
-} from '../../../src/approval/index.js'
-import { renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
-import { emptyLineage } from '../../../src/audit/receipt/lineage.js'
+} from '../../../src/core/approval/index.js'
+import { renderReceipt, type Receipt } from '../../../src/core/audit/receipt/index.js'
+import { emptyLineage } from '../../../src/core/audit/receipt/lineage.js'
 import {
   canonicalText,
   encodeDetached,
   type Json,
   type JsonObject,
-} from '../../../src/signing/index.js'
-import { mutations } from '../../audit/receipt/mutations.js'
+} from '../../../src/core/signing/index.js'
+import { mutations } from '../../core/audit/receipt/mutations.js'
 import { discuss } from '../../support/state-machine/comments.js'
 import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import '../../support/property-seed.js'
@@ -49,15 +49,15 @@ import {
   joining,
   settle,
   type ForgedLineage,
-} from '../../audit/receipt/lineage-cases.js'
-import { certifiedLie } from '../../audit/receipt/lying-nodes.js'
-import { forgedReached, grantedBy, honestReached } from '../../audit/receipt/reached-cases.js'
-import { forgedUses, honestEnds, honestUses } from '../../audit/receipt/standing-cases.js'
+} from '../../core/audit/receipt/lineage-cases.js'
+import { certifiedLie } from '../../core/audit/receipt/lying-nodes.js'
+import { forgedReached, grantedBy, honestReached } from '../../core/audit/receipt/reached-cases.js'
+import { forgedUses, honestEnds, honestUses } from '../../core/audit/receipt/standing-cases.js'
 import { provenBy, restsOnUse, type ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
 import { useCases } from './use-cases.js'
 import { wrongForms } from './wrong-forms.js'
-import { shortenIfLong } from '../../../src/signing/verify.js'
+import { shortenIfLong } from '../../../src/core/signing/verify.js'
 import { manySettings } from '../../support/state-machine/many-settings.js'
 import { joiningShop } from '../../support/state-machine/scoped-services.js'
 import { berlin } from '../../support/berlin.js'

@@ -1,11 +1,11 @@
 /** The verdict of `verify.mjs` on a receipt, in the format of test/fixtures/receipts.ndjson. */
-import { durationMs } from '../../../src/approval/index.js'
+import { durationMs } from '../../../src/core/approval/index.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,
   provenSigners,
-} from '../../../src/audit/receipt/index.js'
-import type { Json, JsonObject } from '../../../src/signing/index.js'
+} from '../../../src/core/audit/receipt/index.js'
+import type { Json, JsonObject } from '../../../src/core/signing/index.js'
 
 export interface ReceiptCase {
   readonly name: string

@@ -9,10 +9,10 @@ import {
   governedBy,
   rulesDigest,
   type ProposeBody,
-} from '../../../src/approval/index.js'
-import type { Receipt } from '../../../src/audit/receipt/index.js'
-import type { JsonObject } from '../../../src/signing/index.js'
-import { signedStep, withSteps } from '../../audit/receipt/lineage-cases.js'
+} from '../../../src/core/approval/index.js'
+import type { Receipt } from '../../../src/core/audit/receipt/index.js'
+import type { JsonObject } from '../../../src/core/signing/index.js'
+import { signedStep, withSteps } from '../../core/audit/receipt/lineage-cases.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { breakGlass } from '../../support/state-machine/emergencies.js'
 import {

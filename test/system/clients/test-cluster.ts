@@ -6,11 +6,11 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { launch, type RunningCluster } from '../../../src/provisioning/launcher/launch.js'
+import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
-import { connect, readClusterDirectory } from '../../../src/client/index.js'
-import { environmentName } from '../../../src/node/config/schema.js'
+import { connect, readClusterDirectory } from '../../../src/client/api/index.js'
+import { environmentName } from '../../../src/server/node/config/schema.js'
 
 export interface TestCluster {
   readonly cluster: RunningCluster

@@ -2,9 +2,9 @@
  * A valid receipt whose lineage goes on with a standing approval and a use of it. It stays valid exactly if these steps
  * are, so the cases compare the verifiers where languages differ: in equality, numbers and regular expressions.
  */
-import type { Genesis, Tier } from '../../../src/approval/index.js'
-import type { Receipt } from '../../../src/audit/receipt/index.js'
-import { emptyLineage, type ChangeStep } from '../../../src/audit/receipt/lineage.js'
+import type { Genesis, Tier } from '../../../src/core/approval/index.js'
+import type { Receipt } from '../../../src/core/audit/receipt/index.js'
+import { emptyLineage, type ChangeStep } from '../../../src/core/audit/receipt/lineage.js'
 import {
   messageDigest,
   pae,
@@ -12,8 +12,8 @@ import {
   signBody,
   type Json,
   type JsonObject,
-} from '../../../src/signing/index.js'
-import { signedStep } from '../../audit/receipt/lineage-cases.js'
+} from '../../../src/core/signing/index.js'
+import { signedStep } from '../../core/audit/receipt/lineage-cases.js'
 import {
   day,
   exampleAgent,

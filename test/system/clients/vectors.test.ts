@@ -1,7 +1,7 @@
 // @integration
 /** The files that the clients in other languages are tested with say what this code does. */
 import t from 'tap'
-import { checkReceiptFile } from '../../../src/audit/receipt/index.js'
+import { checkReceiptFile } from '../../../src/core/audit/receipt/index.js'
 import {
   canonicalText,
   decodeCanonical,
@@ -12,8 +12,8 @@ import {
   type Json,
   type JsonObject,
   type PayloadWord,
-} from '../../../src/signing/index.js'
-import { signerFromSeed } from '../../../src/signing/key-file.js'
+} from '../../../src/core/signing/index.js'
+import { signerFromSeed } from '../../../src/core/signing/key-file.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
 import { useCases } from './use-cases.js'

@@ -1,5 +1,5 @@
-import type { Json, JsonObject } from '../../../src/signing/index.js'
-import { mutations, type Mutation } from '../../audit/receipt/mutations.js'
+import type { Json, JsonObject } from '../../../src/core/signing/index.js'
+import { mutations, type Mutation } from '../../core/audit/receipt/mutations.js'
 
 /** Yields copies of `value` with one member changed, removed, added or of another type. */
 export function* wrongForms<T extends Json>(value: T): Generator<readonly [string, T]> {

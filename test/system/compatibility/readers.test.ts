@@ -14,8 +14,8 @@ import {
   runProgram,
   withoutOwnClusters,
 } from '../../../cluster/testing/harness/program.js'
-import { featureLevelMax as level } from '../../../src/approval/index.js'
-import type * as library from '../../../src/library/index.js'
+import { featureLevelMax as level } from '../../../src/core/approval/index.js'
+import type * as library from '../../../src/client/library/index.js'
 import { run } from '../clients/client-folder.js'
 import { buildRelease, lastRelease } from './last-release.js'
 

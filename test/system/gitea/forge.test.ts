@@ -1,8 +1,8 @@
 /** The calls to a forge, against a real Gitea. */
 import t from 'tap'
 import { startGitea } from '../../../cluster/testing/harness/gitea.js'
-import { plainReport } from '../../../src/workflows/pull-requests/plain-report.js'
-import { forgeOf } from '../../../src/workflows/pull-requests/forge/index.js'
+import { plainReport } from '../../../src/tasks/pull-requests/plain-report.js'
+import { forgeOf } from '../../../src/tasks/pull-requests/forge/index.js'
 import { makeRepository, route } from './repository.js'
 
 t.setTimeout(600_000)

@@ -3,13 +3,13 @@ import { writeFile } from 'node:fs/promises'
 import t from 'tap'
 import { findProgram, KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { standInForKubelet } from '../../../cluster/testing/harness/stand-in-kubelet.js'
-import type { WatchEvent } from '../../../src/client/index.js'
-import { workloadDifference } from '../../../src/kubernetes/comparison/compare-objects.js'
+import type { WatchEvent } from '../../../src/client/api/index.js'
+import { workloadDifference } from '../../../src/domain/kubernetes/comparison/compare-objects.js'
 import {
   defaults,
   quantities,
   unsetIfZero,
-} from '../../../src/kubernetes/comparison/pod-defaults.js'
+} from '../../../src/domain/kubernetes/comparison/pod-defaults.js'
 import { imageOf } from '../../daemons/kubernetes/admission/objects.js'
 import {
   batchOf,
@@ -53,7 +53,7 @@ await t.test(
     const trials = await tryEveryField(api)
     const fields = fieldsIn(trials)
     if (process.env['RECORD_POD_DEFAULTS'] === '1') {
-      await writeFile('src/kubernetes/comparison/pod-defaults.ts', sourceOf(fields))
+      await writeFile('src/domain/kubernetes/comparison/pod-defaults.ts', sourceOf(fields))
     }
     t.ok(fields.length > 400, `${fields.length} fields`)
     const known = fields.map(({ rule }) => ({

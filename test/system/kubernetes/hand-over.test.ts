@@ -3,13 +3,13 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import type { WatchEvent } from '../../../src/client/index.js'
+import type { WatchEvent } from '../../../src/client/api/index.js'
 import {
   kustomizeFault,
   manifestText,
 } from '../../../src/daemons/kubernetes/apply/engines/manifest-text.js'
 import { at } from '../../../src/daemons/kubernetes/apply/objects.js'
-import type { Json, JsonObject } from '../../../src/signing/index.js'
+import type { Json, JsonObject } from '../../../src/core/signing/index.js'
 import {
   batchOf,
   listing,

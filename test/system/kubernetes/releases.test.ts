@@ -4,7 +4,7 @@ import { startWebhook } from '../../../cluster/testing/harness/admission-webhook
 import { KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { standInForKubelet } from '../../../cluster/testing/harness/stand-in-kubelet.js'
-import { releasePath } from '../../../src/kubernetes/index.js'
+import { releasePath } from '../../../src/domain/kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../src/base/unknown-json.js'
 import { forEngine } from '../../../src/daemons/kubernetes/apply/engines/for-engine.js'
 import { objectsIn } from '../../../src/daemons/kubernetes/apply/read-objects.js'

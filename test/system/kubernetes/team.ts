@@ -7,7 +7,7 @@ import type { Test } from 'tap'
 import { findProgram, KubernetesApi } from '../../../cluster/testing/harness/kubernetes-api.js'
 import { standInForKubelet } from '../../../cluster/testing/harness/stand-in-kubelet.js'
 import { at } from '../../../src/daemons/kubernetes/apply/objects.js'
-import type { JsonObject } from '../../../src/signing/index.js'
+import type { JsonObject } from '../../../src/core/signing/index.js'
 import { imageOf } from '../../daemons/kubernetes/admission/objects.js'
 import { objectOf, releaseAgents } from '../../daemons/kubernetes/apply/release-agent.js'
 

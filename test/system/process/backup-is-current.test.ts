@@ -6,8 +6,8 @@ import t from 'tap'
 import { localHost, reservePort } from '../../../cluster/testing/harness/ports.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
-import { openConfig } from '../../../src/library/index.js'
-import { openSnapshotStore, systemDisk } from '../../../src/storage/index.js'
+import { openConfig } from '../../../src/client/library/index.js'
+import { openSnapshotStore, systemDisk } from '../../../src/server/storage/index.js'
 
 const patient = ['--timeout', '60s']
 

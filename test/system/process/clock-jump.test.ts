@@ -7,7 +7,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { launch } from '../../../src/provisioning/launcher/launch.js'
+import { launch } from '../../../src/tasks/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 

@@ -8,12 +8,12 @@ import { cp, mkdir, open, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { launch, type RunningCluster } from '../../../src/provisioning/launcher/launch.js'
+import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
-import { composePropose, connect, sign } from '../../../src/client/index.js'
+import { composePropose, connect, sign } from '../../../src/client/api/index.js'
 import { errorTable } from '../../../src/base/error-table.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 
 /** The reserve of 32 MiB, and a little to run with. */
 const diskBytes = 40 * 1024 * 1024

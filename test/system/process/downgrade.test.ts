@@ -6,7 +6,7 @@ import path from 'node:path'
 import t from 'tap'
 import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
-import { featureLevelMax, featureLevelPath } from '../../../src/approval/index.js'
+import { featureLevelMax, featureLevelPath } from '../../../src/core/approval/index.js'
 import { repositoryRoot } from '../../support/repository.js'
 
 /** A copy of this build that knows one level less; returns its program. */
@@ -15,7 +15,7 @@ async function olderBuildIn(folder: string): Promise<string> {
   await cp(path.resolve(programPath, '..', '..'), copy, { recursive: true })
   await cp(path.join(repositoryRoot, 'package.json'), path.join(folder, 'package.json'))
   await symlink(path.join(repositoryRoot, 'node_modules'), path.join(folder, 'node_modules'))
-  const file = path.join(copy, 'approval', 'bodies', 'features.js')
+  const file = path.join(copy, 'core', 'approval', 'bodies', 'features.js')
   const lower = `featureLevelMax = ${featureLevelMax - 1}`
   await writeFile(file, (await readFile(file, 'utf8')).replace(/featureLevelMax = \d+/, lower))
   return path.join(copy, 'cli', 'main.unbundled.js')

@@ -4,7 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { ProcessCluster, type Outcome } from '../../../cluster/testing/harness/process-cluster.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
 import { approvalOf, listed } from '../../support/choices.js'
 
 const [eu, us] = await Promise.all([ProcessCluster.open(), ProcessCluster.open({ nodes: 1 })])

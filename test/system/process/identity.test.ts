@@ -7,8 +7,8 @@ import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { programPath } from '../../../cluster/testing/harness/program.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
-import { inspectSurvivor } from '../../../src/server/index.js'
-import { readPeerDisks } from '../../../src/storage/index.js'
+import { inspectSurvivor } from '../../../src/server/start/index.js'
+import { readPeerDisks } from '../../../src/server/storage/index.js'
 
 const folderOf = (nodes: ProcessCluster, id: string): string =>
   path.dirname(nodes.cluster.node(id).config)

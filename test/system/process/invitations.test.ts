@@ -16,16 +16,16 @@ import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { programPath, withoutOwnClusters } from '../../../cluster/testing/harness/program.js'
-import { readClusterDirectory } from '../../../src/client/index.js'
+import { readClusterDirectory } from '../../../src/client/api/index.js'
 import {
   decodeInvitation,
   encodeInvitation,
   signRequest,
   type MemberInvitation,
   type ReaderInvitation,
-} from '../../../src/client/invitations/index.js'
-import { makeKeyRequest } from '../../../src/provisioning/index.js'
-import { generateSigner } from '../../../src/signing/key-file.js'
+} from '../../../src/client/api/invitations/index.js'
+import { makeKeyRequest } from '../../../src/tasks/provisioning/index.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
 import { run, type Ran, type TerminalOptions } from '../../cli/terminal.js'
 
 const homes = t.testdir()

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import path from 'node:path'
 import t from 'tap'
-import { launch, type RunningCluster } from '../../../src/provisioning/launcher/launch.js'
+import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import {
@@ -15,9 +15,9 @@ import {
   connect,
   sign,
   type CountersignClient,
-} from '../../../src/client/index.js'
-import type { Signer } from '../../../src/signing/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+} from '../../../src/client/api/index.js'
+import type { Signer } from '../../../src/core/signing/index.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { SeededRandom } from '../../support/random.js'
 import { isThorough } from '../../support/thorough.js'
 

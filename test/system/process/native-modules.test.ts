@@ -41,7 +41,7 @@ process.dlopen = (module, file, ...rest) => {
 }`,
   'verdicts.mjs': `
 import { readFileSync } from 'node:fs'
-import * as signing from '${pathToFileURL(path.join(distPath, 'src/signing/verify.js')).href}'
+import * as signing from '${pathToFileURL(path.join(distPath, 'src/core/signing/verify.js')).href}'
 const bytes = (hex) => Buffer.from(hex, 'hex')
 const verdicts = JSON.parse(readFileSync(process.argv[2])).map((one) => ({
   ...one,

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import t from 'tap'
 
 const modulePath = fileURLToPath(
-  new URL('../../../src/provisioning/launcher/node-process.js', import.meta.url),
+  new URL('../../../src/tasks/provisioning/launcher/node-process.js', import.meta.url),
 )
 
 /** Starts a stand-in for a node, which never ends, and tells its process id. */

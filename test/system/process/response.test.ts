@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
-import type { Json, JsonObject } from '../../../src/signing/index.js'
+import type { Json, JsonObject } from '../../../src/core/signing/index.js'
 
 const timeout = '/prod/payments/timeout_ms'
 const colour = '/prod/shop/colour'

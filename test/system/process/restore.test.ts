@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { launch } from '../../../src/provisioning/launcher/launch.js'
+import { launch } from '../../../src/tasks/provisioning/launcher/launch.js'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { programPath, runProgram } from '../../../cluster/testing/harness/program.js'
 import { ProcessCluster, type Outcome } from '../../../cluster/testing/harness/process-cluster.js'
@@ -13,8 +13,8 @@ import {
   readRestoreFile,
   unsigned,
   writeRestoreFile,
-} from '../../../src/provisioning/restore/restore-file.js'
-import { connect } from '../../../src/client/index.js'
+} from '../../../src/tasks/backups/restore-file.js'
+import { connect } from '../../../src/client/api/index.js'
 import { onlyThorough } from '../../support/thorough.js'
 
 /** A second cluster on the material of the first one. */

@@ -8,7 +8,7 @@ import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { programPath } from '../../../cluster/testing/harness/program.js'
-import { openConfig } from '../../../src/library/index.js'
+import { openConfig } from '../../../src/client/library/index.js'
 import { approvalOf, listed } from '../../support/choices.js'
 
 const cluster = await ProcessCluster.open()

@@ -5,9 +5,14 @@ import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { trialKeyFileOf } from '../../../src/cli/joined-services.js'
-import { composeReport, connect, readClusterDirectory, sign } from '../../../src/client/index.js'
-import { shortCode, type Signer } from '../../../src/signing/index.js'
-import { readKeyFile } from '../../../src/signing/key-file.js'
+import {
+  composeReport,
+  connect,
+  readClusterDirectory,
+  sign,
+} from '../../../src/client/api/index.js'
+import { shortCode, type Signer } from '../../../src/core/signing/index.js'
+import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
 const homes = await openHomes(t)

@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
-import { generateIdentity } from '../../../src/client/index.js'
+import { generateIdentity } from '../../../src/client/api/index.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
 const homes = await openHomes(t)

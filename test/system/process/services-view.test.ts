@@ -8,7 +8,7 @@ import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { programPath } from '../../../cluster/testing/harness/program.js'
-import type { ServiceDetail } from '../../../src/queries/index.js'
+import type { ServiceDetail } from '../../../src/domain/queries/index.js'
 
 const cluster = await ProcessCluster.open()
 t.teardown(() => cluster.close())

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
-import { openConfig } from '../../../src/library/index.js'
+import { openConfig } from '../../../src/client/library/index.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 import { curlMail, pythonShop, serveMail } from './mail-senders.js'
 

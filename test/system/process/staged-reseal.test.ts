@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
-import { generateIdentity } from '../../../src/client/index.js'
-import { openConfig } from '../../../src/library/index.js'
+import { generateIdentity } from '../../../src/client/api/index.js'
+import { openConfig } from '../../../src/client/library/index.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
 const homes = await openHomes(t)

@@ -6,9 +6,9 @@ import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
-import { channelOptions } from '../../../src/client/connections.js'
-import { connect } from '../../../src/client/index.js'
-import { evaluateCluster } from '../../../src/review/index.js'
+import { channelOptions } from '../../../src/client/api/connections.js'
+import { connect } from '../../../src/client/api/index.js'
+import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
 
 await t.test(
   'a stopped reader is never healthy, and only one with a key fails the check',

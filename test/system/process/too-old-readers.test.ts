@@ -6,8 +6,8 @@ import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram, type Finished } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
-import { channelOptions } from '../../../src/client/connections.js'
-import { connect } from '../../../src/client/index.js'
+import { channelOptions } from '../../../src/client/api/connections.js'
+import { connect } from '../../../src/client/api/index.js'
 
 await t.test(
   'an older reader behind an edge stops author and approver, until it is gone',

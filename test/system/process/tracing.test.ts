@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
-import { collector } from '../../node/tracing/collector.js'
+import { collector } from '../../server/node/tracing/collector.js'
 
 await t.test('it has one trace, and one id in every log', async (t) => {
   const on = await collector(t)

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { programPath } from '../../../cluster/testing/harness/program.js'
-import { openConfig } from '../../../src/library/index.js'
+import { openConfig } from '../../../src/client/library/index.js'
 import { run } from '../../cli/terminal.js'
 
 const workingDirectory = t.testdir()

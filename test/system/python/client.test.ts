@@ -7,9 +7,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
-import { computeKeyId, encodeSpki } from '../../../src/signing/index.js'
-import { signerFromSeed } from '../../../src/signing/key-file.js'
-import { sealKey } from '../../../src/signing/sealed-key.js'
+import { computeKeyId, encodeSpki } from '../../../src/core/signing/index.js'
+import { signerFromSeed } from '../../../src/core/signing/key-file.js'
+import { sealKey } from '../../../src/core/signing/sealed-key.js'
 import {
   copyClient,
   exampleOutput,

@@ -1,12 +1,17 @@
 /** Attacks on the signatures of passkeys and security keys. */
-import { composeAck, composeDecision, composePropose, sign } from '../../../../src/client/index.js'
+import {
+  composeAck,
+  composeDecision,
+  composePropose,
+  sign,
+} from '../../../../src/client/api/index.js'
 import {
   envelopeToJson,
   messageDigest,
   sha256Hex,
   type Json,
   type Signer,
-} from '../../../../src/signing/index.js'
+} from '../../../../src/core/signing/index.js'
 import { altered } from '../../harness/forgery.js'
 import { SoftAuthenticator } from '../../../soft-authenticator.js'
 import type { AttackRecord } from '../attack-record.js'

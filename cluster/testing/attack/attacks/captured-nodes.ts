@@ -1,9 +1,14 @@
 /** Attacks by someone who runs all nodes, possibly with an edited program, or who wrote the genesis file. */
 import { appendFile, cp, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { composeAck, sign } from '../../../../src/client/index.js'
-import { envelopeToJson, toBase64, type Json, type Signer } from '../../../../src/signing/index.js'
-import { generateSigner } from '../../../../src/signing/key-file.js'
+import { composeAck, sign } from '../../../../src/client/api/index.js'
+import {
+  envelopeToJson,
+  toBase64,
+  type Json,
+  type Signer,
+} from '../../../../src/core/signing/index.js'
+import { generateSigner } from '../../../../src/core/signing/key-file.js'
 import { runProgram } from '../../harness/program.js'
 import type { Attack } from '../attack.js'
 import { environmentWith } from '../flaws.js'

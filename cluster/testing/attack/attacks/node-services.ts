@@ -1,7 +1,7 @@
 /** Attacks that misuse the keys of the nodes' analysers and detectors. */
 import { rename } from 'node:fs/promises'
 import path from 'node:path'
-import type { JsonObject } from '../../../../src/signing/index.js'
+import type { JsonObject } from '../../../../src/core/signing/index.js'
 import type { Attack } from '../attack.js'
 import type { Sandbox, SandboxOptions } from '../sandbox.js'
 

@@ -6,8 +6,8 @@ import {
   sha256Hex,
   toBase64,
   type JsonObject,
-} from '../../../../src/signing/index.js'
-import { launch } from '../../../../src/provisioning/launcher/index.js'
+} from '../../../../src/core/signing/index.js'
+import { launch } from '../../../../src/tasks/provisioning/launcher/index.js'
 import { loopbackHosts } from '../../harness/loopback.js'
 import { countersignIn } from '../../harness/process-cluster.js'
 import type { AttackRecord } from '../attack-record.js'

@@ -1,4 +1,4 @@
-import { sha256Hex } from '../../../../src/signing/index.js'
+import { sha256Hex } from '../../../../src/core/signing/index.js'
 import type { Attack } from '../attack.js'
 import { rewritten, type Entries } from '../forged-entries.js'
 import { serveForged } from '../forged-log.js'

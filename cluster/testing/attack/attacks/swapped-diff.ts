@@ -1,5 +1,5 @@
-import { nextRevisionOf, type SignedMessage } from '../../../../src/client/index.js'
-import { messageDigest } from '../../../../src/signing/index.js'
+import { nextRevisionOf, type SignedMessage } from '../../../../src/client/api/index.js'
+import { messageDigest } from '../../../../src/core/signing/index.js'
 import type { Attack } from '../attack.js'
 import { refusalOf } from '../notices.js'
 import type { Target } from '../target.js'

@@ -1,5 +1,5 @@
 /** A joined service that prints its settings: node library-service.js FOLDER SERVICE UNIT */
-import { openConfig } from '../../../../src/library/index.js'
+import { openConfig } from '../../../../src/client/library/index.js'
 
 const [cluster = '', service = '', unit = ''] = process.argv.slice(2)
 const config = await openConfig({

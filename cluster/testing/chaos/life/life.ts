@@ -1,6 +1,6 @@
 /** What happens to a cluster over the years, done with the commands of the manual. */
 import path from 'node:path'
-import type { NodeProcess } from '../../../../src/provisioning/launcher/index.js'
+import type { NodeProcess } from '../../../../src/tasks/provisioning/launcher/index.js'
 import { nodeOption } from '../../harness/address-pool.js'
 import { programPath } from '../../harness/program.js'
 import type { ChaosCluster } from '../chaos-cluster.js'

@@ -7,7 +7,7 @@ import {
   issueNodeCertificate,
   readAuthority,
   type Authority,
-} from '../../../../src/provisioning/index.js'
+} from '../../../../src/tasks/provisioning/index.js'
 import { nodeFolder } from '../chaos-cluster.js'
 import { waitFor, pause, type Nemesis } from '../nemesis.js'
 import { expectChangeActivates } from '../whole-change.js'

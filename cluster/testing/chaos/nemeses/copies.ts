@@ -1,7 +1,7 @@
 /** Misplaced node folders: one is restored from an older image, or started twice. */
 import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { NodeProcess } from '../../../../src/provisioning/launcher/index.js'
+import { NodeProcess } from '../../../../src/tasks/provisioning/launcher/index.js'
 import { configure, nodeFolder, type ChaosCluster } from '../chaos-cluster.js'
 import { waitFor, pause, type Nemesis } from '../nemesis.js'
 import { viewOf } from '../node-views.js'

@@ -5,7 +5,7 @@
  * the background check must find it: the node exits with STORE_DAMAGED, and its next start repairs it.
  */
 import { errorTable } from '../../../../src/base/error-table.js'
-import type { NodeProcess } from '../../../../src/provisioning/launcher/index.js'
+import type { NodeProcess } from '../../../../src/tasks/provisioning/launcher/index.js'
 import { waitFor } from '../nemesis.js'
 
 export interface DamagedNode {

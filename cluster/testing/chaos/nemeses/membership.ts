@@ -4,7 +4,7 @@
  */
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { NodeProcess } from '../../../../src/provisioning/launcher/index.js'
+import { NodeProcess } from '../../../../src/tasks/provisioning/launcher/index.js'
 import type { NodeAddress } from '../../harness/address-pool.js'
 import { configure, electionTimeoutMs, nodeFolder, raftSettings } from '../chaos-cluster.js'
 import { termOf } from '../node-views.js'

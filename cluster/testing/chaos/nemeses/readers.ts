@@ -1,8 +1,8 @@
 /** Many readers fetch a large configuration. No node may stall because of them, or take itself for unhealthy. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { connect, type CountersignClient } from '../../../../src/client/index.js'
-import type { Json } from '../../../../src/signing/index.js'
+import { connect, type CountersignClient } from '../../../../src/client/api/index.js'
+import type { Json } from '../../../../src/core/signing/index.js'
 import { People } from '../../harness/people.js'
 import { TurnFile } from '../../harness/turn-file.js'
 import type { ChaosCluster } from '../chaos-cluster.js'

@@ -4,7 +4,7 @@
  */
 import { access } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import { featureLevelMax } from '../../../../src/client/index.js'
+import { featureLevelMax } from '../../../../src/client/api/index.js'
 import { configure, raftSettings } from '../chaos-cluster.js'
 import { olderBuild, programOf } from '../builds.js'
 import { pause, type Nemesis, type Strike } from '../nemesis.js'

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { Json } from '../../../../src/signing/index.js'
+import type { Json } from '../../../../src/core/signing/index.js'
 import { ProcessCluster } from '../../harness/process-cluster.js'
 import { runProgram } from '../../harness/program.js'
 import { approve, run } from '../shop-cluster.js'

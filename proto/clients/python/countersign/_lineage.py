@@ -1,7 +1,7 @@
 """Proves a receipt a second time, without the word of any node (docs/reference/receipts.md#lineage).
 
 It goes from genesis through the approved changes that brought the people, keys, groups and rules. Nodes can leave steps
-out, so this does not show that a key was not revoked. It follows src/audit/receipt/check-lineage.ts.
+out, so this does not show that a key was not revoked. It follows src/core/audit/receipt/check-lineage.ts.
 """
 from typing import Any
 

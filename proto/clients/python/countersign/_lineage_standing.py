@@ -1,4 +1,4 @@
-"""Checks a use against the standing approval that a lineage has proven. It follows src/audit/receipt/lineage-standing.ts.
+"""Checks a use against the standing approval that a lineage has proven. It follows src/core/audit/receipt/lineage-standing.ts.
 
 Whether that was suspended, replaced or used up is the word of the nodes.
 """

@@ -1,4 +1,4 @@
-"""Verifies a receipt offline, by the steps of docs/reference/receipts.md. It follows src/audit/receipt/."""
+"""Verifies a receipt offline, by the steps of docs/reference/receipts.md. It follows src/core/audit/receipt/."""
 import base64
 import hashlib
 import json

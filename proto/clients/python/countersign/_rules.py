@@ -1,4 +1,4 @@
-"""Which rules bind a change, and whom they admit as its author (docs/guides/policies.md). It follows src/approval/rules/."""
+"""Which rules bind a change, and whom they admit as its author (docs/guides/policies.md). It follows src/core/approval/rules/."""
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""The form of a standing approval, and what it covers (docs/reference/standing-rules.md). It follows src/approval/rules/standing.ts."""
+"""The form of a standing approval, and what it covers (docs/reference/standing-rules.md). It follows src/core/approval/rules/standing.ts."""
 from collections.abc import Callable
 from typing import Any
 

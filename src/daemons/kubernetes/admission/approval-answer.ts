@@ -10,8 +10,8 @@ import {
   isTarget,
   readReference,
   type DeploymentKey,
-} from '../../../deployments/index.js'
-import type { RouteRow } from '../../../server/http/index.js'
+} from '../../../domain/deployments/index.js'
+import type { RouteRow } from '../../../server/api/http/index.js'
 import { copyAge, nameReader } from './check-image.js'
 import { usesTarget } from './policy.js'
 import { approvalFor } from './shared-approval.js'

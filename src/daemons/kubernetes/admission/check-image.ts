@@ -1,6 +1,6 @@
 /** Decides whether one image may run in one namespace, and words the reason for the person who deploys it. */
-import { lengthInWords } from '../../../approval/index.js'
-import { deploymentPath, readReference } from '../../../deployments/index.js'
+import { lengthInWords } from '../../../core/approval/index.js'
+import { deploymentPath, readReference } from '../../../domain/deployments/index.js'
 import { policyIfStale, type AdmissionState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { exceptionFor, momentText, targetOf, type Policy } from './policy.js'

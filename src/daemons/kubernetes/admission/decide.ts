@@ -8,12 +8,12 @@ import {
   noImages,
   type ImageFields,
   type ImageUse,
-} from '../../../kubernetes/index.js'
+} from '../../../domain/kubernetes/index.js'
 import { membersOf } from '../../../base/unknown-json.js'
-import { escapeLine, escapeSentence } from '../../../review/index.js'
+import { escapeLine, escapeSentence } from '../../../domain/wording/review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { holdToRelease, type Passed } from './hold-to-release.js'
-import { isNamedIn } from '../../../kubernetes/comparison/index.js'
+import { isNamedIn } from '../../../domain/kubernetes/comparison/index.js'
 import { onlyWarns } from './policy.js'
 import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'

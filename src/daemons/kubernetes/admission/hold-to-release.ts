@@ -7,7 +7,7 @@ import {
   releasePath,
   type ImageFields,
   type Release,
-} from '../../../kubernetes/index.js'
+} from '../../../domain/kubernetes/index.js'
 import { listOf, textOf } from '../../../base/unknown-json.js'
 import { copyAge, nameReader } from './check-image.js'
 import {
@@ -19,7 +19,7 @@ import {
   runsImagesOf,
   workloadDifference,
   type Workload,
-} from '../../../kubernetes/comparison/index.js'
+} from '../../../domain/kubernetes/comparison/index.js'
 import { admissionLimits } from './limits.js'
 import type { ReleasePolicy } from './policy-schema.js'
 import { targetOf, type Policy } from './policy.js'

@@ -2,8 +2,8 @@
  * The schema of an admission policy, using only keywords that nodes can check (docs/guides/schemas.md). The webhook
  * uses the same schema, so it never rejects a whole policy that the nodes have accepted.
  */
-import type { SchemaDocument, ValueSchema } from '../../../approval/index.js'
-import type { Injected } from '../../../kubernetes/comparison/index.js'
+import type { SchemaDocument, ValueSchema } from '../../../core/approval/index.js'
+import type { Injected } from '../../../domain/kubernetes/comparison/index.js'
 import { admissionLimits } from './limits.js'
 
 export const policiesPrefix = '/admission/'

@@ -3,7 +3,7 @@
  * stale copy. A fault in the policy never admits an image. A schema violation invalidates the whole policy. Any other
  * fault (the schema has no patterns) invalidates only its entry, so a mistyped date does not stop a whole cluster.
  */
-import { validateAgainst, type SchemaFault } from '../../../approval/index.js'
+import { validateAgainst, type SchemaFault } from '../../../core/approval/index.js'
 import { minOf } from '../../../base/lists.js'
 import {
   builtInKinds,
@@ -14,10 +14,10 @@ import {
   kindName,
   matchesImage,
   type ImageFields,
-} from '../../../kubernetes/index.js'
-import type { Json } from '../../../signing/index.js'
-import { isTarget } from '../../../deployments/index.js'
-import { isNamedIn } from '../../../kubernetes/comparison/index.js'
+} from '../../../domain/kubernetes/index.js'
+import type { Json } from '../../../core/signing/index.js'
+import { isTarget } from '../../../domain/deployments/index.js'
+import { isNamedIn } from '../../../domain/kubernetes/comparison/index.js'
 import {
   policySchema,
   type FailMode,

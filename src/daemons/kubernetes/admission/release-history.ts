@@ -1,7 +1,7 @@
 /** Reads a target's current and earlier releases from the verified copy. Each is validated once for each write. */
-import type { Reader } from '../../../approval/index.js'
-import { readRelease, releasePath, type Release } from '../../../kubernetes/index.js'
-import type { WrittenPath } from '../../../state-machine/index.js'
+import type { Reader } from '../../../core/approval/index.js'
+import { readRelease, releasePath, type Release } from '../../../domain/kubernetes/index.js'
+import type { WrittenPath } from '../../../core/state-machine/index.js'
 import type { Copy } from '../../edge/index.js'
 import { admissionLimits } from './limits.js'
 

@@ -1,6 +1,6 @@
 /** Reads the parts of a review that only some decisions need, within the same bounds as its images. */
 import { isDeepStrictEqual } from 'node:util'
-import { templateAround, type ImageFields } from '../../../kubernetes/index.js'
+import { templateAround, type ImageFields } from '../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { admissionLimits } from './limits.js'
 import { parseBounded, selectionOf, type Selection } from './pick-json.js'

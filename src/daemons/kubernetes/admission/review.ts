@@ -1,6 +1,6 @@
 /** Reads and answers the AdmissionReview of Kubernetes (admission.k8s.io/v1). */
 import { CountersignError } from '../../../base/errors.js'
-import { fieldsReadFor, kindName, type ImageFields } from '../../../kubernetes/index.js'
+import { fieldsReadFor, kindName, type ImageFields } from '../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { admissionLimits } from './limits.js'
 import { pickJson, selectionOf, TooManyValues, type Selection } from './pick-json.js'

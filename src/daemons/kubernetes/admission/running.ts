@@ -1,5 +1,5 @@
 /** Lists what runs in a Kubernetes cluster and would be denied if it were created again, as the webhook decides it. */
-import { builtInKinds, kindName } from '../../../kubernetes/index.js'
+import { builtInKinds, kindName } from '../../../domain/kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import { decide, denyingReasons, imageFieldsOf, type Decision } from './decide.js'
 import type { KubernetesObject } from './listed-objects.js'

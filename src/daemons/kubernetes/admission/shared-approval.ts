@@ -1,5 +1,5 @@
 /** Finds the approval of a digest in a target's own approvals, and in those of the policy's shared targets. */
-import type { DeploymentKey, Digest } from '../../../deployments/index.js'
+import type { DeploymentKey, Digest } from '../../../domain/deployments/index.js'
 import type { Policy } from './policy.js'
 import type { AdmissionState, Approval } from './state.js'
 

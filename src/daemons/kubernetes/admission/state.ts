@@ -1,14 +1,14 @@
 /** Reads the policy and the approvals from the verified copy. All reads are synchronous and from memory. */
-import type { Id, Path, Reader } from '../../../approval/index.js'
-import { releasePath } from '../../../kubernetes/index.js'
+import type { Id, Path, Reader } from '../../../core/approval/index.js'
+import { releasePath } from '../../../domain/kubernetes/index.js'
 import {
   checkDeployment,
   deploymentPath,
   type DeploymentKey,
   type NotApproved,
-} from '../../../deployments/index.js'
+} from '../../../domain/deployments/index.js'
 import type { Copy } from '../../edge/index.js'
-import { isActivePerson } from '../../../server/access/index.js'
+import { isActivePerson } from '../../../server/api/access/index.js'
 import { admissionLimits } from './limits.js'
 import { readPolicy, type Policy } from './policy.js'
 import { ReleaseHistory, type Releases } from './release-history.js'

@@ -1,7 +1,7 @@
 /** Works on one value of a target's release until it has rolled out. It never returns to an earlier one by itself. */
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
-import { releasePath } from '../../../kubernetes/index.js'
+import { releasePath } from '../../../domain/kubernetes/index.js'
 import { messageOf } from '../../../base/errors.js'
 import type { Attempt, Configuration, Memory, ReleasePlan, Run } from '../../file-agent/index.js'
 import { engineOf } from './engines/helm-command.js'

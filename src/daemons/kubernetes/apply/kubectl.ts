@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { messageOf } from '../../../base/errors.js'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
-import type { JsonObject } from '../../../signing/index.js'
+import type { JsonObject } from '../../../core/signing/index.js'
 import type { Reload } from '../../file-agent/index.js'
 import { killGroup } from '../../sandbox/index.js'
 

@@ -1,5 +1,5 @@
 /** Finds the objects that the agent applied for earlier releases and that the current one lacks. */
-import type { JsonObject } from '../../../signing/index.js'
+import type { JsonObject } from '../../../core/signing/index.js'
 import type { Kubectl, LiveObject } from './kubectl.js'
 import { at, isAppliedFor, keyOf, kindOf, nameOf, referenceTo } from './objects.js'
 

@@ -5,7 +5,7 @@ import {
   nameOf,
   own,
   workloadDifference,
-} from '../../../kubernetes/comparison/index.js'
+} from '../../../domain/kubernetes/comparison/index.js'
 import { entriesOf, ownerOf, ownersOfItem, ownersOfMember, type Owner } from './field-owners.js'
 import type { LiveObject } from './kubectl.js'
 import { at, digestAnnotation, keyOf, kindOf, podSpecsOf } from './objects.js'

@@ -6,9 +6,14 @@ import {
   objectKeyOf,
   objectNameOf,
   type ObjectName,
-} from '../../../kubernetes/index.js'
+} from '../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
-import { canonicalText, sha256Hex, type Json, type JsonObject } from '../../../signing/index.js'
+import {
+  canonicalText,
+  sha256Hex,
+  type Json,
+  type JsonObject,
+} from '../../../core/signing/index.js'
 import type { LiveObject } from './kubectl.js'
 
 /** The annotation that says which target's agent has applied an object last. */

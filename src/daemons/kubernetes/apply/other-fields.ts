@@ -2,9 +2,9 @@
  * Compares what admission leaves free, such as a Service, a role or `replicas`. Here the cluster adds much. So an object
  * must have what the release states, and nothing else that came from a manifest.
  */
-import { amountOf, templateAround } from '../../../kubernetes/index.js'
+import { amountOf, templateAround } from '../../../domain/kubernetes/index.js'
 import { isObject, listOf, membersOf } from '../../../base/unknown-json.js'
-import { firstOf, nameOf, own } from '../../../kubernetes/comparison/index.js'
+import { firstOf, nameOf, own } from '../../../domain/kubernetes/comparison/index.js'
 import { isToolMark, ownersOfItem, ownersOfMember, type Owner } from './field-owners.js'
 import { fieldManager, type LiveObject } from './kubectl.js'
 import { digestAnnotation, kindOf, podSpecsOf } from './objects.js'

@@ -1,5 +1,5 @@
 /** Applies a release with kubectl, for teams that have no deployment engine. */
-import type { JsonObject } from '../../../signing/index.js'
+import type { JsonObject } from '../../../core/signing/index.js'
 import type { Kubectl, LiveObject } from './kubectl.js'
 import { admissionDifference } from './live-difference.js'
 import {

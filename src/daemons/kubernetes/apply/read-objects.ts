@@ -4,9 +4,9 @@ import {
   isDeployed,
   readRelease,
   withoutOverridden,
-} from '../../../kubernetes/index.js'
+} from '../../../domain/kubernetes/index.js'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
-import type { Json, JsonObject } from '../../../signing/index.js'
+import type { Json, JsonObject } from '../../../core/signing/index.js'
 import {
   annotated,
   at,

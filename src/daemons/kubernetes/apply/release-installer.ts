@@ -1,7 +1,7 @@
 /** Gives each release of a target to Kubernetes, ends the work on the one before, and reports the outcome. */
 import { CountersignError } from '../../../base/errors.js'
-import type { Reporter, Snapshot } from '../../../unit/index.js'
-import { canonicalText } from '../../../signing/index.js'
+import type { Reporter, Snapshot } from '../../../client/replica/index.js'
+import { canonicalText } from '../../../core/signing/index.js'
 import {
   configurationOf,
   createReporter,

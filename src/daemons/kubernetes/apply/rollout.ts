@@ -1,7 +1,7 @@
 /** One release on its way into a Kubernetes cluster. It has rolled out when it is read back from there. */
-import { hookEventsOf, isHook } from '../../../kubernetes/index.js'
+import { hookEventsOf, isHook } from '../../../domain/kubernetes/index.js'
 import { textOf } from '../../../base/unknown-json.js'
-import type { JsonObject } from '../../../signing/index.js'
+import type { JsonObject } from '../../../core/signing/index.js'
 import { whyUnchangeable } from './engines/unchangeable.js'
 import type { Kubectl, LiveObject } from './kubectl.js'
 import { findLeftovers, mustBeKept, type Search } from './leftovers.js'

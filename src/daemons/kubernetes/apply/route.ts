@@ -5,8 +5,8 @@ import {
   isDueAt,
   isHook,
   type Occasion,
-} from '../../../kubernetes/index.js'
-import type { JsonObject } from '../../../signing/index.js'
+} from '../../../domain/kubernetes/index.js'
+import type { JsonObject } from '../../../core/signing/index.js'
 import { endOutdatedSync } from './engines/argo-sync.js'
 import { forEngine, isTransient } from './engines/for-engine.js'
 import { HandOver, type HandOverOptions } from './engines/hand-over.js'

@@ -3,7 +3,7 @@
  * to the operator to delete that pod.
  */
 import { listOf, textOf } from '../../../base/unknown-json.js'
-import type { JsonObject } from '../../../signing/index.js'
+import type { JsonObject } from '../../../core/signing/index.js'
 import type { LiveObject } from './kubectl.js'
 import { at, kindOf, nameOf } from './objects.js'
 import { countAt, holds, isObserved, partitionOf, waitsForDeletion } from './rollout-state.js'

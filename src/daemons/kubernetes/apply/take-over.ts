@@ -5,7 +5,7 @@
 import { pushAll } from '../../../base/lists.js'
 import { isDeepStrictEqual } from 'node:util'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
-import { own } from '../../../kubernetes/comparison/index.js'
+import { own } from '../../../domain/kubernetes/comparison/index.js'
 import { entriesOf, isLeaf, isToolMark, namesItem, ownerOf, type FieldSet } from './field-owners.js'
 import { fieldManager, type LiveObject } from './kubectl.js'
 import { at, kindOf, podSpecsOf } from './objects.js'

@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { text } from 'node:stream/consumers'
-import { objectKeyOf, objectNameOf } from '../../../../src/kubernetes/index.js'
-import { deploymentPath, deploymentValue } from '../../../../src/deployments/index.js'
-import type { Json, JsonObject } from '../../../../src/signing/index.js'
+import { objectKeyOf, objectNameOf } from '../../../../src/domain/kubernetes/index.js'
+import { deploymentPath, deploymentValue } from '../../../../src/domain/deployments/index.js'
+import type { Json, JsonObject } from '../../../../src/core/signing/index.js'
 
 export const digestOf = (n: number): string => `sha256:${n.toString(16).padStart(64, 'a')}`
 export const imageOf = (n: number): string => `registry.example/shop@${digestOf(n)}`

@@ -1,7 +1,11 @@
 /** The reader of reviews against `JSON.parse`. */
 import fc from 'fast-check'
 import t from 'tap'
-import { fieldsReadFor, imagesIn, type ImageFields } from '../../../../src/kubernetes/images.js'
+import {
+  fieldsReadFor,
+  imagesIn,
+  type ImageFields,
+} from '../../../../src/domain/kubernetes/images.js'
 import {
   pickJson,
   selectionOf,

@@ -10,7 +10,7 @@ import {
   targetOf,
   usesTarget,
 } from '../../../../src/daemons/kubernetes/admission/policy.js'
-import { schemaDocument } from '../../../../src/approval/index.js'
+import { schemaDocument } from '../../../../src/core/approval/index.js'
 import '../../../support/property-seed.js'
 import { json } from '../../../support/state-machine/harness.js'
 

@@ -1,10 +1,10 @@
 // @integration
 import t from 'tap'
-import { releasePath } from '../../../../src/kubernetes/index.js'
+import { releasePath } from '../../../../src/domain/kubernetes/index.js'
 import { admissionLimits } from '../../../../src/daemons/kubernetes/admission/limits.js'
 import { ReleaseHistory } from '../../../../src/daemons/kubernetes/admission/release-history.js'
 import { View } from '../../../../src/daemons/edge/view.js'
-import type { WrittenPath } from '../../../../src/state-machine/index.js'
+import type { WrittenPath } from '../../../../src/core/state-machine/index.js'
 import { releaseOf } from './objects.js'
 
 const view = new View([])

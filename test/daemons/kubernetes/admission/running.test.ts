@@ -11,7 +11,7 @@ import {
 } from '../../../../src/daemons/kubernetes/admission/index.js'
 import { readReview } from '../../../../src/daemons/kubernetes/admission/review.js'
 import { decideOrWarn, imageFieldsOf } from '../../../../src/daemons/kubernetes/admission/decide.js'
-import type { JsonObject } from '../../../../src/signing/index.js'
+import type { JsonObject } from '../../../../src/core/signing/index.js'
 import { hour } from '../../../support/state-machine/harness.js'
 import { copyWith } from './given-copy.js'
 import { digestOf, imageOf, podSpec, reviewBody } from './objects.js'

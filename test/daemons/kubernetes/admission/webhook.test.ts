@@ -16,10 +16,10 @@ import {
   authorityPem,
   issueNodeCertificate,
   makeAuthority,
-} from '../../../../src/provisioning/authority.js'
-import { encodeCanonical, type Json } from '../../../../src/signing/index.js'
+} from '../../../../src/tasks/provisioning/authority.js'
+import { encodeCanonical, type Json } from '../../../../src/core/signing/index.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
-import { approving, byAgent, forms, pass } from '../../../audit/receipt/standing-cases.js'
+import { approving, byAgent, forms, pass } from '../../../core/audit/receipt/standing-cases.js'
 import { upstream, type Upstream } from '../../edge/upstream.js'
 import { until } from '../../../support/in-process-cluster.js'
 import {

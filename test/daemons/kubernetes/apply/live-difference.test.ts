@@ -1,6 +1,6 @@
 /** When an object that was read back equals that of the release. */
 import t from 'tap'
-import { withoutOverridden } from '../../../../src/kubernetes/env-variables.js'
+import { withoutOverridden } from '../../../../src/domain/kubernetes/env-variables.js'
 import { liveDifference } from '../../../../src/daemons/kubernetes/apply/live-difference.js'
 import { objectOf } from './release-agent.js'
 

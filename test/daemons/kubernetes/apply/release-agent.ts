@@ -1,11 +1,11 @@
 /** Runs `countersign agent` with a plan for a release, against a cluster that a test scripts. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { decodeReport, type UnitReport } from '../../../../src/approval/index.js'
-import { objectKeyOf, objectNameOf, releasePath } from '../../../../src/kubernetes/index.js'
-import type { CountersignClient, WatchEvent } from '../../../../src/client/index.js'
-import type { Json, JsonObject } from '../../../../src/signing/index.js'
-import type { EntryView } from '../../../../src/queries/views.js'
+import { decodeReport, type UnitReport } from '../../../../src/core/approval/index.js'
+import { objectKeyOf, objectNameOf, releasePath } from '../../../../src/domain/kubernetes/index.js'
+import type { CountersignClient, WatchEvent } from '../../../../src/client/api/index.js'
+import type { Json, JsonObject } from '../../../../src/core/signing/index.js'
+import type { EntryView } from '../../../../src/domain/queries/views.js'
 import { loneMachine } from '../../../cli/lone-machine.js'
 import { run } from '../../../cli/terminal.js'
 

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { WatchEvent } from '../../../../src/client/index.js'
+import type { WatchEvent } from '../../../../src/client/api/index.js'
 import { batchOf, listing, objectOf, releaseAgents, releaseOf } from './release-agent.js'
 
 const agentIn = await releaseAgents(t.testdir())

@@ -7,7 +7,10 @@ import {
   mentionsStandIn,
   type StandIns,
 } from '../../../../src/daemons/trial/stand-ins/index.js'
-import { issueServerCertificate, makeAuthority } from '../../../../src/provisioning/authority.js'
+import {
+  issueServerCertificate,
+  makeAuthority,
+} from '../../../../src/tasks/provisioning/authority.js'
 
 const real = await issueServerCertificate(await makeAuthority('a', { wallMs: 1e12 }), [
   'shop.example',

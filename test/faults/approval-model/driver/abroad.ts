@@ -1,6 +1,6 @@
 /** Another real cluster, in which a value is active at each path, and the proofs of that. */
-import { renderExcerpt } from '../../../../src/audit/receipt/index.js'
-import { encodeDetached } from '../../../../src/signing/index.js'
+import { renderExcerpt } from '../../../../src/core/audit/receipt/index.js'
+import { encodeDetached } from '../../../../src/core/signing/index.js'
 import { documentOf, euHarness, proofOf } from '../../../support/state-machine/federation.js'
 import { day } from '../../../support/state-machine/harness.js'
 import { shopPaths, valueFromAbroad } from '../world.js'

@@ -1,18 +1,22 @@
 /** One real state machine, founded as a history says. */
-import { features } from '../../../../src/approval/bodies/features.js'
-import { decodePolicy } from '../../../../src/approval/documents/policy.js'
-import { governedBy } from '../../../../src/approval/governed.js'
-import type { Genesis, Person } from '../../../../src/approval/index.js'
-import { checkRulesSatisfiable } from '../../../../src/approval/rules/satisfiable.js'
-import { createMachine, restoreMachine, type Machine } from '../../../../src/queries/machine.js'
-import type { TouchMark } from '../../../../src/queries/values/touches.js'
-import type { ReadContext } from '../../../../src/state-machine/apply-context.js'
+import { features } from '../../../../src/core/approval/bodies/features.js'
+import { decodePolicy } from '../../../../src/core/approval/documents/policy.js'
+import { governedBy } from '../../../../src/core/approval/governed.js'
+import type { Genesis, Person } from '../../../../src/core/approval/index.js'
+import { checkRulesSatisfiable } from '../../../../src/core/approval/rules/satisfiable.js'
+import {
+  createMachine,
+  restoreMachine,
+  type Machine,
+} from '../../../../src/domain/queries/machine.js'
+import type { TouchMark } from '../../../../src/domain/queries/values/touches.js'
+import type { ReadContext } from '../../../../src/core/state-machine/apply-context.js'
 import {
   beginEpoch,
   planEpoch,
   type Applied,
   type Command,
-} from '../../../../src/state-machine/index.js'
+} from '../../../../src/core/state-machine/index.js'
 import {
   genesisOf,
   group,

@@ -1,9 +1,9 @@
 /** Turns the steps of a history into signed commands, on the state of that moment. */
-import { epochPath, type Op } from '../../../../src/approval/index.js'
+import { epochPath, type Op } from '../../../../src/core/approval/index.js'
 import { definedFields } from '../../../../src/base/defined-fields.js'
-import { encodeDetached } from '../../../../src/signing/index.js'
-import type { Command } from '../../../../src/state-machine/index.js'
-import { checkRowId } from '../../../../src/state-machine/state/records.js'
+import { encodeDetached } from '../../../../src/core/signing/index.js'
+import type { Command } from '../../../../src/core/state-machine/index.js'
+import { checkRowId } from '../../../../src/core/state-machine/state/records.js'
 import { day, genesisHead, signerOf } from '../../../support/state-machine/harness.js'
 import type { Message } from '../history.js'
 import { standingFolder } from '../model/choices.js'

@@ -1,14 +1,14 @@
 /** The keys of all histories. Each signs every message with the same bytes, and the driver's verifier accepts them. */
 import { SoftAuthenticator } from '../../../../cluster/soft-authenticator.js'
-import type { PersonKey } from '../../../../src/approval/index.js'
+import type { PersonKey } from '../../../../src/core/approval/index.js'
 import {
   encodeCanonical,
   envelopeToJson,
   payloadType,
   signBody,
   type Envelope,
-} from '../../../../src/signing/index.js'
-import type { PayloadWord } from '../../../../src/signing/envelope.js'
+} from '../../../../src/core/signing/index.js'
+import type { PayloadWord } from '../../../../src/core/signing/envelope.js'
 import {
   day,
   genesisHead,

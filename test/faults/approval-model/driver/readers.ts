@@ -1,9 +1,9 @@
 /** What programs get from the real writers of files and environments. */
 import { parse as parseYaml } from 'yaml'
 import { CountersignError } from '../../../../src/base/errors.js'
-import { valueOf } from '../../../../src/client/current-entries.js'
+import { valueOf } from '../../../../src/client/api/current-entries.js'
 import { Environments } from '../../../../src/daemons/exec/environments.js'
-import { treeOf, writeSettings } from '../../../../src/formats/index.js'
+import { treeOf, writeSettings } from '../../../../src/domain/formats/index.js'
 import { keyOf, type Readers } from '../model/effect.js'
 import { leavesOf } from '../model/shown.js'
 import {

@@ -1,9 +1,9 @@
 /** Lets the real detector of a node hear the reports of units, and returns what it then asks for. */
 import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/incidents/index.js'
-import type { Statement } from '../../../../src/node/ports/index.js'
-import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
-import { payloadWord } from '../../../../src/signing/index.js'
+import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { Statement } from '../../../../src/server/node/ports/index.js'
+import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { payloadWord } from '../../../../src/core/signing/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import { minute, signerOf } from '../../../support/state-machine/harness.js'
 import type { Message, Report } from '../history.js'

@@ -6,18 +6,18 @@ import type {
   NodePort,
   WatchBatch,
   WatchRequest,
-} from '../../../../src/node/ports/index.js'
-import { Conversations } from '../../../../src/node/notifications/events/conversation.js'
-import { noticesIn } from '../../../../src/node/notifications/notices.js'
+} from '../../../../src/server/node/ports/index.js'
+import { Conversations } from '../../../../src/server/node/notifications/events/conversation.js'
+import { noticesIn } from '../../../../src/server/node/notifications/notices.js'
 import { noticeSources } from '../../../../src/server/start/notice-sources.js'
 import {
   isActivePerson,
   nodeFor,
   type NodeReads,
-} from '../../../../src/server/access/read-access.js'
-import { signBody, type JsonObject } from '../../../../src/signing/index.js'
-import type { Command } from '../../../../src/state-machine/index.js'
-import type { FleetInput } from '../../../../src/queries/index.js'
+} from '../../../../src/server/api/access/read-access.js'
+import { signBody, type JsonObject } from '../../../../src/core/signing/index.js'
+import type { Command } from '../../../../src/core/state-machine/index.js'
+import type { FleetInput } from '../../../../src/domain/queries/index.js'
 import { knownUnit } from '../../../support/adoptions.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
 import { tops } from '../world.js'

@@ -1,8 +1,8 @@
 /** Applies each step to the real state machine, and has the model judge what came of it. */
-import type { Genesis } from '../../../../src/approval/index.js'
+import type { Genesis } from '../../../../src/core/approval/index.js'
 import { CountersignError, refusal, type Refusal } from '../../../../src/base/errors.js'
-import type { Viewer } from '../../../../src/queries/views.js'
-import type { Activation, MachineEvent } from '../../../../src/state-machine/events.js'
+import type { Viewer } from '../../../../src/domain/queries/views.js'
+import type { Activation, MachineEvent } from '../../../../src/core/state-machine/events.js'
 import type { Coverage } from '../coverage.js'
 import type { Founding, Message, Outcome, Report, Step } from '../history.js'
 import { otherPaths, scopedService, shopPaths } from '../world.js'

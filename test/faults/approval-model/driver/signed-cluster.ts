@@ -1,9 +1,9 @@
 /** A cluster with real signatures and a certified log, so that a verifying reader can check its receipts. */
-import type { Genesis } from '../../../../src/approval/index.js'
-import { checkReceiptFile, decodeReceiptFile } from '../../../../src/audit/receipt/index.js'
+import type { Genesis } from '../../../../src/core/approval/index.js'
+import { checkReceiptFile, decodeReceiptFile } from '../../../../src/core/audit/receipt/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import { signBody, type Envelope, type JsonObject } from '../../../../src/signing/index.js'
-import type { Applied, Command } from '../../../../src/state-machine/index.js'
+import { signBody, type Envelope, type JsonObject } from '../../../../src/core/signing/index.js'
+import type { Applied, Command } from '../../../../src/core/state-machine/index.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
 import type { Objections } from '../model/terms.js'

@@ -1,7 +1,7 @@
 /** Converts between the model's contents and those that the product stores, which have real ciphertexts. */
-import { writeSealedFor } from '../../../../src/approval/sealing.js'
-import { generateIdentity, sealJson } from '../../../../src/client/index.js'
-import type { EntryContent } from '../../../../src/state-machine/index.js'
+import { writeSealedFor } from '../../../../src/core/approval/sealing.js'
+import { generateIdentity, sealJson } from '../../../../src/client/api/index.js'
+import type { EntryContent } from '../../../../src/core/state-machine/index.js'
 import {
   ciphertextAsValue,
   isSame,

@@ -1,5 +1,5 @@
 /** Random rules that overlap, and the cluster that is founded with them. */
-import type { Rule, Stage } from '../../../../src/approval/index.js'
+import type { Rule, Stage } from '../../../../src/core/approval/index.js'
 import { berlin } from '../../../support/berlin.js'
 import type { Founding } from '../history.js'
 import type { Lines, RuleKind } from '../model/terms.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { sha256OfText } from '../../../../src/signing/hash.js'
+import { sha256OfText } from '../../../../src/core/signing/hash.js'
 import { findLeaks } from './compare.js'
 
 const [salt, otherSalt] = [sha256OfText('one'), sha256OfText('other')]

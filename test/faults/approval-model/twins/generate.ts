@@ -1,5 +1,5 @@
 /** Plays one random history. Readers work with restricted values, and others send all that could test a guess at them. */
-import type { Rule } from '../../../../src/approval/index.js'
+import type { Rule } from '../../../../src/core/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import { json } from '../../../support/state-machine/harness.js'
 import { keyDocument } from '../driver/keys.js'

@@ -1,5 +1,5 @@
 /** Takes each step in both twins and the control, and compares all that callers without the right get. */
-import type { CommandResult } from '../../../../src/state-machine/index.js'
+import type { CommandResult } from '../../../../src/core/state-machine/index.js'
 import { genesisFor, insideOf } from '../driver/cluster.js'
 import { idOf, tickCommand } from '../driver/commands.js'
 import { answersOn, routeNames, signedBy, type RouteName } from '../driver/routes.js'

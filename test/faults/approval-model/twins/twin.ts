@@ -1,21 +1,21 @@
 /** One of the clusters that are compared: a real state machine, with the leader's checks, an audit log and receipts. */
-import type { Genesis } from '../../../../src/approval/index.js'
-import { cosign, recordHashHex, renderCheckpoint } from '../../../../src/audit/index.js'
+import type { Genesis } from '../../../../src/core/approval/index.js'
+import { cosign, recordHashHex, renderCheckpoint } from '../../../../src/core/audit/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { timeSlices } from '../../../../src/base/time-slices.js'
-import { serveReceipts } from '../../../../src/node/certification/receipts.js'
-import { refusalOfSecrets } from '../../../../src/node/engine/plain-secrets.js'
-import type { NodePort } from '../../../../src/node/ports/index.js'
-import { sha256OfText } from '../../../../src/signing/hash.js'
+import { serveReceipts } from '../../../../src/server/node/certification/receipts.js'
+import { refusalOfSecrets } from '../../../../src/server/node/engine/plain-secrets.js'
+import type { NodePort } from '../../../../src/server/node/ports/index.js'
+import { sha256OfText } from '../../../../src/core/signing/hash.js'
 import {
   decodeDetached,
   detachedDigest,
   encodeDetached,
   renderNote,
   signNote,
-} from '../../../../src/signing/index.js'
-import type { Leaf } from '../../../../src/state-machine/audit/leaves.js'
-import type { Command, CommandResult } from '../../../../src/state-machine/index.js'
+} from '../../../../src/core/signing/index.js'
+import type { Leaf } from '../../../../src/core/state-machine/audit/leaves.js'
+import type { Command, CommandResult } from '../../../../src/core/state-machine/index.js'
 import { MemoryAuditLogDisk } from '../../../support/memory-stores.js'
 import { factsOf, fieldsOf } from '../../../support/state-machine/audit-harness.js'
 import { signerOf } from '../../../support/state-machine/harness.js'

@@ -1,7 +1,7 @@
 // @slow
 /** A sample of the histories that `npm run model -- --twins` plays. */
 import t from 'tap'
-import { featureLevelMax } from '../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import { explore } from './explore.js'
 
 await t.test('at the newest level, twins look the same to callers without the right', async (t) => {

@@ -1,5 +1,5 @@
 /** Runs in a sandbox. Plays the histories `FAMILY SEED ...`, and prints the first that breaks a property as JSON. */
-import { featureLevelMax } from '../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import { familyNamedIn } from '../../approval-model/families.js'
 
 const [name = '', ...seeds] = process.argv.slice(2)

@@ -8,7 +8,7 @@ import {
   type HardState,
   type PersistEffect,
   type SnapshotMeta,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 import { StoredLog } from './stored-log.js'
 
 /** A snapshot of the scenario's state machine: the commands applied so far, as text. */

@@ -11,8 +11,8 @@ import {
   type Message,
   type NodeId,
   type RaftFacts,
-} from '../../../../src/raft/index.js'
-import { majorityOf } from '../../../../src/raft/majority.js'
+} from '../../../../src/core/raft/index.js'
+import { majorityOf } from '../../../../src/core/raft/majority.js'
 import type { StoredLog } from './stored-log.js'
 
 export class OracleViolation extends Error {

@@ -15,7 +15,7 @@ import {
   type RaftOptions,
   type ReadOutcome,
   type SnapshotMeta,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 import { InvariantViolation } from '../../../../src/base/invariant.js'
 import type { Disk } from './disk.js'
 import type { Oracles } from './oracles.js'

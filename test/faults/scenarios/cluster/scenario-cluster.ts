@@ -12,7 +12,7 @@ import {
   type Message,
   type NodeId,
   type RaftLimits,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 import type { Position } from '../language/words.js'
 import { Disk } from './disk.js'
 import { Oracles } from './oracles.js'

@@ -1,6 +1,11 @@
 /** The state machine of a scenario: the commands so far, and the committed configuration. */
-import type { Configuration, Entry, LogIndex, SnapshotMeta } from '../../../../src/raft/index.js'
-import { decodeConfiguration } from '../../../../src/raft/membership/configuration.js'
+import type {
+  Configuration,
+  Entry,
+  LogIndex,
+  SnapshotMeta,
+} from '../../../../src/core/raft/index.js'
+import { decodeConfiguration } from '../../../../src/core/raft/membership/configuration.js'
 import type { Disk } from './disk.js'
 
 export interface StateMachine {

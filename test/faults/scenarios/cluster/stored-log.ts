@@ -7,7 +7,7 @@ import {
   type LogIndex,
   type PersistEffect,
   type Term,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 
 export class StoredLog {
   anchor: LogAnchor

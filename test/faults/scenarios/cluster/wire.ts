@@ -1,7 +1,7 @@
 /**
  * Messages in flight. None arrives until the scenario delivers it, and the scenario can also drop, hold or repeat it.
  */
-import type { Message, NodeId } from '../../../../src/raft/index.js'
+import type { Message, NodeId } from '../../../../src/core/raft/index.js'
 import type { Link } from '../language/words.js'
 
 export type MessageKind = Message['kind']

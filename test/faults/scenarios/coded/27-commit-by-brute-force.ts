@@ -1,6 +1,6 @@
 /** Checks, for random follower progress, that the commit index equals the one found by trying every majority. */
 import assert from 'node:assert/strict'
-import { logIndex, term, type Message } from '../../../../src/raft/index.js'
+import { logIndex, term, type Message } from '../../../../src/core/raft/index.js'
 import { ScenarioCluster, entryOf, freshHardState } from '../cluster/scenario-cluster.js'
 import type { CodedScenario } from './scenario.js'
 

@@ -5,7 +5,7 @@ import {
   certificateName,
   identifyPeer,
   type IdentityRules,
-} from '../../../../src/node/transport/peer-identity.js'
+} from '../../../../src/server/node/transport/peer-identity.js'
 import type { CodedScenario } from './scenario.js'
 
 const rules: IdentityRules = {

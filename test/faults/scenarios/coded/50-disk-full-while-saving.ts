@@ -2,16 +2,21 @@
 import assert from 'node:assert/strict'
 import { timeSlices } from '../../../../src/base/time-slices.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import { MultisetDigest, recordHash } from '../../../../src/state-machine/index.js'
-import { SnapshotMaker } from '../../../../src/node/snapshots/snapshot-maker.js'
-import { configurationOf, logIndex, term, type SnapshotMeta } from '../../../../src/raft/index.js'
+import { MultisetDigest, recordHash } from '../../../../src/core/state-machine/index.js'
+import { SnapshotMaker } from '../../../../src/server/node/snapshots/snapshot-maker.js'
+import {
+  configurationOf,
+  logIndex,
+  term,
+  type SnapshotMeta,
+} from '../../../../src/core/raft/index.js'
 import {
   MemoryAuditLogDisk,
   MemoryLogDisk,
   MemorySnapshotDisk,
   MemoryStateDisk,
 } from '../../../support/memory-stores.js'
-import type { SnapshotStore } from '../../../../src/storage/index.js'
+import type { SnapshotStore } from '../../../../src/server/storage/index.js'
 import type { CodedScenario } from './scenario.js'
 
 const clusterId = 'c1'.repeat(32)

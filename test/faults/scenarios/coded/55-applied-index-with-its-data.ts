@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openLevelStateStore } from '../../../../src/storage/level-state-store.js'
-import { systemDisk, type BinaryLevel, type Disk } from '../../../../src/storage/disk.js'
+import { openLevelStateStore } from '../../../../src/server/storage/level-state-store.js'
+import { systemDisk, type BinaryLevel, type Disk } from '../../../../src/server/storage/disk.js'
 import type { CodedScenario } from './scenario.js'
 
 const changing = new Set<PropertyKey>(['batch', 'put', 'del'])

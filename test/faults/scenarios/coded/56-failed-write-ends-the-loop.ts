@@ -1,9 +1,9 @@
 /** Checks that the Raft loop stops after a failed disk write and acknowledges nothing more. */
 import assert from 'node:assert/strict'
-import { systemClock } from '../../../../src/node/clock.js'
-import { RaftLoop } from '../../../../src/node/engine/raft-loop.js'
-import { Raft, initialSnapshot, logIndex, origin, term } from '../../../../src/raft/index.js'
-import type { Event, Message } from '../../../../src/raft/index.js'
+import { systemClock } from '../../../../src/server/node/clock.js'
+import { RaftLoop } from '../../../../src/server/node/engine/raft-loop.js'
+import { Raft, initialSnapshot, logIndex, origin, term } from '../../../../src/core/raft/index.js'
+import type { Event, Message } from '../../../../src/core/raft/index.js'
 import { MemoryLogDisk } from '../../../support/memory-stores.js'
 import { electionTicksMax, electionTicksMin, heartbeatTicks } from '../cluster/scenario-cluster.js'
 import type { CodedScenario } from './scenario.js'

@@ -1,8 +1,8 @@
 /** Checks the outcome that the caller of a command gets when the leader steps down. */
 import assert from 'node:assert/strict'
-import { outcomeOfRejection } from '../../../../src/client/client.js'
-import { logIndex, term } from '../../../../src/raft/index.js'
-import { command, submissionsOf } from '../../../node/engine/proposals.js'
+import { outcomeOfRejection } from '../../../../src/client/api/client.js'
+import { logIndex, term } from '../../../../src/core/raft/index.js'
+import { command, submissionsOf } from '../../../server/node/engine/proposals.js'
 import type { CodedScenario } from './scenario.js'
 
 async function outcomeOf(command: Promise<unknown>): Promise<string> {

@@ -1,8 +1,8 @@
 /** A command that some member's build does not support never enters the log. */
 import assert from 'node:assert/strict'
-import { featureLevelMax } from '../../../../src/approval/index.js'
-import type { Command } from '../../../../src/state-machine/index.js'
-import { verifyStrict } from '../../../../src/signing/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
+import type { Command } from '../../../../src/core/state-machine/index.js'
+import { verifyStrict } from '../../../../src/core/signing/index.js'
 import { StateMachineHarness, json, nodeAt } from '../../../support/state-machine/harness.js'
 import type { CodedScenario } from './scenario.js'
 

@@ -6,8 +6,8 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CountersignError } from '../../../../src/base/errors.js'
-import { logIndex, term } from '../../../../src/raft/index.js'
-import { initialiseDataDirectory, openStores } from '../../../../src/storage/index.js'
+import { logIndex, term } from '../../../../src/core/raft/index.js'
+import { initialiseDataDirectory, openStores } from '../../../../src/server/storage/index.js'
 import type { CodedScenario } from './scenario.js'
 
 const identity = { clusterId: 'c1'.repeat(32), nodeId: 'node-1', incarnation: '1c'.repeat(16) }

@@ -1,6 +1,6 @@
 /** Builds a state machine from only what a snapshot would hold. */
-import { createMachine, type Machine } from '../../../../src/queries/machine.js'
-import { verifyStrict } from '../../../../src/signing/index.js'
+import { createMachine, type Machine } from '../../../../src/domain/queries/machine.js'
+import { verifyStrict } from '../../../../src/core/signing/index.js'
 import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
 
 /** Replays the harness's log into state store records, and restores a new machine from them. */

@@ -1,5 +1,5 @@
 /** Scenario commands for nodes, disks and clients. Those for messages and time are in traffic.ts. */
-import { logIndex, type HardState } from '../../../../src/raft/index.js'
+import { logIndex, type HardState } from '../../../../src/core/raft/index.js'
 import {
   bytes,
   entryOf,

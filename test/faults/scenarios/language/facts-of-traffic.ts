@@ -1,5 +1,5 @@
 /** Facts about messages in flight and about the outcomes of client requests. */
-import { logIndex, type Message } from '../../../../src/raft/index.js'
+import { logIndex, type Message } from '../../../../src/core/raft/index.js'
 import { passes } from '../cluster/wire.js'
 import type { ScenarioCluster } from '../cluster/scenario-cluster.js'
 import type { Fact } from './fact.js'

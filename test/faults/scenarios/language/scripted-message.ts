@@ -5,7 +5,7 @@ import {
   term,
   type Message,
   type NodeId,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 import type { Wire } from '../cluster/wire.js'
 import { entryOf } from '../cluster/scenario-cluster.js'
 import { messageKinds } from './message-kinds.js'

@@ -5,7 +5,7 @@ import {
   type LogIndex,
   type NodeId,
   type Term,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 
 export interface SourceLocation {
   readonly file: string

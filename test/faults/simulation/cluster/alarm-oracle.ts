@@ -4,7 +4,7 @@
  * running.
  */
 import { pino, type Logger } from 'pino'
-import type { Applied } from '../../../../src/state-machine/index.js'
+import type { Applied } from '../../../../src/core/state-machine/index.js'
 import { OracleViolation } from '../oracles.js'
 
 export const noFalseAlarm = 'an honest run raises no alarm'

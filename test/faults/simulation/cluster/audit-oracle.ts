@@ -8,12 +8,12 @@ import {
   leafHash,
   computeRoot,
   type Frontier,
-} from '../../../../src/audit/index.js'
-import type { Leaf } from '../../../../src/state-machine/audit/leaves.js'
-import type { Applied } from '../../../../src/state-machine/index.js'
-import type { SignedRoot } from '../../../../src/node/ports/index.js'
-import type { NodeId } from '../../../../src/raft/index.js'
-import { toHex } from '../../../../src/signing/index.js'
+} from '../../../../src/core/audit/index.js'
+import type { Leaf } from '../../../../src/core/state-machine/audit/leaves.js'
+import type { Applied } from '../../../../src/core/state-machine/index.js'
+import type { SignedRoot } from '../../../../src/server/node/ports/index.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
+import { toHex } from '../../../../src/core/signing/index.js'
 import { OracleViolation } from '../oracles.js'
 
 export class AuditOracle {

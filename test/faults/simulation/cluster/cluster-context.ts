@@ -1,6 +1,6 @@
 /** What all simulated servers share. */
 import type { Logger } from 'pino'
-import type { Verify } from '../../../../src/signing/index.js'
+import type { Verify } from '../../../../src/core/signing/index.js'
 import type { EventDigest } from '../digest.js'
 import type { Oracles } from '../oracles.js'
 import type { Schedule } from '../schedule.js'

@@ -1,6 +1,6 @@
 /** Injects faults into a simulated cluster. Each class of fault has its own timer and count. */
-import type { NodeId } from '../../../../src/raft/index.js'
-import { majorityOf } from '../../../../src/raft/majority.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
+import { majorityOf } from '../../../../src/core/raft/majority.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'
 import type { DamageAtlas } from './damage-atlas.js'

@@ -2,7 +2,7 @@
  * Chooses which disks and machines may be lost, so that a healthy majority always remains. Every committed entry thus
  * survives on some disk, and all corruption can be repaired.
  */
-import type { Configuration } from '../../../../src/raft/index.js'
+import type { Configuration } from '../../../../src/core/raft/index.js'
 import { isServable } from '../surviving-majority.js'
 import type { Oracles } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'

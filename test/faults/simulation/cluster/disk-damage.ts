@@ -2,15 +2,15 @@
  * Corrupts one node's simulated disk, and repairs it with the real log check (storage/check-log.ts) and the real log
  * reassembly (storage/repair.ts).
  */
-import type { LogIndex, Term } from '../../../../src/raft/index.js'
+import type { LogIndex, Term } from '../../../../src/core/raft/index.js'
 import type {
   DamageReport,
   Identity,
   RepairOutcome,
   RepairSources,
   SnapshotStore,
-} from '../../../../src/storage/index.js'
-import { reassembleLog, type ReassembledLog } from '../../../../src/storage/repair.js'
+} from '../../../../src/server/storage/index.js'
+import { reassembleLog, type ReassembledLog } from '../../../../src/server/storage/repair.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimDisk } from './sim-disk.js'
 import {

@@ -5,8 +5,8 @@ import type {
   PeerEvents,
   PeerHello,
   SignedRoot,
-} from '../../../../src/node/ports/index.js'
-import type { Message, NodeId } from '../../../../src/raft/index.js'
+} from '../../../../src/server/node/ports/index.js'
+import type { Message, NodeId } from '../../../../src/core/raft/index.js'
 import type { SimProcess } from './process.js'
 
 export interface LinkOptions {

@@ -1,7 +1,10 @@
 /** The handshake of a simulated stream. Each end verifies the other as the real transport does. */
 import type { CountersignError } from '../../../../src/base/errors.js'
-import type { KnownMembers, PeerHello } from '../../../../src/node/ports/index.js'
-import { certificateName, identifyPeer } from '../../../../src/node/transport/peer-identity.js'
+import type { KnownMembers, PeerHello } from '../../../../src/server/node/ports/index.js'
+import {
+  certificateName,
+  identifyPeer,
+} from '../../../../src/server/node/transport/peer-identity.js'
 
 export interface Party {
   readonly hello: PeerHello

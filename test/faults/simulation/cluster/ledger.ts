@@ -5,10 +5,19 @@
  * approvers other than the author, or one in an emergency.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Activation, MachineEvent, WrittenPath } from '../../../../src/state-machine/index.js'
-import type { Entry } from '../../../../src/raft/index.js'
-import { messageDigest, pae, rawPublicKey, type Verify } from '../../../../src/signing/index.js'
-import type { SubmitOutcome } from '../../../../src/client/client.js'
+import type {
+  Activation,
+  MachineEvent,
+  WrittenPath,
+} from '../../../../src/core/state-machine/index.js'
+import type { Entry } from '../../../../src/core/raft/index.js'
+import {
+  messageDigest,
+  pae,
+  rawPublicKey,
+  type Verify,
+} from '../../../../src/core/signing/index.js'
+import type { SubmitOutcome } from '../../../../src/client/api/client.js'
 import { decodeCommand } from '../../../../src/wire/index.js'
 import { OracleViolation, type EntryReader } from '../oracles.js'
 import type { Move } from './cluster-history.js'

@@ -3,14 +3,14 @@
  * ways. It breaks when either dies, or some time after the path is cut. Messages may be delayed, lost, duplicated or
  * reordered, which is worse than a real stream but within what Raft must tolerate.
  */
-import type { NodeId } from '../../../../src/raft/index.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
 import type {
   KnownMembers,
   PeerHello,
   PeerLink,
   PeerMember,
   Peers,
-} from '../../../../src/node/ports/index.js'
+} from '../../../../src/server/node/ports/index.js'
 import type { FetchAnswer, FetchQuery } from '../../../../src/wire/index.js'
 import type { EventDigest } from '../digest.js'
 import type { SeededRandom } from '../../../support/random.js'

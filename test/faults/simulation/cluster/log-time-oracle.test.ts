@@ -3,7 +3,7 @@ import t from 'tap'
 import {
   JumpGuardedClock,
   patienceMsDefault,
-} from '../../../../src/node/engine/jump-guarded-clock.js'
+} from '../../../../src/server/node/engine/jump-guarded-clock.js'
 import { Schedule } from '../schedule.js'
 import { LogTimeOracle } from './log-time-oracle.js'
 import { MachineClock } from './machine-clock.js'

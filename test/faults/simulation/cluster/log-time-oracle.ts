@@ -3,8 +3,8 @@
  * than a time that a majority of clocks may accept. So while most clocks are right, or wrong only briefly, log time is
  * at most slightly ahead.
  */
-import type { NodeId } from '../../../../src/raft/index.js'
-import { majorityOf } from '../../../../src/raft/majority.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
+import { majorityOf } from '../../../../src/core/raft/majority.js'
 import { OracleViolation } from '../oracles.js'
 
 /** The part of a server that this oracle needs. */

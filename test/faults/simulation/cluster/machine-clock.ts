@@ -2,8 +2,8 @@
  * The clocks of one simulated machine. They keep running across process restarts. A power cut resets the uptime and
  * invalidates the stored clock anchor.
  */
-import { smallJumpMs } from '../../../../src/node/engine/jump-guarded-clock.js'
-import type { ClockAnchor } from '../../../../src/storage/index.js'
+import { smallJumpMs } from '../../../../src/server/node/engine/jump-guarded-clock.js'
+import type { ClockAnchor } from '../../../../src/server/storage/index.js'
 import type { Schedule } from '../schedule.js'
 import { epochMs } from './people.js'
 

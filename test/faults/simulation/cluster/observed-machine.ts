@@ -3,12 +3,12 @@
  * above the feature level that it supports (state-machine/activation.ts), and as leader refuses proposals of that
  * level.
  */
-import { clockPath } from '../../../../src/approval/index.js'
+import { clockPath } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { Machine } from '../../../../src/queries/machine.js'
-import type { Applied, Command } from '../../../../src/state-machine/index.js'
-import type { PeerLink } from '../../../../src/node/ports/index.js'
-import type { NodeId } from '../../../../src/raft/index.js'
+import type { Machine } from '../../../../src/domain/queries/machine.js'
+import type { Applied, Command } from '../../../../src/core/state-machine/index.js'
+import type { PeerLink } from '../../../../src/server/node/ports/index.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
 import { OracleViolation } from '../oracles.js'
 import { checkNotForged } from './alarm-oracle.js'
 import type { AuditOracle } from './audit-oracle.js'

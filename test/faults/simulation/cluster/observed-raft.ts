@@ -1,5 +1,10 @@
 /** The real core, unchanged, except that the oracles see every output before the node's loop does. */
-import { Raft, type Output, type RaftFacts, type RaftOptions } from '../../../../src/raft/index.js'
+import {
+  Raft,
+  type Output,
+  type RaftFacts,
+  type RaftOptions,
+} from '../../../../src/core/raft/index.js'
 import type { LogView } from '../log-view.js'
 import type { Oracles } from '../oracles.js'
 

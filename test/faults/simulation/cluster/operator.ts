@@ -2,11 +2,11 @@
  * Changes the membership as an operator would: proposes a change of /sys/nodes, gets two approvals, and starts the new
  * node's machine. Ids are never reused.
  */
-import type { GenesisNode } from '../../../../src/approval/index.js'
-import type { PeerMember } from '../../../../src/node/ports/index.js'
-import { configurationOf, type Configuration } from '../../../../src/raft/index.js'
-import { majorityOf } from '../../../../src/raft/majority.js'
-import type { Json } from '../../../../src/signing/index.js'
+import type { GenesisNode } from '../../../../src/core/approval/index.js'
+import type { PeerMember } from '../../../../src/server/node/ports/index.js'
+import { configurationOf, type Configuration } from '../../../../src/core/raft/index.js'
+import { majorityOf } from '../../../../src/core/raft/majority.js'
+import type { Json } from '../../../../src/core/signing/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import { genesisNode } from './people.js'
 import type { SimClient } from './sim-client.js'

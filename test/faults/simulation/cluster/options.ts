@@ -3,8 +3,8 @@
  * whole classes of faults, because faults of one class can hide bugs that another would expose. Half the seeds have no
  * storage faults, and one in ten has no faults at all.
  */
-import { featureLevelMax } from '../../../../src/approval/index.js'
-import { patienceMsDefault } from '../../../../src/node/engine/jump-guarded-clock.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
+import { patienceMsDefault } from '../../../../src/server/node/engine/jump-guarded-clock.js'
 import { attritionOf } from '../attrition.js'
 import { SeededRandom } from '../../../support/random.js'
 import type { DiskOptions } from './sim-disk.js'

@@ -4,13 +4,13 @@
  * cheaper than Ed25519. Nodes always sign their stamps with real keys.
  */
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto'
-import type { Genesis, GenesisNode } from '../../../../src/approval/index.js'
-import { decodeGenesis } from '../../../../src/approval/index.js'
+import type { Genesis, GenesisNode } from '../../../../src/core/approval/index.js'
+import { decodeGenesis } from '../../../../src/core/approval/index.js'
 import {
   exampleGenesisPlan,
   examplePeople,
   makeGenesis,
-} from '../../../../src/provisioning/genesis.js'
+} from '../../../../src/tasks/provisioning/genesis.js'
 import {
   encodeCanonical,
   computeKeyId,
@@ -21,7 +21,7 @@ import {
   type Json,
   type Signer,
   type Verify,
-} from '../../../../src/signing/index.js'
+} from '../../../../src/core/signing/index.js'
 import { dishonestPeople, withDishonest } from './dishonest/genesis.js'
 import { rememberedVerify } from './remembered-verify.js'
 

@@ -2,7 +2,7 @@
  * A simulated process: an event loop that runs on its machine's clocks. Every event passes through {@link
  * SimProcess.enter}, so a dead process gets none, and a stalled one gets them late but in order.
  */
-import type { Clock } from '../../../../src/node/ports/index.js'
+import type { Clock } from '../../../../src/server/node/ports/index.js'
 import type { Schedule } from '../schedule.js'
 import type { MachineClock } from './machine-clock.js'
 

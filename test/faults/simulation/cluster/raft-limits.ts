@@ -1,5 +1,5 @@
 /** The Raft limits for the simulation: those of production, or tight enough to be reached. */
-import type { RaftLimits } from '../../../../src/raft/index.js'
+import type { RaftLimits } from '../../../../src/core/raft/index.js'
 
 const mebibyte = 1024 * 1024
 

@@ -1,10 +1,10 @@
 /**
  * Named fault injection points, after FoundationDB's BUGGIFY: places where something legal but unlikely may happen.
- * Those inside the node are in src/node/engine/rare-sites.ts. The others are at its ports, such as a lost reply, a
+ * Those inside the node are in src/server/node/engine/rare-sites.ts. The others are at its ports, such as a lost reply, a
  * short read or a late timer. A seed enables some of the points, and each of those fires at random. The campaign counts
  * them by name, and fails if one never fired.
  */
-import { rareSites } from '../../../../src/node/engine/rare-sites.js'
+import { rareSites } from '../../../../src/server/node/engine/rare-sites.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 export const rarePaths = [

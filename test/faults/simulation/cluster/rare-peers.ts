@@ -1,8 +1,8 @@
 /** Wraps `Peers` and its events to inject the transport's rare paths (rare-paths.ts). */
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { PeerEvents, Peers } from '../../../../src/node/ports/index.js'
-import type { PeerFrame } from '../../../../src/node/ports/peers.js'
-import type { Message, NodeId } from '../../../../src/raft/index.js'
+import type { PeerEvents, Peers } from '../../../../src/server/node/ports/index.js'
+import type { PeerFrame } from '../../../../src/server/node/ports/peers.js'
+import type { Message, NodeId } from '../../../../src/core/raft/index.js'
 import type { Chance, RarePath } from './rare-paths.js'
 
 const lossOf: Readonly<Record<Message['kind'], RarePath>> = {

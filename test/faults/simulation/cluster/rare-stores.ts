@@ -1,5 +1,5 @@
 /** Wraps the stores to inject the disk's rare paths (rare-paths.ts). Results may be late or short, but never wrong. */
-import type { LogStore, SnapshotStore, StateStore } from '../../../../src/storage/index.js'
+import type { LogStore, SnapshotStore, StateStore } from '../../../../src/server/storage/index.js'
 import type { Chance, RarePath } from './rare-paths.js'
 
 /** Pauses when the path is taken. */

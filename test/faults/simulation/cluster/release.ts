@@ -3,7 +3,7 @@
  * activated once every member has reported a build that supports it, which a node that is down cannot do. A node that
  * later returns with an old build halts and is upgraded.
  */
-import { featureLevelMax } from '../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimClient } from './sim-client.js'
 import type { Requests } from './requests.js'

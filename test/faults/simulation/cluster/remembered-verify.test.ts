@@ -8,8 +8,8 @@ import {
   verifyStrict,
   type Envelope,
   type Verify,
-} from '../../../../src/signing/index.js'
-import { signerFromSeed } from '../../../../src/signing/key-file.js'
+} from '../../../../src/core/signing/index.js'
+import { signerFromSeed } from '../../../../src/core/signing/key-file.js'
 import '../../../support/property-seed.js'
 import { rememberedVerify } from './remembered-verify.js'
 

@@ -2,7 +2,7 @@
  * Caches the results of `check`. Thousands of simulated clusters share one process, and all their nodes verify the same
  * few signatures.
  */
-import { sha256, verifyStrict, type Verify } from '../../../../src/signing/index.js'
+import { sha256, verifyStrict, type Verify } from '../../../../src/core/signing/index.js'
 
 /** 8,192 results take about a megabyte. */
 const usualResultsMax = 8192

@@ -3,12 +3,12 @@
  * after an unknown outcome. If the process dies, the outcome becomes unknown immediately.
  */
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { SignedMessage } from '../../../../src/client/index.js'
-import { outcomeOfRejection, type SubmitOutcome } from '../../../../src/client/client.js'
-import type { ClusterNode } from '../../../../src/node/cluster-node.js'
-import type { CommandResult } from '../../../../src/state-machine/index.js'
-import type { NodeId } from '../../../../src/raft/index.js'
-import { messageDigest } from '../../../../src/signing/index.js'
+import type { SignedMessage } from '../../../../src/client/api/index.js'
+import { outcomeOfRejection, type SubmitOutcome } from '../../../../src/client/api/client.js'
+import type { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import type { CommandResult } from '../../../../src/core/state-machine/index.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
+import { messageDigest } from '../../../../src/core/signing/index.js'
 import { OracleViolation } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'

@@ -1,11 +1,15 @@
 /** One simulated machine: its disk, and the successive processes that run a real ClusterNode on it. */
-import { featureLevelMax } from '../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { ClusterNode } from '../../../../src/node/cluster-node.js'
-import type { PeerHello, PeerMember } from '../../../../src/node/ports/index.js'
-import { genesisSnapshotOf } from '../../../../src/node/recovery/recover-node.js'
-import { decodeConfiguration, type Configuration, type NodeId } from '../../../../src/raft/index.js'
-import type { Verify } from '../../../../src/signing/index.js'
+import type { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import type { PeerHello, PeerMember } from '../../../../src/server/node/ports/index.js'
+import { genesisSnapshotOf } from '../../../../src/server/node/recovery/recover-node.js'
+import {
+  decodeConfiguration,
+  type Configuration,
+  type NodeId,
+} from '../../../../src/core/raft/index.js'
+import type { Verify } from '../../../../src/core/signing/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { ClusterContext } from './cluster-context.js'
 import { DiskDamage } from './disk-damage.js'

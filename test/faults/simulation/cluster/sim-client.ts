@@ -10,11 +10,11 @@ import {
   sign,
   type ProposedOp,
   type SignedMessage,
-} from '../../../../src/client/index.js'
-import { clockPath, type PathRevision } from '../../../../src/approval/index.js'
-import type { ChangeView } from '../../../../src/queries/views.js'
-import type { CommandResult } from '../../../../src/state-machine/index.js'
-import { messageDigest } from '../../../../src/signing/index.js'
+} from '../../../../src/client/api/index.js'
+import { clockPath, type PathRevision } from '../../../../src/core/approval/index.js'
+import type { ChangeView } from '../../../../src/domain/queries/views.js'
+import type { CommandResult } from '../../../../src/core/state-machine/index.js'
+import { messageDigest } from '../../../../src/core/signing/index.js'
 import { OracleViolation } from '../oracles.js'
 import { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'

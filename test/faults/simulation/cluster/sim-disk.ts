@@ -12,7 +12,7 @@ import {
   type HardState,
   type LogIndex,
   type Term,
-} from '../../../../src/raft/index.js'
+} from '../../../../src/core/raft/index.js'
 import type {
   AppliedPoint,
   AuditLogStore,
@@ -23,7 +23,7 @@ import type {
   SnapshotStore,
   StateStore,
   StateWrite,
-} from '../../../../src/storage/index.js'
+} from '../../../../src/server/storage/index.js'
 import {
   MemoryAuditLogDisk,
   MemoryLogDisk,
@@ -31,7 +31,7 @@ import {
   MemorySnapshotDisk,
   MemoryStateDisk,
 } from '../../../support/memory-stores.js'
-import type { ReassembledLog } from '../../../../src/storage/repair.js'
+import type { ReassembledLog } from '../../../../src/server/storage/repair.js'
 import { LogView } from '../log-view.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimProcess } from './process.js'

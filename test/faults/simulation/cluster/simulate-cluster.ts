@@ -3,13 +3,13 @@
  * safety is checked. Then a healed majority must commit and converge. A run rejects with the oracle's finding, the seed
  * and all options.
  */
-import { featureLevelMax } from '../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import {
   checkHistory,
   type Operation,
 } from '../../../../cluster/testing/chaos/linearizability/index.js'
-import type { NodeStatus, PeerHello } from '../../../../src/node/ports/index.js'
-import { membersOf } from '../../../../src/raft/index.js'
+import type { NodeStatus, PeerHello } from '../../../../src/server/node/ports/index.js'
+import { membersOf } from '../../../../src/core/raft/index.js'
 import { chooseFrozen } from '../surviving-majority.js'
 import { EventDigest } from '../digest.js'
 import { Oracles, OracleViolation } from '../oracles.js'
@@ -350,7 +350,7 @@ class ClusterSimulation {
 
   /**
    * Returns true if `one` has a replaced disk and `at` knows its id. A node that does not know the id, because it is
-   * behind and has no leader, admits it (src/node/membership/members.ts).
+   * behind and has no leader, admits it (src/server/node/membership/members.ts).
    */
   private isStranger(one: PeerHello, at: PeerHello): boolean {
     if (one.incarnation === incarnationOf(one.nodeId, 1)) return false

@@ -1,17 +1,32 @@
 /** Starts a simulated node: opens the stores, repairs them if needed, recovers, and runs a real ClusterNode. */
 import { TimeSlices } from '../../../../src/base/time-slices.js'
-import { JumpGuardedClock, sampleEveryMs } from '../../../../src/node/engine/jump-guarded-clock.js'
-import { analysesWith } from '../../../../src/node/analysis/analyses.js'
-import { assess } from '../../../../src/risk/index.js'
-import { createMachine, type Machine } from '../../../../src/queries/machine.js'
-import { ClusterNode } from '../../../../src/node/cluster-node.js'
-import { storedEntries } from '../../../../src/node/recovery/peer-answers.js'
-import type { Clock, PeerHello, PeerMember, Peers } from '../../../../src/node/ports/index.js'
-import { genesisSnapshotOf, recoverNode } from '../../../../src/node/recovery/recover-node.js'
-import { RepairMode } from '../../../../src/node/recovery/repair-mode.js'
-import { membersOf } from '../../../../src/raft/index.js'
-import type { Verify } from '../../../../src/signing/index.js'
-import { holdingWithDamage, soundEntry, type SnapshotStore } from '../../../../src/storage/index.js'
+import {
+  JumpGuardedClock,
+  sampleEveryMs,
+} from '../../../../src/server/node/engine/jump-guarded-clock.js'
+import { analysesWith } from '../../../../src/server/node/analysis/analyses.js'
+import { assess } from '../../../../src/domain/risk/index.js'
+import { createMachine, type Machine } from '../../../../src/domain/queries/machine.js'
+import { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import { storedEntries } from '../../../../src/server/node/recovery/peer-answers.js'
+import type {
+  Clock,
+  PeerHello,
+  PeerMember,
+  Peers,
+} from '../../../../src/server/node/ports/index.js'
+import {
+  genesisSnapshotOf,
+  recoverNode,
+} from '../../../../src/server/node/recovery/recover-node.js'
+import { RepairMode } from '../../../../src/server/node/recovery/repair-mode.js'
+import { membersOf } from '../../../../src/core/raft/index.js'
+import type { Verify } from '../../../../src/core/signing/index.js'
+import {
+  holdingWithDamage,
+  soundEntry,
+  type SnapshotStore,
+} from '../../../../src/server/storage/index.js'
 import { LogView } from '../log-view.js'
 import { OracleViolation } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'

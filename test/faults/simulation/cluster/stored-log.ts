@@ -3,8 +3,12 @@
  * values, missing records or files, or a store rolled back to an older state. The real check (storage/check-log.ts)
  * then examines it.
  */
-import type { Damage, DamageReport, Identity } from '../../../../src/storage/index.js'
-import { checkLog, type StoredEntry, type SurveyedLog } from '../../../../src/storage/check-log.js'
+import type { Damage, DamageReport, Identity } from '../../../../src/server/storage/index.js'
+import {
+  checkLog,
+  type StoredEntry,
+  type SurveyedLog,
+} from '../../../../src/server/storage/check-log.js'
 import type { MemoryLogDisk } from '../../../support/memory-stores.js'
 import {
   encodeAnchor,
@@ -12,11 +16,11 @@ import {
   encodeHardState,
   encodeIdentity,
   type GuardRecord,
-} from '../../../../src/storage/record.js'
+} from '../../../../src/server/storage/record.js'
 import type {
   SnapshotInfo,
   SnapshotStore,
-} from '../../../../src/storage/snapshots/snapshot-store.js'
+} from '../../../../src/server/storage/snapshots/snapshot-store.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 /** An arbitrary number. The guard and the store share it until the store is rolled back. */

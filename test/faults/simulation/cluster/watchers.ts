@@ -1,5 +1,5 @@
 /** Clients that keep watching a prefix across crashes of the node that serves them. */
-import type { WatchBatch } from '../../../../src/node/ports/index.js'
+import type { WatchBatch } from '../../../../src/server/node/ports/index.js'
 import { OracleViolation } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'

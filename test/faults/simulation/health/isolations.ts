@@ -2,9 +2,9 @@
  * Records which nodes the real detectors would isolate, and when, under an autopilot that allows it. No node is
  * actually isolated.
  */
-import type { HealingView } from '../../../../src/queries/incidents/healing-view.js'
-import { reportsOnNodes } from '../../../../src/node/incidents/healer.js'
-import type { NodeId } from '../../../../src/raft/index.js'
+import type { HealingView } from '../../../../src/domain/queries/incidents/healing-view.js'
+import { reportsOnNodes } from '../../../../src/server/node/incidents/healer.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
 import type { Schedule } from '../schedule.js'
 import type { WatchedNode } from './watched-node.js'
 

@@ -2,7 +2,7 @@
  * Runs three nodes in virtual time with the real core and the real health watch, on healthy machines with jitter. Once
  * the cluster has settled, the leader may be permanently degraded.
  */
-import type { NodeId } from '../../../../src/raft/index.js'
+import type { NodeId } from '../../../../src/core/raft/index.js'
 import { Clients } from '../clients.js'
 import { EventDigest } from '../digest.js'
 import type { Disk } from '../disk.js'

@@ -1,10 +1,10 @@
 /** A simulated node together with the real health watch. */
 import { pino } from 'pino'
-import { ClockWatch } from '../../../../src/node/health/clock-watch.js'
-import { DiskLatency } from '../../../../src/node/engine/disk-latency.js'
-import { HealthWatch } from '../../../../src/node/health/health-watch.js'
-import type { PeerHello, PeerLink } from '../../../../src/node/ports/index.js'
-import type { Message, NodeId, RaftStatus } from '../../../../src/raft/index.js'
+import { ClockWatch } from '../../../../src/server/node/health/clock-watch.js'
+import { DiskLatency } from '../../../../src/server/node/engine/disk-latency.js'
+import { HealthWatch } from '../../../../src/server/node/health/health-watch.js'
+import type { PeerHello, PeerLink } from '../../../../src/server/node/ports/index.js'
+import type { Message, NodeId, RaftStatus } from '../../../../src/core/raft/index.js'
 import type { Network } from '../network.js'
 import type { Schedule } from '../schedule.js'
 import {

@@ -10,15 +10,15 @@ import {
   Reach,
   type Turn,
   type TurnQuestion,
-} from '../../../../src/incidents/index.js'
-import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
-import type { AppliedListener, Statement } from '../../../../src/node/ports/index.js'
-import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
-import { standsInBy } from '../../../../src/server/reports/stands-in.js'
-import { TurnQueues } from '../../../../src/server/reports/turn-queues.js'
-import { sha256OfText, verifyStrict } from '../../../../src/signing/index.js'
-import { mayTickMatter } from '../../../../src/queries/deadlines.js'
-import type { Applied, Command } from '../../../../src/state-machine/index.js'
+} from '../../../../src/domain/incidents/index.js'
+import { UnitRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
+import type { AppliedListener, Statement } from '../../../../src/server/node/ports/index.js'
+import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { standsInBy } from '../../../../src/server/api/reports/stands-in.js'
+import { TurnQueues } from '../../../../src/server/api/reports/turn-queues.js'
+import { sha256OfText, verifyStrict } from '../../../../src/core/signing/index.js'
+import { mayTickMatter } from '../../../../src/domain/queries/deadlines.js'
+import type { Applied, Command } from '../../../../src/core/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import type { SeededRandom } from '../../../support/random.js'
 import {

@@ -1,6 +1,6 @@
 /** An edge that watches units with the real registry, and reports all of them whenever one changes and in a heartbeat. */
 import { atOnce } from '../../../../src/base/steps.js'
-import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
+import { UnitRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
 import { everyMs } from './sim-units.js'
 
 export class SimEdge {

@@ -1,6 +1,6 @@
 /** The units of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
-import type { Reach } from '../../../../src/incidents/index.js'
-import { type Reader, type UnitReport } from '../../../../src/approval/index.js'
+import type { Reach } from '../../../../src/domain/incidents/index.js'
+import { type Reader, type UnitReport } from '../../../../src/core/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'

@@ -1,5 +1,5 @@
 /** Plays stories in which services with a scope disagree about a change, and returns which properties they broke. */
-import type { Stage } from '../../../../src/approval/index.js'
+import type { Stage } from '../../../../src/core/approval/index.js'
 import { minute } from '../../../support/state-machine/harness.js'
 import { hasChange } from './sim-fleet.js'
 import { SimShop, type ShopScenario } from './sim-shop.js'

@@ -1,8 +1,8 @@
 /** Runs one staged change under faults that its seed chooses, and returns the invariants that it broke. */
-import { durationMs, type Stage } from '../../../../src/approval/index.js'
-import { Reach } from '../../../../src/incidents/index.js'
-import { silenceMsOf, type HeardReport } from '../../../../src/incidents/units/registry.js'
-import type { DeliveredChange } from '../../../../src/queries/changes/deliveries.js'
+import { durationMs, type Stage } from '../../../../src/core/approval/index.js'
+import { Reach } from '../../../../src/domain/incidents/index.js'
+import { silenceMsOf, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
+import type { DeliveredChange } from '../../../../src/domain/queries/changes/deliveries.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'

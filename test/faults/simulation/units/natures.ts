@@ -1,6 +1,6 @@
 /** What values do to a program. Each begins with the name of its nature, as `harmful-7` does. */
-import { refuseClashes } from '../../../../src/formats/settings/several-prefixes.js'
-import { Undeliverable } from '../../../../src/formats/settings/undeliverable.js'
+import { refuseClashes } from '../../../../src/domain/formats/settings/several-prefixes.js'
+import { Undeliverable } from '../../../../src/domain/formats/settings/undeliverable.js'
 import type { Settings, Writes } from './sim-log.js'
 import type { Level, Write } from './vocabulary.js'
 

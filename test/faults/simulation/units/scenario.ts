@@ -1,5 +1,5 @@
 /** The history that a seed describes. Each seed uses only some kinds of steps and values, so that those meet often. */
-import { featureLevelMax } from '../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { natures, type Nature } from './natures.js'
 import { folderOf, readers, services, type Reader } from './real/readers.js'

@@ -1,6 +1,6 @@
 /** Gives the real mirror of a unit the events that a node would send. */
-import type { Listing, Selection, Snapshot } from '../../../../src/unit/index.js'
-import { Mirror } from '../../../../src/unit/mirror.js'
+import type { Listing, Selection, Snapshot } from '../../../../src/client/replica/index.js'
+import { Mirror } from '../../../../src/client/replica/mirror.js'
 import { termsOf, type Delivery, type Entry } from './sim-log.js'
 
 const writeOf = ({ path, value, revision }: Entry): Listing['entries'][number] => ({

@@ -1,7 +1,7 @@
 /** A plain model of what the cluster has written, and of what its watches, listings and receipts show to one unit. */
 import { covers, type Reads } from '../../../../src/base/prefixes.js'
-import type { PastWrite } from '../../../../src/unit/decision/questions.js'
-import type { ClaimedWrite } from '../../../../src/unit/ledger.js'
+import type { PastWrite } from '../../../../src/client/replica/decision/questions.js'
+import type { ClaimedWrite } from '../../../../src/client/replica/ledger.js'
 
 /** Null deletes the path. */
 export type Writes = ReadonlyMap<string, string | null>

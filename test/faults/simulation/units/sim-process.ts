@@ -1,9 +1,9 @@
 /** One run of a replica: the real unit, mirror, reporter and stored record around a simulated program, in virtual time. */
-import type { UnitReport } from '../../../../src/approval/index.js'
+import type { UnitReport } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { rangeOf } from '../../../../src/base/prefixes.js'
-import type { Turn, TurnQuestion } from '../../../../src/incidents/index.js'
-import type { Clock as Timers } from '../../../../src/node/ports/index.js'
+import type { Turn, TurnQuestion } from '../../../../src/domain/incidents/index.js'
+import type { Clock as Timers } from '../../../../src/server/node/ports/index.js'
 import {
   forCache,
   recordOf,
@@ -14,7 +14,7 @@ import {
   type Snapshot,
   type StoredRecord,
   type UnitRecord,
-} from '../../../../src/unit/index.js'
+} from '../../../../src/client/replica/index.js'
 import { SimFeed } from './sim-feed.js'
 import type { SimLog } from './sim-log.js'
 import { SimProgram, type Behaviour, type Ending } from './sim-program.js'

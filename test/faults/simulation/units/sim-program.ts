@@ -11,7 +11,7 @@ import {
   type Step,
   type Unit,
   type Values,
-} from '../../../../src/unit/index.js'
+} from '../../../../src/client/replica/index.js'
 import type { Settings } from './sim-log.js'
 
 export const kinds = ['library', 'exec', 'agent'] as const

@@ -1,6 +1,6 @@
 /** Argo CD starts no sync while another waits for its workloads to become healthy, which those of a bad release never do. */
 import { listOf, membersOf, textOf } from '../../../../base/unknown-json.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import type { ArgoApplication } from '../../../file-agent/index.js'
 import type { Kubectl, LiveObject } from '../kubectl.js'
 import type { Search } from '../leftovers.js'

@@ -1,5 +1,5 @@
 /** Reads from an object in Kubernetes which engines have applied it, and whether they would delete it. */
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import { engineNames, type EngineName } from '../../../file-agent/index.js'
 import { entriesOf, ownerOf } from '../field-owners.js'
 import type { Kubectl, LiveObject } from '../kubectl.js'

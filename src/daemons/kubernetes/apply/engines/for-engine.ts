@@ -1,7 +1,12 @@
 /** Adds to the objects of a release what an engine needs. Admission compares none of it. */
-import { hookEventsOf, isHook, storedObject, type Occasion } from '../../../../kubernetes/index.js'
+import {
+  hookEventsOf,
+  isHook,
+  storedObject,
+  type Occasion,
+} from '../../../../domain/kubernetes/index.js'
 import { membersOf } from '../../../../base/unknown-json.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import type { Attempt, EngineName } from '../../../file-agent/index.js'
 import { mustBeKept } from '../leftovers.js'
 import {

@@ -1,6 +1,6 @@
 /** Writes a release where the team's deployment engine takes it from, and runs the plan's command. */
-import { isHook } from '../../../../kubernetes/index.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import { isHook } from '../../../../domain/kubernetes/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import { runCommand } from '../../../run-command.js'
 import {
   placeFile,

@@ -1,10 +1,10 @@
 /** Runs Helm, and gets it past the refusals that it would repeat for ever. */
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
-import { hookEventsOf } from '../../../../kubernetes/index.js'
+import { hookEventsOf } from '../../../../domain/kubernetes/index.js'
 import { tryParseJson } from '../../../../base/parse-json.js'
 import { listOf, membersOf, textOf } from '../../../../base/unknown-json.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import type { HelmRun, Reload } from '../../../file-agent/index.js'
 import { entriesOf } from '../field-owners.js'
 import type { Kubectl, LiveObject } from '../kubectl.js'

@@ -1,7 +1,7 @@
 /** The text of the file that an engine reads. */
 import { tryParseJson } from '../../../../base/parse-json.js'
 import { isObject, membersOf } from '../../../../base/unknown-json.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import { at, keyOf, stepsOf } from '../objects.js'
 
 const heading = '---\n# Written by countersign agent. Do not edit.\n'

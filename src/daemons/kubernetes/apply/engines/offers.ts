@@ -1,8 +1,8 @@
 /** Chooses the objects that an engine may get now, so that it neither ends a running hook nor repeats a finished one. */
 import { readFile } from 'node:fs/promises'
-import { isHook } from '../../../../kubernetes/index.js'
+import { isHook } from '../../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../../base/unknown-json.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import type { Attempt, EngineName, EnginePlan } from '../../../file-agent/index.js'
 import type { LiveObject } from '../kubectl.js'
 import { liveDifference } from '../live-difference.js'

@@ -1,7 +1,7 @@
 /** One object that Kubernetes cannot change makes Flux apply nothing, so it explains why all the others differ. */
-import { amountOf } from '../../../../kubernetes/index.js'
+import { amountOf } from '../../../../domain/kubernetes/index.js'
 import { membersOf } from '../../../../base/unknown-json.js'
-import type { JsonObject } from '../../../../signing/index.js'
+import type { JsonObject } from '../../../../core/signing/index.js'
 import type { LiveObject } from '../kubectl.js'
 import { admissionDifference } from '../live-difference.js'
 import { annotationOf, at, isHookRun, kindOf } from '../objects.js'

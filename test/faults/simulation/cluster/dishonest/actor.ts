@@ -2,11 +2,11 @@
  * A user who builds messages field by field. It avoids the client library, which refuses much of what a dishonest user
  * would send and does not draw its salts from the seed.
  */
-import type { ChangeState } from '../../../../../src/approval/index.js'
+import type { ChangeState } from '../../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../../src/base/errors.js'
-import type { SignedMessage } from '../../../../../src/client/index.js'
-import { kindOfPaths } from '../../../../../src/client/current-entries.js'
-import type { ConfigReads } from '../../../../../src/node/ports/index.js'
+import type { SignedMessage } from '../../../../../src/client/api/index.js'
+import { kindOfPaths } from '../../../../../src/client/api/current-entries.js'
+import type { ConfigReads } from '../../../../../src/server/node/ports/index.js'
 import {
   encodeCanonical,
   encodeDetached,
@@ -17,9 +17,9 @@ import {
   type Json,
   type JsonObject,
   type PayloadWord,
-} from '../../../../../src/signing/index.js'
-import type { ChangeView } from '../../../../../src/queries/views.js'
-import type { CommandResult } from '../../../../../src/state-machine/index.js'
+} from '../../../../../src/core/signing/index.js'
+import type { ChangeView } from '../../../../../src/domain/queries/views.js'
+import type { CommandResult } from '../../../../../src/core/state-machine/index.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { epochMs, realSigner } from '../people.js'
 import type { ClientContext } from '../sim-client.js'

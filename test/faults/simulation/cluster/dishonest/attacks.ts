@@ -2,9 +2,9 @@
  * The attacks that a dishonest user tries with a valid key. They do not check the responses: the oracles check the
  * outcome.
  */
-import { featureLevelPath, type ProposeBody } from '../../../../../src/approval/index.js'
-import { sha256Hex, type Json, type JsonObject } from '../../../../../src/signing/index.js'
-import type { ChangeView } from '../../../../../src/queries/views.js'
+import { featureLevelPath, type ProposeBody } from '../../../../../src/core/approval/index.js'
+import { sha256Hex, type Json, type JsonObject } from '../../../../../src/core/signing/index.js'
+import type { ChangeView } from '../../../../../src/domain/queries/views.js'
 import { approvers } from '../people.js'
 import { genesisHead, type Actor, type Draft, type Values } from './actor.js'
 import { agent, changeLimits, member } from './genesis.js'

@@ -4,8 +4,8 @@
  * first attempt, although those two try every attack between the steps.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { JsonObject } from '../../../../../src/signing/index.js'
-import type { CommandResult } from '../../../../../src/state-machine/index.js'
+import type { JsonObject } from '../../../../../src/core/signing/index.js'
+import type { CommandResult } from '../../../../../src/core/state-machine/index.js'
 import { OracleViolation } from '../../oracles.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { approvers, realSigner } from '../people.js'

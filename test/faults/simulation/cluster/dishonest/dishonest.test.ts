@@ -1,7 +1,7 @@
 // @slow
 /** The two properties about a dishonest member and agent hold, and each of them can fail. */
 import t from 'tap'
-import { features } from '../../../../../src/approval/index.js'
+import { features } from '../../../../../src/core/approval/index.js'
 import { failureKind } from '../../level.js'
 import { activateNothing } from '../ledger.js'
 import { clusterOptionsFromSeed, type ClusterOptions } from '../options.js'

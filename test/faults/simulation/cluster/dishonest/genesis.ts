@@ -2,8 +2,8 @@
  * The genesis of a run with a dishonest member and a dishonest agent. Mallory is an ordinary operator, and any operator
  * alone may veto and roll back, which is the most power that a policy can give one person.
  */
-import type { Person, PersonKey, Rule } from '../../../../../src/approval/index.js'
-import type { GenesisPlan } from '../../../../../src/provisioning/genesis.js'
+import type { Person, PersonKey, Rule } from '../../../../../src/core/approval/index.js'
+import type { GenesisPlan } from '../../../../../src/tasks/provisioning/genesis.js'
 
 export const member = 'mallory'
 export const agent = 'rogue'

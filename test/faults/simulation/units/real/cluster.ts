@@ -1,12 +1,12 @@
 /** A real state machine with real signatures and receipts, behind the real gRPC server and its read filter. */
-import type { Op } from '../../../../../src/approval/index.js'
+import type { Op } from '../../../../../src/core/approval/index.js'
 import {
   generateIdentity,
   sealValue,
   type ClusterDirectory,
-} from '../../../../../src/client/index.js'
-import { startApi, type Api } from '../../../../../src/server/grpc/index.js'
-import { encodeCanonical } from '../../../../../src/signing/index.js'
+} from '../../../../../src/client/api/index.js'
+import { startApi, type Api } from '../../../../../src/server/api/grpc/index.js'
+import { encodeCanonical } from '../../../../../src/core/signing/index.js'
 import { FakeCluster } from '../../../../support/fake-cluster.js'
 import { withEmergencies } from '../../../../support/state-machine/emergencies.js'
 import {

@@ -1,7 +1,7 @@
 // @integration
 /** Histories that have shown a fault. They are written down, so that they outlive the generator. */
 import t, { type Test } from 'tap'
-import { featureLevelMax } from '../../../../../src/approval/index.js'
+import { featureLevelMax } from '../../../../../src/core/approval/index.js'
 import { writesOf } from '../natures.js'
 import type { Action, Write } from '../vocabulary.js'
 import { readers, type Reader } from './readers.js'

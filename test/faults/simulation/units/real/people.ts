@@ -1,5 +1,5 @@
 /** Carries out each action in the real cluster, and notes what took effect. */
-import type { Applied } from '../../../../../src/state-machine/index.js'
+import type { Applied } from '../../../../../src/core/state-machine/index.js'
 import { why } from '../../../../support/state-machine/emergencies.js'
 import {
   json,

@@ -3,13 +3,17 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parseEnv } from 'node:util'
 import { CountersignError } from '../../../../../src/base/errors.js'
-import type { Config } from '../../../../../src/library/config.js'
-import { openConfig, openUnit, type ConfigOptions } from '../../../../../src/library/open-config.js'
-import { Upstreams } from '../../../../../src/client/follow/index.js'
-import { connect } from '../../../../../src/client/index.js'
+import type { Config } from '../../../../../src/client/library/config.js'
+import {
+  openConfig,
+  openUnit,
+  type ConfigOptions,
+} from '../../../../../src/client/library/open-config.js'
+import { Upstreams } from '../../../../../src/client/api/follow/index.js'
+import { connect } from '../../../../../src/client/api/index.js'
 import { Environments } from '../../../../../src/daemons/exec/environments.js'
 import { openMemory, readPlan, runAgent } from '../../../../../src/daemons/file-agent/index.js'
-import { refusalBy } from '../../../../../src/unit/index.js'
+import { refusalBy } from '../../../../../src/client/replica/index.js'
 import { signerOf } from '../../../../support/state-machine/harness.js'
 import { identities, type Cluster } from './cluster.js'
 import { prefixesOf, unopened, type Reader } from './readers.js'

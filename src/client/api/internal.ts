@@ -1,0 +1,32 @@
+/** What our own tools use of the client. A name in index.ts would be an export of the package for good. */
+export { entriesAt } from './current-entries.js'
+export { manyEntriesAt } from './many-entries.js'
+export { withDelivery, type EntrySource } from './delivery.js'
+export type { ProposalAuthor } from './proposals/compose.js'
+export { withoutOrdinaryTerms } from './proposals/emergency-terms.js'
+export { leavesAsItIs, requestOfExtension } from './proposals/extension.js'
+export {
+  ordinaryInstead,
+  ordinaryInsteadText,
+  requestOfUndoneRollback,
+} from './proposals/inverse.js'
+export { findLeftOut, leftOutTexts, warnOfLeftOut, type LeftOut } from './proposals/left-out.js'
+export { among, isReordered, mergeOrder } from './proposals/merge-order.js'
+export { refusalOfSecrets } from './proposals/plain-secrets.js'
+export { readPolicies } from './proposals/policies.js'
+export {
+  previousOf,
+  previousVersions,
+  type PreviousVersion,
+} from './proposals/previous-versions.js'
+export { Reasons } from './proposals/reasons.js'
+export { rebaseLayouts } from './proposals/rebase-layouts.js'
+export { earlierTierOf, signedReason } from './proposals/request.js'
+export {
+  findUses,
+  readStandingApprovals,
+  requestOfUse,
+  type NamedStanding,
+} from './proposals/standing.js'
+export { readTrouble, type TroubleQuery, type TroubleSource } from './read-trouble.js'
+export { recipientsIn, resealValue, sealWithKey } from './secrets/sealing.js'

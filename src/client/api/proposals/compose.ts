@@ -1,0 +1,278 @@
+/** Turns a request into a message that is ready to be signed, based on the current values. */
+import {
+  abortOnlyPlan,
+  hasFeature,
+  isId,
+  isPath,
+  pathAdvice,
+  type ProposeBody,
+  type Tier,
+} from '../../../core/approval/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { CountersignError } from '../../../base/errors.js'
+import { failure } from '../../../base/failures.js'
+import { isObject } from '../../../base/unknown-json.js'
+import { plainWritesOf } from '../../../domain/risk/index.js'
+import { decodeDetached, detachedDigest, type Json } from '../../../core/signing/index.js'
+import type { DiffView } from '../../../domain/queries/index.js'
+import { checkArgument } from '../arguments/check-argument.js'
+import * as forms from '../arguments/forms.js'
+import { deploymentAt } from '../../../domain/deployments/index.js'
+import { composePropose, type Composed, type ProposeInput } from '../messages.js'
+import {
+  diffOps,
+  diffRollbackPlan,
+  type CurrentEntries,
+} from '../../../domain/wording/review/index.js'
+import { readCurrent, readLevel } from '../current-entries.js'
+import type { CountersignClient } from '../types.js'
+import { mayBeFirstValues, type FolderSource } from './first-values.js'
+import { refusalOfSecrets } from './plain-secrets.js'
+import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
+import { signedReason, titleOf, type ProposalRequest } from './request.js'
+
+/** With `list`, the policies are read and the stages that they require are filled in. */
+export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> & FolderSource
+
+export interface Proposal {
+  readonly message: Composed<ProposeBody>
+  /** The reason whose digest the message has. */
+  readonly rationale?: string
+  readonly diff: readonly DiffView[]
+  /** The writes of the change's explicit rollback plan. */
+  readonly rollbackDiff: readonly DiffView[]
+  /** The change that wrote each path's current value, as the node reports it. */
+  readonly writers: ReadonlyMap<string, string>
+  /** The detached values of the message, by digest. */
+  readonly values: ReadonlyMap<string, Json>
+}
+
+/** `changeId` selects an existing change to revise, or fixes the id of a new one. */
+export interface ProposalAuthor extends Pick<
+  ProposeInput,
+  'clusterId' | 'person' | 'keyId' | 'changeId' | 'revision' | 'previousDigest'
+> {
+  /**
+   * Returns the risk tier of a draft, from a preview. It is called only if the required stages depend on the tier.
+   * Without an answer, the stages for high risk are filled in.
+   */
+  readonly rate?: (draft: Composed<ProposeBody>) => Promise<Tier | undefined>
+  /**
+   * Returns whether a preview accepts a draft without stages. It is called only for what may be the first values of a
+   * service. Without it, they get stages.
+   */
+  readonly isAccepted?: (draft: Composed<ProposeBody>) => Promise<boolean>
+}
+
+/** A request of which only the writes are required, with a title or a reason. */
+export type ProposalInput = Pick<ProposalRequest, 'ops'> & Partial<ProposalRequest>
+
+/** Reads the current values and rules, and composes a proposal that fits them. Throws INPUT_INVALID. */
+export async function composeProposal(
+  client: ProposalSource,
+  request: ProposalInput,
+  author: ProposalAuthor,
+): Promise<Proposal> {
+  const { asserts = [], dependsOn = [], ...rest } = checkArgument(forms.request, request, 'request')
+  const title = titleOf(rest)
+  if (title === undefined) {
+    throw failure('INPUT_INVALID', '`request.title` is missing.', 'Give a title or a reason.')
+  }
+  return composeComplete(
+    checkArgument(forms.proposalSource, client, 'client'),
+    { ...rest, title, asserts, dependsOn },
+    checkArgument(forms.author, author, 'author'),
+  )
+}
+
+async function composeComplete(
+  client: ProposalSource,
+  request: ProposalRequest & { readonly title: string },
+  { rate, isAccepted, ...author }: ProposalAuthor,
+): Promise<Proposal> {
+  const paths = request.ops.map((op) => op.path)
+  const bad = [...paths, ...request.asserts.map((each) => each.path)].find(
+    (text): boolean => !isPath(text),
+  )
+  if (bad !== undefined) {
+    throw failure('INPUT_INVALID', `"${bad}" is not a path.`, pathAdvice(bad))
+  }
+  const reading = readCurrent(client, paths)
+  const [notAfter, current, asserts, { askedBy, ...accountable }, rollback, rules] =
+    await Promise.all([
+      client.notAfter(),
+      reading,
+      assertsOf(client, request),
+      accountability(client, request, author.person),
+      request.rollback ?? planOfRevocation(client, request),
+      readStagingRules(client, request, reading),
+    ])
+  const { title, dependsOn } = request
+  const rationale = signedReason(askedBy === undefined ? request : withAsker(request, askedBy))
+  // Until the last stage, other units still run the old values. So even a change without a rollback can be aborted.
+  const isRotation = rollback?.plan === 'none' && hasFeature(await readLevel(client), 'rotations')
+  const rolloutOf = (stages: ProposeBody['stages']): Pick<ProposeBody, 'stages' | 'rollback'> =>
+    definedFields({
+      stages,
+      rollback: isRotation && stages ? { ...rollback, ...abortOnlyPlan } : rollback,
+    })
+  const composeWith = (stages: ProposeBody['stages']) =>
+    composePropose({
+      ...author,
+      notAfter,
+      title,
+      ops: request.ops,
+      base: current.base,
+      ...(asserts.length !== 0 && { asserts }),
+      ...(dependsOn.length !== 0 && { dependsOn }),
+      ...(request.deployment !== undefined && { deploy: request.deployment.body }),
+      ...definedFields(request, ['notBefore', 'activate', 'open', 'use', 'ticket', 'standing']),
+      ...(request.isPermanent !== true && definedFields(request, ['lasts'])),
+      ...rolloutOf(stages),
+      ...(request.emergency === true && { kind: 'emergency' }),
+      ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
+      ...definedFields({ rationale, requestedBy: request.requestedBy }),
+      ...accountable,
+    })
+  const draft = composeWith(choosePlan(request, rules, undefined))
+  // The writes of a rollback are in the log already.
+  const fresh = request.target === undefined ? draft.body : { ...draft.body, ops: [] }
+  const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached), request)
+  if (secret !== null) throw CountersignError.fromRefusal(secret)
+  const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
+  let message = tier === undefined ? draft : composeWith(choosePlan(request, rules, tier))
+  if (isAccepted && message.body.stages && (await mayBeFirstValues(client, request, current))) {
+    const plain = composeWith(undefined)
+    if (await isAccepted(plain)) message = plain
+  }
+  return { message, ...definedFields({ rationale }), ...differencesOf(message, current) }
+}
+
+/** Derives the diffs from the bytes to be signed, not from the input, so that the author reviews what is signed. */
+function differencesOf(
+  { body, detached }: Composed<ProposeBody>,
+  current: CurrentEntries,
+): Omit<Proposal, 'message'> {
+  const values = new Map<string, Json>()
+  for (const bytes of detached) {
+    const part = decodeDetached(bytes)
+    if (part.kind === 'ok') values.set(detachedDigest(bytes), part.value)
+  }
+  return {
+    values,
+    diff: diffOps({ ops: body.ops, values }, current),
+    rollbackDiff: diffRollbackPlan({ body, values }),
+    writers: new Map([...current.entries].map(([path, { changeId }]) => [path, changeId])),
+  }
+}
+
+async function assertsOf(
+  client: ProposalSource,
+  request: ProposalRequest,
+): Promise<{ readonly path: string; readonly modRevision: number }[]> {
+  const written = new Set(request.ops.map((op) => op.path))
+  const twice = request.asserts.find(({ path }) => written.has(path))
+  if (twice !== undefined) {
+    throw failure(
+      'INPUT_INVALID',
+      `${twice.path} is both written and asserted.`,
+      'Remove the assert. Every path that a change writes is checked anyway.',
+    )
+  }
+  const unknown = request.asserts.filter(({ modRevision }) => modRevision === undefined)
+  if (request.asserts.length === 0) return []
+  const { base } = await readCurrent(
+    client,
+    unknown.map(({ path }) => path),
+  )
+  const found = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
+  return request.asserts.map(({ path, modRevision }) => ({
+    path,
+    modRevision: modRevision ?? found.get(path) ?? 0,
+  }))
+}
+
+/**
+ * Disables rollback for a change that revokes a deployment. Otherwise a rollback, which needs fewer people, could
+ * approve the digest again. With the feature `safeguards` the nodes enforce this themselves.
+ */
+async function planOfRevocation(
+  client: ProposalSource,
+  { ops }: ProposalRequest,
+): Promise<ProposeBody['rollback']> {
+  if (!ops.some(({ action, path }) => action === 'delete' && deploymentAt(path))) return undefined
+  const level = await readLevel(client)
+  return hasFeature(level, 'rollback') && !hasFeature(level, 'safeguards')
+    ? { plan: 'none' }
+    : undefined
+}
+
+function withAsker(request: ProposalRequest, asker: string): ProposalRequest {
+  const claim = `The author claims that ${asker} asked for this change.`
+  return {
+    ...request,
+    reason: request.reason === undefined ? claim : `${request.reason}\n${claim}`,
+  }
+}
+
+/**
+ * Returns the sponsor and provenance of a proposal. An agent must state both; a human need not. `askedBy` is a name that
+ * was given as the sponsor, and that the nodes would refuse as such.
+ */
+async function accountability(
+  client: ProposalSource,
+  request: ProposalRequest,
+  person: string,
+): Promise<Pick<ProposeBody, 'sponsor' | 'provenance'> & { readonly askedBy?: string }> {
+  const document = await personDocument(client, person)
+  const agent = document?.['kind'] === 'agent'
+  const registered = typeof document?.['sponsor'] === 'string' ? document['sponsor'] : undefined
+  const { sponsor = registered } = request
+  const isClaim =
+    sponsor !== registered && hasFeature(await readLevel(client), 'registeredSponsors')
+  const people = definedFields({
+    sponsor: isClaim ? registered : sponsor,
+    askedBy: isClaim && sponsor !== person ? sponsor : undefined,
+  })
+  if (request.sponsor !== undefined) await refuseUnfitSponsor(client, request.sponsor)
+  const { provenance } = request
+  if (!agent && provenance === undefined) return people
+  if (provenance?.model === undefined) {
+    throw failure(
+      'USAGE',
+      `${person} is registered as an AI agent: say which model wrote the change.`,
+      'Add --model <name>. --tool and --prompt-file are optional.',
+      { missingOption: 'model' },
+    )
+  }
+  return {
+    ...people,
+    provenance: {
+      model: provenance.model,
+      promptDigest: provenance.promptDigest ?? 'none',
+      tool: provenance.tool ?? 'countersign-cli',
+    },
+  }
+}
+
+/** Approvers see the sponsor's name, so it must be an active human who can answer for the change. */
+async function refuseUnfitSponsor(client: ProposalSource, sponsor: string): Promise<void> {
+  const document = isId(sponsor) ? await personDocument(client, sponsor) : undefined
+  if (document?.['kind'] === 'human' && document['status'] === 'active') return
+  throw failure(
+    'INPUT_INVALID',
+    `The sponsor "${sponsor}" is ${document === undefined ? 'not a person of this cluster' : 'not an active human'}.`,
+    'Name an active human: `countersign people` lists them.',
+  )
+}
+
+async function personDocument(
+  client: ProposalSource,
+  person: string,
+): Promise<Readonly<Record<string, Json>> | undefined> {
+  const { entries } = await readCurrent(client, [`/sys/people/${person}`])
+  const content = entries.get(`/sys/people/${person}`)?.content
+  if (content?.kind !== 'value') return undefined
+  const { value } = content
+  return isObject(value) ? value : undefined
+}

@@ -1,0 +1,186 @@
+/** A change as its author describes it, before anything is read from the cluster. */
+import {
+  epochPath,
+  limits,
+  replacedAt,
+  type Hex16,
+  type Ms,
+  type Op,
+  type ProposeBody,
+  type Tier,
+} from '../../../core/approval/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { badInput } from '../../../base/failures.js'
+import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../../domain/risk/index.js'
+import { canonicalText, type Json } from '../../../core/signing/index.js'
+import type { ChangeView } from '../../../domain/queries/index.js'
+import type { ProposedOp } from '../messages.js'
+import type { OpenedRevision } from '../../../domain/wording/review/index.js'
+
+export interface ProposalRequest {
+  readonly ops: readonly ProposedOp[]
+  readonly title?: string
+  /** The full reason. Its first line is the default title. */
+  readonly reason?: string
+  /** False alarms of the secret scanner. They become lines of the reason. */
+  readonly notSecret?: readonly FalseAlarm[]
+  /** The author has just entered the values, so `secrets: sealed` also refuses a likely secret, such as `DB_PW`. */
+  readonly isEntered?: boolean
+  /** The https URL of the change's ticket. */
+  readonly ticket?: string
+  /** The name of the standing approval that it uses. */
+  readonly standing?: string
+  /** Makes it a temporary change, which ends this long after it takes effect. */
+  readonly lasts?: string
+  /** It has no end, whatever `lasts` of an earlier revision or of a standing approval says. */
+  readonly isPermanent?: boolean
+  /** Paths that the change relies on. A missing revision is looked up. */
+  readonly asserts: readonly { readonly path: string; readonly modRevision?: number }[]
+  readonly dependsOn: readonly Hex16[]
+  readonly deployment?: { readonly body: NonNullable<ProposeBody['deploy']> }
+  readonly notBefore?: Ms
+  /** The stages of a rollout. Default: those that the rules require. Without any, all readers get the change at once. */
+  readonly stages?: NonNullable<ProposeBody['stages']>
+  /** Fills in no stages. The nodes accept that for a rewrite, and to undo a rollback. */
+  readonly isUnstaged?: boolean
+  /** Other changes are proposed with it. Only one could hold a service's first values, so all get stages. */
+  readonly isOneOfSeveral?: boolean
+  /** The stages are those of an earlier revision. If the rules require more, they are extended instead of refused. */
+  readonly isPlanCopied?: boolean
+  /** The risk tier of the revision that this one replaces. Stages are filled in for at least this tier. */
+  readonly earlierTier?: Tier
+  readonly activate?: 'auto' | 'manual'
+  readonly open?: string
+  readonly use?: string
+  readonly rollback?: ProposeBody['rollback']
+  /** A break-glass change: the emergency rules apply, and it must be ratified afterwards. */
+  readonly emergency?: true
+  /** The change that this one rolls back. */
+  readonly target?: ProposeBody['target']
+  readonly sponsor?: string
+  /** Accounts of the people who started the pipeline, such as `github:bob`. Their owners count as authors. */
+  readonly requestedBy?: readonly string[]
+  readonly provenance?: Partial<NonNullable<ProposeBody['provenance']>>
+}
+
+interface FalseAlarm {
+  readonly path: string
+  /** A mark that is copied from an earlier revision holds only for the value that it was made for. */
+  readonly value?: Json
+}
+
+/** Returns the reason as it is signed, with a line for each false alarm among the writes. */
+export function signedReason({
+  reason,
+  notSecret = [],
+  ops,
+  rollback,
+}: ProposalRequest): string | undefined {
+  if (notSecret.length === 0) return reason
+  const writes = [...(rollback?.ops ?? []), ...ops].filter((op) => 'value' in op)
+  const written = new Map(writes.map(({ path, value }) => [path, value]))
+  const paths = notSecret.flatMap(({ path, value }) => {
+    const now = written.get(path)
+    if (now === undefined) return []
+    return value === undefined || canonicalText(value) === canonicalText(now) ? path : []
+  })
+  return withFalseAlarms(reason, paths)
+}
+
+function falseAlarmsOf({ body, values, rationale }: OpenedRevision): readonly FalseAlarm[] {
+  const marked = falseAlarmsIn(rationale)
+  return [...body.ops, ...(body.rollback?.ops ?? [])].flatMap((op) => {
+    if (!marked.has(op.path) || op.action === 'delete' || 'sealed' in op) return []
+    const value = 'value' in op ? op.value : values.get(op.detached.digest)
+    return value === undefined ? [] : { path: op.path, value }
+  })
+}
+
+/** Returns the title, or else the first line of the reason, cut to 200 bytes of UTF-8 and between words if possible. */
+export function titleOf(request: Pick<ProposalRequest, 'title' | 'reason'>): string | undefined {
+  if (request.title !== undefined) return request.title
+  const line = request.reason
+    ?.split('\n')
+    .map((each) => each.trim())
+    .find((each) => each !== '')
+  if (line === undefined || Buffer.byteLength(line) <= titleBytesMax) return line
+  let kept = ''
+  for (const character of line) {
+    if (Buffer.byteLength(`${kept}${character}…`) > titleBytesMax) break
+    kept += character
+  }
+  return `${kept.replace(/\s+\S*$/, '')}…`
+}
+
+const { titleBytesMax } = limits
+
+/** The default title of the use of a standing approval. */
+export function titleOfWrites(ops: readonly (Op | ProposedOp)[]): string {
+  const writes = ops.map((op) =>
+    'value' in op && typeof op.value !== 'object'
+      ? `${op.path} to ${canonicalText(op.value).replace(/^"([\w.:/@-]+)"$/, '$1')}`
+      : op.path,
+  )
+  return titleOf({ reason: `Set ${writes.join(', ')}` }) ?? ''
+}
+
+/** Turns an existing revision into a request, as the starting point for a next revision or a similar change. */
+export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): ProposalRequest {
+  const { body, values, rationale } = opened
+  const notSecret = falseAlarmsOf(opened)
+  // A default title names the values, so it would misstate other ones.
+  const isOutdated =
+    opsAreReplaced && body.standing !== undefined && body.title === titleOfWrites(body.ops)
+  return {
+    ops: opsAreReplaced ? [] : opsOfRevision(body, values),
+    ...(!isOutdated && { title: body.title }),
+    ...definedFields({ reason: withoutFalseAlarms(rationale) }),
+    ...(notSecret.length > 0 && { notSecret }),
+    // Drop the asserted revisions, so that they are read again. The restore epoch is asserted automatically.
+    // A copy is based on the current values, so it replaces no rollout.
+    asserts: (body.asserts ?? []).flatMap(({ path }) =>
+      path === epochPath || replacedAt(path) !== undefined ? [] : { path },
+    ),
+    dependsOn: body.dependsOn ?? [],
+    ...(body.deploy !== undefined && { deployment: { body: body.deploy } }),
+    ...(body.schedule !== undefined && { notBefore: body.schedule.notBefore }),
+    ...(body.stages !== undefined && { stages: body.stages, isPlanCopied: true }),
+    ...definedFields(body, [
+      'activate',
+      'open',
+      'use',
+      'rollback',
+      'target',
+      'ticket',
+      'lasts',
+      'sponsor',
+      'requestedBy',
+      'provenance',
+    ]),
+  }
+}
+
+/** The tier that a change got may be higher than a preview says, for example if its risk report came too late. */
+export function earlierTierOf({
+  tier,
+  explanation,
+}: Pick<ChangeView, 'tier' | 'explanation'>): Pick<ProposalRequest, 'earlierTier'> {
+  const isTooBold = explanation.blocked.some(({ code }) => code === 'STAGES_REQUIRED')
+  return isTooBold && tier !== 'none' ? { earlierTier: tier } : {}
+}
+
+function opsOfRevision(body: ProposeBody, values: ReadonlyMap<string, Json>): ProposedOp[] {
+  return body.ops.map((op): ProposedOp => {
+    if (op.action === 'delete') return { action: 'delete', path: op.path }
+    if ('sealed' in op) return { action: 'put', path: op.path, sealed: op.sealed }
+    if ('value' in op) return { action: 'put', path: op.path, value: op.value }
+    const value = values.get(op.detached.digest)
+    if (value === undefined) {
+      throw badInput(
+        `The large value of ${op.path} is no longer stored.`,
+        'Set it again with --set-file.',
+      )
+    }
+    return { action: 'put', path: op.path, value, detach: true }
+  })
+}

@@ -1,0 +1,73 @@
+/** Reads and composes changes with verified diffs, for the command line and the MCP server. */
+export {
+  earlierTierOf,
+  findLeftOut,
+  leftOutTexts,
+  ordinaryInstead,
+  ordinaryInsteadText,
+  previousOf,
+  readPolicies,
+  readStandingApprovals,
+  readTrouble,
+  Reasons,
+  rebaseLayouts,
+  recipientsIn,
+  refusalOfSecrets,
+  requestOfExtension,
+  requestOfUndoneRollback,
+  resealValue,
+  signedReason,
+  type LeftOut,
+  type NamedStanding,
+  type PreviousVersion,
+  type TroubleQuery,
+  type TroubleSource,
+} from '../api/internal.js'
+export {
+  mergeRequests,
+  type Author,
+  type ChangeRequest,
+  type Deployment,
+} from './change-request.js'
+export { adoptionIfKnown } from './adoption-if-known.js'
+export { awaitTrials } from './await-trials.js'
+export { standingIfKnown } from './standing-if-known.js'
+export { prepareComment } from './prepare-comment.js'
+export { composeChange, type ComposedChange } from './compose-change.js'
+export { isDrillFolder, refuseProductionChange } from './drill.js'
+export { compareEnvironments, environmentsOf } from './environments.js'
+export { findPromotable, type Candidate, type Promotable } from './promotable.js'
+export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
+export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
+export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
+export { readUnits, type UnitsOfChange } from './read-units.js'
+export {
+  deliveredDiff,
+  verifiedDiff,
+  verifiedSheet,
+  type ClusterAccess,
+  type Reviewed,
+} from './verified-diff.js'
+export { WhatIf } from './what-if.js'
+export { mayQuote, readReadership, readRestrictions } from './restrictions.js'
+export { quoteSources } from './promoted-reasons.js'
+export { isReplaceable } from './replacement.js'
+export { readByMajority } from './majority-read.js'
+export { composeRoutine, isChoice } from './compose-routine.js'
+export {
+  readTemporaryValues,
+  temporaryChangeText,
+  type TemporaryValue,
+} from './temporary-values.js'
+export { copyAsEmergency } from './emergency-copy.js'
+export { lookUpDerivedId } from './derived-id.js'
+export type { AuthorAccess, Warn } from './author-access.js'
+export { explainUnsatisfiable, type Requesters } from './requesters.js'
+export { onBaseOf } from './on-base.js'
+export { previewingAuthor } from './previewing-author.js'
+export { withdrawOwn } from './withdraw-own.js'
+export { sealStatusOf, type SealedValue, type SealStatus } from './sealing/seal-status.js'
+export { inBatches } from './batches.js'
+export { readService, readServiceRecords } from './sealing/read-service.js'
+export { readRecipients, type Recipients } from './sealing/recipients.js'
+export { planReseal, readTargets, refuseUnverified } from './sealing/plan-reseal.js'

@@ -1,0 +1,45 @@
+import { definedFields } from '../../base/defined-fields.js'
+import type { Adoption } from '../../domain/incidents/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import type { CountersignClient } from '../api/index.js'
+import { isWorthShowing, recoveredText, isRolledBack } from '../../domain/wording/review/index.js'
+import { adoptionIfKnown } from './adoption-if-known.js'
+
+export interface UnitsOfChange {
+  /** Absent if the change never took effect, the node cannot say, or the cluster does not use reports. */
+  readonly adoption?: Adoption
+  /** A phrase such as `after 2.7s`, once the units have recovered from its rollback. */
+  readonly recovered?: string
+}
+
+/** Reads what the units say of a change. It never fails, because the change is worth showing without them. */
+export async function readUnits(
+  client: CountersignClient,
+  { changeId, activation, state, end, rules }: ChangeView,
+  read: { readonly local?: boolean } = {},
+): Promise<UnitsOfChange> {
+  if (activation === undefined) return {}
+  const [adoption, incident] = await Promise.all([
+    adoptionIfKnown(client, changeId, read),
+    isRolledBack({ state, end }) ? client.getIncident(changeId, read).catch(() => null) : null,
+  ])
+  return {
+    ...(adoption !== undefined && isWorthShowing(adoption, rules) && { adoption }),
+    ...definedFields({ recovered: incident === null ? undefined : recoveredText(incident.value) }),
+  }
+}
+
+const sourcesAskedMax = 20
+
+/** Like {@link readUnits}, for the changes whose values this one promotes. */
+export async function readSourceUnits(
+  client: CountersignClient,
+  { sources = [] }: ChangeView,
+  read: { readonly local?: boolean },
+): Promise<readonly Adoption[]> {
+  const asked = sources.slice(0, sourcesAskedMax)
+  const found = await Promise.all(
+    asked.map(({ changeId }) => adoptionIfKnown(client, changeId, read)),
+  )
+  return found.filter((adoption) => adoption !== undefined)
+}

@@ -1,0 +1,43 @@
+/** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
+import {
+  asDocument,
+  documentsIn,
+  isRestrictedBy,
+  Readership,
+  type Path,
+  type Readers,
+} from '../../core/approval/index.js'
+import type { CountersignClient, ReadOptions } from '../api/index.js'
+
+export async function readRestrictions(
+  client: Pick<CountersignClient, 'list'>,
+  read: Pick<ReadOptions, 'local'> = {},
+): Promise<readonly Readers[]> {
+  const { value } = await client.list('/sys/readers/', read)
+  return value.flatMap(({ content }) =>
+    content.kind === 'value' ? [asDocument('readers', content.value)] : [],
+  )
+}
+
+/** Reports whether everybody who may read a change of the paths `to` may also read one of the paths `from`. */
+export function mayQuote(
+  restrictions: readonly Readers[],
+  from: readonly Path[],
+  to: readonly Path[],
+): boolean {
+  const over = (paths: readonly Path[]): readonly Readers[] =>
+    restrictions.filter((list) => paths.some((path) => isRestrictedBy([list], path)))
+  const guarding = over(to)
+  return over(from).every((source) => guarding.some((target) => isWithin(target, source)))
+}
+
+const isWithin = (inner: Readers, outer: Readers): boolean =>
+  inner.people.every((id) => outer.people.includes(id)) &&
+  inner.groups.every((id) => outer.groups.includes(id))
+
+export async function readReadership(client: Pick<CountersignClient, 'list'>): Promise<Readership> {
+  const restrictions = await readRestrictions(client)
+  const entries = restrictions.length === 0 ? [] : (await client.list('/sys/people/')).value
+  const people = documentsIn('person', entries)
+  return new Readership(restrictions, people)
+}

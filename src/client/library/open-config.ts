@@ -1,0 +1,117 @@
+/** Opens the configuration of a service: checks its options, and finds its nodes, key and cache. */
+import { join } from 'node:path'
+import { isDrillName } from '../../core/approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { CountersignError } from '../../base/errors.js'
+import { workDone } from '../../base/work-done.js'
+import { sha256Hex } from '../../core/signing/index.js'
+import { openClient, type OpenedClient } from '../api/client.js'
+import { Upstreams } from '../api/follow/index.js'
+import { readClusterDirectory, type ReadAs } from '../api/index.js'
+import { cacheFolderOf, listJoinedServices, makeCacheFolder } from '../api/joined-folder.js'
+import { OpenedSecrets, Values } from '../replica/index.js'
+import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
+import { CacheFile } from './cache-file.js'
+import { LiveConfig, warn, type Config } from './config.js'
+import { checkUnitOptions, reportKeyOf } from './unit-options.js'
+import { Service } from './service.js'
+import type { ConfigOptions, Role, UnitOptions } from './types.js'
+import { UnitSource } from './unit-source.js'
+
+export type { ClusterPlace, ConfigOptions, UnitOptions } from './types.js'
+export type { UnitSource }
+
+/**
+ * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
+ * then rejects with the cause (UNREACHABLE, UNPROVEN ...). It rejects with VALUES_REFUSED if `validate` accepts neither
+ * the current nor any earlier values. With `report`, it waits instead if `validate` only misses values that are not set.
+ */
+export async function openConfig(options: ConfigOptions): Promise<Config> {
+  const { cacheDir = await usualCacheOf(options) } = options
+  const secrets = new OpenedSecrets(options.identity ?? '')
+  const config = new LiveConfig(options.prefix ?? '/', new Values(), secrets)
+  const role: Role = { listener: config, secrets, healthChanged: () => service.noteHealth() }
+  const source = await openUnit({ ...options, ...definedFields({ cacheDir }) }, role)
+  const service = new Service({ options, config, secrets, source })
+  config.followedBy(service)
+  await service.start()
+  workDone('start of a unit')
+  return config
+}
+
+/** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
+export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSource> {
+  const { prefix = '/', service, cacheDir } = options
+  const prefixes = [prefix].flat()
+  checkPrefixes(prefixes)
+  // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
+  const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
+  if (role.supervised?.isUnnamed !== true)
+    checkUnitOptions({ ...options, ...(reader && { reader }) })
+  const upstreams = await upstreamsOf(options)
+  const { trust = upstreams.trust } = options
+  if (options.revertAfterMs !== undefined && trust === undefined) {
+    const message =
+      '`revertAfterMs` needs `trust`, because only a receipt shows that a change is a rollback.'
+    throw new CountersignError('INPUT_INVALID', message)
+  }
+  const key = await reportKeyOf(options, trust)
+  const cluster = [hashOf(trust?.genesis), hashOf(trust?.policy)]
+  // A cache written during a restore drill must not be used in production.
+  const drills = (trust?.restores ?? []).filter(isDrillName)
+  const owner = {
+    unit: [...cluster, JSON.stringify(reader ?? ''), ...drills],
+    service: [...cluster, service ?? key?.person ?? JSON.stringify(reader ?? ''), ...drills],
+  }
+  const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefixes, owner)
+  const found =
+    (await cache
+      ?.readForStart(role.supervised?.readBefore)
+      .catch((thrown: unknown) => CountersignError.from(thrown))) ?? null
+  const kept = found instanceof CountersignError ? null : found
+  const dial = (notCounted: NonNullable<ReadAs['notCounted']>): OpenedClient =>
+    openClient({
+      ...upstreams.place,
+      // A stale first read is fine, because a watch follows. Edges serve local reads only.
+      local: true,
+      ...(trust && { trust }),
+      ...(reader && { reader }),
+      ...(key && { readAs: { ...key, notCounted, isRequired: role.supervised !== undefined } }),
+    })
+  const aside = openClient(upstreams.place)
+  const parts = { options, role, prefixes, reader, key, cache, kept, dial, aside }
+  const source = new UnitSource({ ...parts, upstreams, trust })
+  if (found instanceof CountersignError) role.listener.problem(found)
+  try {
+    await source.connect()
+    return source
+  } catch (thrown) {
+    if (found instanceof CountersignError) warn(found.message)
+    await source.close()
+    throw thrown
+  }
+}
+
+/** The folder is taken also if it cannot be written, because the service then hears why it has no cache. */
+async function usualCacheOf({ cluster, service }: ConfigOptions): Promise<string | undefined> {
+  if (typeof cluster !== 'string') return undefined
+  const joined = await listJoinedServices(cluster).catch(() => [])
+  const id = joined.find((one) => (service === undefined ? joined.length === 1 : one === service))
+  if (id === undefined) return undefined
+  await makeCacheFolder(cacheFolderOf(cluster, id))
+  return cacheFolderOf(cluster, id)
+}
+
+async function upstreamsOf({ cluster, cacheDir, via }: UnitOptions): Promise<Upstreams> {
+  if (cluster instanceof Upstreams) return cluster
+  const files = cacheDir === undefined ? [] : [join(cacheDir, 'nodes.json')]
+  if (typeof cluster !== 'string') {
+    return new Upstreams({ addresses: cluster.addresses, ca: cluster.ca, files, via })
+  }
+  const folder = await readClusterDirectory(cluster)
+  return new Upstreams({ folder, ca: folder.caNow, files, via })
+}
+
+function hashOf(file: Uint8Array | string | undefined): string {
+  return file === undefined ? '' : sha256Hex(Buffer.from(file))
+}

@@ -1,0 +1,174 @@
+/**
+ * Evaluates a flag. A flag is any value. An object with `variants` differs by user: the first matching rule chooses
+ * the variant, else `otherwise` does.
+ *
+ *     { "variants": { "on": true, "off": false }, "otherwise": "off",
+ *       "rules": [{ "match": { "country": ["de", "at"] }, "percent": 10, "variant": "on" }] }
+ */
+import { maxOf } from '../../../base/lists.js'
+import { isObject } from '../../../base/unknown-json.js'
+import { sha256, type Json, type JsonObject } from '../../../core/signing/index.js'
+
+export type Evaluated =
+  /** `variant` is null for a flag without variants. */
+  | {
+      readonly kind: 'value'
+      readonly value: Json
+      readonly variant: string | null
+      readonly reason: 'STATIC' | 'TARGETING_MATCH' | 'SPLIT' | 'DEFAULT'
+    }
+  | {
+      readonly kind: 'error'
+      readonly code: 'PARSE_ERROR' | 'TARGETING_KEY_MISSING'
+      readonly why: string
+    }
+
+interface Rule {
+  readonly variant: string
+  /** Conditions that must all hold: an attribute and its accepted values. */
+  readonly match: readonly (readonly [attribute: string, accepted: readonly unknown[]])[]
+  /** The share of matching users that get the variant. Undefined means all. */
+  readonly percent: number | undefined
+}
+
+interface Targeted {
+  readonly variants: JsonObject
+  readonly otherwise: string
+  readonly rules: readonly Rule[]
+}
+
+/** `context` has the attributes of the user, including `targetingKey`. */
+export function evaluateFlag(
+  key: string,
+  flag: Json,
+  context: Readonly<Record<string, unknown>>,
+): Evaluated {
+  if (!isObject(flag) || !Object.hasOwn(flag, 'variants')) {
+    return { kind: 'value', value: flag, variant: null, reason: 'STATIC' }
+  }
+  const targeted = readTargeted(flag)
+  if (typeof targeted === 'string') return { kind: 'error', code: 'PARSE_ERROR', why: targeted }
+  const { variants, rules, otherwise } = targeted
+  const of = (variant: string, reason: 'TARGETING_MATCH' | 'SPLIT' | 'DEFAULT'): Evaluated => ({
+    kind: 'value',
+    value: variants[variant] ?? null,
+    variant,
+    reason,
+  })
+  const matching = rules.filter(({ match }) =>
+    match.every(([attribute, accepted]) => isAccepted(context[attribute], accepted)),
+  )
+  let assignment: Assignment | undefined
+  for (const { percent = 100, variant } of matching) {
+    if (percent === 100) return of(variant, 'TARGETING_MATCH')
+    if (percent === 0) continue
+    const { targetingKey } = context
+    if (typeof targetingKey !== 'string' || targetingKey === '') {
+      const why = 'This flag has a percentage rule, so the context needs a targetingKey.'
+      return { kind: 'error', code: 'TARGETING_KEY_MISSING', why }
+    }
+    assignment ??= assign(`${key}\0${targetingKey}`, sharesOf(rules, matching))
+    if (assignment.variant === variant && assignment.depth < percent * wholeHash)
+      return of(variant, 'SPLIT')
+  }
+  return of(otherwise, 'DEFAULT')
+}
+
+/** An attribute that is a list, such as a user's roles, needs one accepted item. */
+function isAccepted(attribute: unknown, accepted: readonly unknown[]): boolean {
+  const given: readonly unknown[] = Array.isArray(attribute) ? attribute : [attribute]
+  return given.map(comparable).some((item) => accepted.some((one) => comparable(one) === item))
+}
+
+/**
+ * A number or boolean counts as its text, because a targeting key is always a string and YAML reads 4711 as a number.
+ * A number beyond 2^53 has lost digits, so its text could be the id of another user.
+ */
+function comparable(value: unknown): unknown {
+  const isExact = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  return isExact || typeof value === 'boolean' || typeof value === 'bigint' ? String(value) : value
+}
+
+/** A user's variant and position (depth) in its share. When the share shrinks, users with the lowest depths stay. */
+interface Assignment {
+  readonly variant: string | null
+  /** In percent, multiplied by {@link wholeHash}. */
+  readonly depth: number
+}
+
+type Share = readonly [variant: string, percent: number]
+
+const wholeHash = 2 ** 32
+
+/**
+ * Returns each variant's share: the largest that a matching rule gives it. The order comes from all rules, so that a
+ * variant keeps its users whichever other rules match.
+ */
+function sharesOf(rules: readonly Rule[], matching: readonly Rule[]): Share[] {
+  const variants = new Set(
+    rules.flatMap((rule) => (rule.percent === undefined ? [] : rule.variant)),
+  )
+  return [...variants].map((variant) => {
+    const given = matching.filter((rule) => rule.variant === variant)
+    return [variant, maxOf([0, ...given.map(({ percent = 0 }) => percent)])]
+  })
+}
+
+/**
+ * Assigns a user to a share, identically in every process and version (docs/reference/readers.md#flags has
+ * the algorithm). Two shares grow from opposite ends of the hash range, so that neither takes users from the other
+ * while there is room. Each further pair of variants divides the remaining users by a hash of its own.
+ */
+function assign(reader: string, shares: readonly Share[]): Assignment {
+  let left = 100
+  for (let pair = 0; 2 * pair < shares.length && left > 0; pair++) {
+    const text = pair === 0 ? reader : `${reader}\0${pair}`
+    const hash = Buffer.from(sha256(Buffer.from(text))).readUInt32BE(0)
+    const ends = [hash, wholeHash - 1 - hash]
+    const two = shares.slice(2 * pair, 2 * pair + 2)
+    for (const [end, [variant, percent]] of two.entries()) {
+      const depth = (ends[end] ?? 0) * left
+      if (depth < percent * wholeHash) return { variant, depth }
+    }
+    left -= two.reduce((sum, [, percent]) => sum + percent, 0)
+  }
+  return { variant: null, depth: 0 }
+}
+
+/** Returns an error message if the flag is malformed. */
+function readTargeted({
+  variants,
+  otherwise,
+  rules = [],
+  ...others
+}: JsonObject): Targeted | string {
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined) return `Unknown field "${unknown}" in a flag with variants.`
+  if (!isObject(variants)) return '"variants" must be an object that maps names to values.'
+  const isVariant = (name: Json | undefined): name is string =>
+    typeof name === 'string' && Object.hasOwn(variants, name)
+  if (!isVariant(otherwise)) return '"otherwise" must name one of the variants.'
+  if (!Array.isArray(rules)) return '"rules" must be a list.'
+  const read: Rule[] = []
+  for (const [n, rule] of (rules as readonly Json[]).entries()) {
+    if (!isObject(rule)) return `rules[${n}] must be an object.`
+    const { variant, match = {}, percent, ...more } = rule
+    const [unknownField] = Object.keys(more)
+    if (unknownField !== undefined) return `Unknown field "${unknownField}" in rules[${n}].`
+    if (!isVariant(variant)) return `"variant" of rules[${n}] must name one of the variants.`
+    if (!isObject(match))
+      return `"match" of rules[${n}] must be an object that maps attributes to values.`
+    if (percent !== undefined && !isPercent(percent)) {
+      return `"percent" of rules[${n}] must be a number from 0 to 100.`
+    }
+    const accepted = Object.entries(match).map(
+      ([attribute, value]) => [attribute, Array.isArray(value) ? value : [value]] as const,
+    )
+    read.push({ variant, percent, match: accepted })
+  }
+  return { variants, otherwise, rules: read }
+}
+
+function isPercent(value: Json): value is number {
+  return typeof value === 'number' && value >= 0 && value <= 100
+}

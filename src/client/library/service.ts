@@ -1,0 +1,162 @@
+/** A service that uses the library, as the program of its unit. */
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import { isLayoutPath, listOfPart } from '../../core/approval/index.js'
+import { messageOf, type CountersignError } from '../../base/errors.js'
+import {
+  refusalBy,
+  waitingText,
+  withinTime,
+  type Fault,
+  type Health,
+  type OpenedSecrets,
+  type Program,
+  type Values,
+} from '../replica/index.js'
+import { SecretOpener } from '../api/secrets/secret-opener.js'
+import { findClashes, refuseClashes } from '../../domain/formats/settings/several-prefixes.js'
+import { LiveConfig, warn, type Source } from './config.js'
+import { validateMsMax } from './limits.js'
+import type { ConfigOptions } from './types.js'
+import type { UnitSource } from './unit-source.js'
+
+interface Parts {
+  readonly options: Pick<ConfigOptions, 'prefix' | 'validate'>
+  readonly config: LiveConfig
+  readonly secrets: OpenedSecrets
+  readonly source: UnitSource
+}
+
+/** How the service does with one set of values. */
+interface Use {
+  readonly values: Values
+  /** True during its turn, until its listeners are done and its health check has answered. */
+  isTrying: boolean
+  failure?: string
+}
+
+export class Service implements Program, Source {
+  readonly #parts: Parts
+  #use: Use | undefined
+  #onFirstValues: (() => void) | undefined
+  #isClosed = false
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** Resolves when the service has its first values. */
+  async start(): Promise<void> {
+    const { source, config } = this.#parts
+    await source.start(this)
+    // Also a service that still waits for its first values must hear that it has lost the cluster.
+    setImmediate(() => config.opened())
+    if (this.#use === undefined)
+      await new Promise<void>((resolve) => (this.#onFirstValues = resolve))
+  }
+
+  async check(values: Values): Promise<Fault | null> {
+    const { options, secrets } = this.#parts
+    const { prefix = '/', validate } = options
+    try {
+      if (typeof prefix !== 'string') await this.#refuseClashes(prefix, values)
+      if (validate === undefined) return null
+      const candidate = new LiveConfig(prefix, values, secrets)
+      await withinTime(() => validate(candidate), validateMsMax, '`validate`')
+      return null
+    } catch (thrown) {
+      return refusalBy(thrown, values, prefix, await secrets.hiddenIn(messageOf(thrown)))
+    }
+  }
+
+  /** Nothing here can fail. The values go in with the probe, in the same step as the calls of the listeners. */
+  apply(): Promise<'taken'> {
+    return Promise.resolve('taken')
+  }
+
+  probe(values: Values): void {
+    const { config, source } = this.#parts
+    const changed = this.#use?.values.editsTo(values).keys() ?? []
+    const paths = [...changed].filter((path) => !isLayoutPath(path)).sort()
+    const use = (this.#use = { values, isTrying: source.unit.isTakingTurn })
+    config.use(values)
+    this.#onFirstValues?.()
+    source.reporter?.watchHealth()
+    void this.#follow(
+      use,
+      paths.length === 0 ? [] : config.change({ revision: values.revision, paths }),
+    )
+  }
+
+  health(): Health {
+    if (this.#use === undefined) return 'idle'
+    if (this.#use.isTrying) return this.#isHealthy() ? 'starting' : 'unready'
+    return this.#isHealthy() ? 'healthy' : 'failing'
+  }
+
+  noteHealth(): void {
+    const { unit } = this.#parts.source
+    // Nothing may be written once `close` has resolved.
+    if (this.#use === undefined || this.#isClosed) return
+    unit.noteHealth(this.#use.values.revision, this.#isHealthy())
+    void unit.wake()
+  }
+
+  problem(error: CountersignError): void {
+    if (this.#use === undefined && this.#onFirstValues !== undefined) warn(error.message)
+    this.#parts.config.problem(error)
+  }
+
+  warn(text: string): void {
+    warn(text)
+  }
+
+  waiting(why: string): void {
+    warn(waitingText(why))
+  }
+
+  status(): ReturnType<Source['status']> {
+    const { freshness, unit } = this.#parts.source
+    const { problem } = unit
+    return { ...freshness, ...(problem && { problem }) }
+  }
+
+  close(): Promise<void> {
+    this.noteHealth()
+    this.#isClosed = true
+    return this.#parts.source.close()
+  }
+
+  /** Only secrets that have one name are opened, to see whether they are copies. */
+  async #refuseClashes(prefixes: readonly string[], values: Values): Promise<void> {
+    const stored = new Map(values.plain())
+    const paths = new Set([...findClashes(prefixes, stored)].flatMap((clash) => clash.paths))
+    if (paths.size === 0) return
+    const opener = new SecretOpener({
+      identity: this.#parts.secrets.identity,
+      whyClosed: () => null,
+    })
+    const opened = await opener.open(stored, (path) => paths.has(listOfPart(path) ?? path))
+    refuseClashes(prefixes, opened.values)
+  }
+
+  #isHealthy(): boolean {
+    return this.#use?.failure === undefined && this.#parts.source.reporter?.isHealthy !== false
+  }
+
+  /** Later changes do not wait for the listeners. */
+  async #follow(use: Use, done: Promise<readonly unknown[]> | readonly unknown[]): Promise<void> {
+    const { unit, reporter } = this.#parts.source
+    const { revision } = use.values
+    // The code that awaits `openConfig` runs in this iteration. Values that crash it must not get into the cache.
+    await nextIteration()
+    if (use === this.#use) this.noteHealth()
+    const failures = await done
+    if (use !== this.#use) return
+    if (failures.length > 0) use.failure = `a listener failed: ${messageOf(failures[0])}`
+    const { failure: why } = use
+    unit.runsWith(revision, why === undefined ? undefined : { kind: 'failing', revision, why })
+    if (use.isTrying) await reporter?.tryValues()
+    use.isTrying = false
+    if (use === this.#use) this.noteHealth()
+  }
+}

@@ -1,0 +1,100 @@
+/** What lies between the values of a unit and the snapshot: which of its own are over, and which deliveries it lacks. */
+import { groupedBy } from '../../../base/grouped-by.js'
+import { maxOf, minOf } from '../../../base/lists.js'
+import { ask, hasEnded, type Asking, type Delivered } from './questions.js'
+import type { End, Selection } from './types.js'
+import { isSame, type Values } from './values.js'
+
+type Write = Delivered & { readonly path: string }
+
+/** The writes that reached the unit with one revision. It takes all or none of them. */
+export interface Delivery {
+  readonly revision: number
+  readonly writes: readonly Write[]
+}
+
+export interface Missed {
+  /** The oldest comes first. None was rolled back or has ended. */
+  readonly deliveries: readonly Delivery[]
+  /** The rollbacks and ends that have replaced values of the unit. */
+  readonly undoing: readonly Write[]
+  /** False if it is not known to which delivery a deletion belongs. */
+  readonly isDivisible: boolean
+  readonly ends: readonly End[]
+}
+
+export const isUndoing = ({ kind }: Pick<Delivered, 'kind'>): boolean =>
+  kind === 'rollback' || kind === 'end'
+
+export function* missedBy(
+  own: Selection | undefined,
+  snapshot: Values,
+  nowMs: number,
+): Asking<Missed> {
+  const [writes, ends]: [Write[], End[]] = [[], []]
+  let isDivisible = true
+  if (own === undefined) return { deliveries: [], undoing: [], isDivisible, ends }
+  for (const [path, value] of own.values.editsTo(snapshot)) {
+    const since = yield* ask('writesSince', path, own)
+    if (since === 'unknown') {
+      isDivisible &&= value !== null
+      writes.push({
+        path,
+        value,
+        kind: 'change',
+        deliveredAt: value?.revision ?? snapshot.revision,
+      })
+      continue
+    }
+    let earlier = own.values.get(path) ?? null
+    for (const write of standingIn(since, earlier)) {
+      if (hasEnded(write, nowMs) && !isSame(write.value, value)) continue
+      if (write.endsAt !== undefined && write.value !== null)
+        ends.push({ path, revision: write.value.revision, atMs: write.endsAt, earlier })
+      writes.push({ ...write, path })
+      earlier = write.value
+    }
+  }
+  const deliveries = Array.from(
+    groupedBy(writes, ({ deliveredAt }) => deliveredAt),
+    ([revision, its]) => ({ revision, writes: its }),
+  ).sort((a, b) => a.revision - b.revision)
+  // A path that is still unset after the rollback of its deletion has a value that is held back, and none that is over.
+  const undoing = writes.filter(
+    (one) =>
+      isUndoing(one) && (one.deliveredAt > own.upTo || own.values.get(one.path) !== undefined),
+  )
+  return { deliveries, undoing, isDivisible, ends }
+}
+
+/** Leaves out what was undone, with what undid it. A rollback or an end remains only if it has undone the unit's value. */
+function standingIn(writes: readonly Delivered[], own: Delivered['value']): readonly Delivered[] {
+  let standing: Delivered[] = []
+  for (const write of writes) {
+    if (!isUndoing(write)) standing.push(write)
+    else {
+      const restored = standing.findLastIndex(({ value }) => isSame(value, write.value))
+      standing =
+        restored >= 0 || isSame(own, write.value) ? standing.slice(0, restored + 1) : [write]
+    }
+  }
+  return standing
+}
+
+/** Returns the unit's values with some of the writes that it has missed. */
+export function withWrites(own: Selection, missed: Missed, writes: readonly Write[]): Selection {
+  if (writes.length === 0) return own
+  const taken = new Set([...own.ahead, ...writes.map(({ deliveredAt }) => deliveredAt)])
+  const lacked = missed.deliveries
+    .map(({ revision }) => revision)
+    .filter((revision) => revision > own.upTo && !taken.has(revision))
+  const firstLacked = minOf([Infinity, ...lacked])
+  const edits = new Map(writes.map(({ path, value }) => [path, value]))
+  return {
+    values: own.values.with(edits, maxOf([own.values.revision, ...taken])),
+    isWhole: false,
+    upTo: maxOf([own.upTo, ...Array.from(taken).filter((revision) => revision < firstLacked)]),
+    ahead: [...taken].filter((revision) => revision > firstLacked),
+    held: own.held.filter(({ deliveredAt }) => !taken.has(deliveredAt)),
+  }
+}

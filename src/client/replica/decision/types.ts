@@ -1,0 +1,184 @@
+/** What goes into the decision of a unit, and what comes out. */
+import type { CountersignError } from '../../../base/errors.js'
+import type { Range } from '../../../base/prefixes.js'
+import type { Blame } from '../../../domain/formats/settings/undeliverable.js'
+import type { Values, VersionedValue } from './values.js'
+
+export interface Situation {
+  /** What the cluster has for this unit. Undefined until a node has said so, and again after a cut-off. */
+  readonly snapshot: Values | undefined
+  readonly record: UnitRecord
+  readonly health: Health
+  readonly turn: TurnState
+  readonly nowMs: number
+  readonly traits: Traits
+  /** True if a node can prove earlier values now. */
+  readonly hasHistory: boolean
+  /** True if no node has answered for `revertAfterMs`. */
+  readonly isCutOff: boolean
+  /** True while the unit looks for other values than those that it has just given up, or tries those again. */
+  readonly hasGivenUp: boolean
+}
+
+/**
+ * - `idle`: this process has given the program no values, or has stopped it.
+ * - `starting`: it has new values, and no verdict yet.
+ * - `unready`: the same, but nothing is lost by interrupting it.
+ */
+export type Health = 'idle' | 'starting' | 'unready' | 'healthy' | 'failing'
+
+/** How one kind of reader differs from the others. A change may also write paths outside its range. */
+export interface Traits extends Range {
+  readonly takesTurns: boolean
+  /** How long a change waits before its turn, and how long if no node gives out turns. */
+  readonly delayMs: number
+  readonly spreadMs: number
+  /** True if the program is stopped when its first values are rolled back. */
+  readonly mayStop: boolean
+  readonly revertAfterMs?: number | undefined
+}
+
+export interface TurnState {
+  /** Since when the unit has wanted other values. */
+  readonly sinceMs?: number
+  /** What a node has said last. `stopped` lasts until a node says `go` or `free`. */
+  readonly answer?: {
+    readonly state: 'go' | 'free' | 'wait' | 'stopped' | 'unknown'
+    /** The revision that the unit asked for. */
+    readonly revision: number
+    readonly atMs: number
+    /** With `stopped`, the delivery that it may take alone now. */
+    readonly passes?: number | undefined
+  }
+}
+
+/** All that a unit stores. */
+export interface UnitRecord {
+  /** What the program was given last. */
+  readonly running?: Selection | undefined
+  /** How it does with that. Once values are `proven`, a failure has other causes. */
+  readonly verdict: 'none' | 'failed' | 'healthy' | 'proven'
+  /** Since when this process has seen it healthy. It is not stored. */
+  readonly healthySinceMs?: number | undefined
+  /** True if some running value was rolled back or has ended. */
+  readonly isOver: boolean
+  /** What ran well before, without anything that is over. */
+  readonly good?: (Selection & { readonly replacedAtMs: number }) | undefined
+  /** Set until the cluster has answered `revertAfterMs` after the latest change. */
+  readonly unconfirmed?: { readonly revision: number; readonly sinceMs: number } | undefined
+  readonly refused: readonly Refusal[]
+  /** By path, the digest of the last value that a check has refused. It counts while that check is broken. */
+  readonly failedCheck: Readonly<Record<string, string>>
+  /** The temporary values among the running and the good ones. */
+  readonly ends: readonly End[]
+}
+
+/** Values for the program, and how they differ from the cluster's. */
+export interface Selection {
+  readonly values: Values
+  /** True if they are exactly a snapshot, so that a watch can go on from them. */
+  readonly isWhole: boolean
+  /** They have each delivery up to this revision that is not `held`, and the later ones in `ahead`. */
+  readonly upTo: number
+  readonly ahead: readonly number[]
+  readonly held: readonly HeldChange[]
+}
+
+export interface HeldChange {
+  readonly changeId: string
+  /** The revision that wrote it, and the one that delivered it to this unit. A stage may do that much later. */
+  readonly revision: number
+  readonly deliveredAt: number
+  readonly fault: Fault
+  /** A path that stays unset, because no node can prove its earlier value. */
+  readonly unproven?: string | undefined
+}
+
+/** Values that passed the check, and were given up after the program had got them. */
+export interface Refusal {
+  /** `refused`: the program rejected them. `reverted`: the unit lost the cluster with them. */
+  readonly kind: 'refused' | 'reverted'
+  readonly revision: number
+  readonly why: string
+  /** It covers all values that have this digest at these paths. Without paths, it covers any. */
+  readonly paths: readonly string[]
+  readonly digest: string
+  /** From when they may be tried again, so 0 means now. Null until the unit's next retry, or for good after two cut-offs. */
+  readonly retryAt: number | null
+  readonly isRepeated?: boolean
+}
+
+export interface End {
+  readonly path: string
+  /** The revision that wrote the temporary value. */
+  readonly revision: number
+  readonly atMs: number
+  readonly earlier: VersionedValue | null
+}
+
+/** Why a program cannot take some values. */
+export interface Fault extends Blame {
+  readonly error: CountersignError
+  /** True if the check does not say which value it refuses. `paths` then has all that the program reads. */
+  readonly isVague?: boolean
+  /** The path of the secret that such a check could not open. */
+  readonly closedSecret?: string
+  /** `broken`: the check does not work now. `untested`: it has no earlier values with which to show that it works. */
+  readonly doubt?: 'broken' | 'untested' | undefined
+  /** Set if the fault is a refusal of the record. */
+  readonly tried?: Refusal['kind']
+  /** True if the change is not known to be at fault, and only waits while the program tries another. */
+  readonly isPutOff?: boolean
+  /** True if a change that ends the fault is in its stages. */
+  readonly isStaged?: boolean
+}
+
+/** A delivery that the unit cannot take, and for which it finds no earlier values. */
+export interface Obstacle {
+  readonly revision: number
+  readonly fault: Fault
+}
+
+/** What a unit should run. */
+export interface Choice {
+  /** Undefined if it has nothing that the program can take. */
+  readonly target: Selection | undefined
+  readonly obstacle?: Obstacle | undefined
+  /** When the first temporary value ends that stands in for one that is held back or stopped. */
+  readonly standInEndsAt?: number | undefined
+  /** Says that the target is over, and that there is nothing better. */
+  readonly warning?: string | undefined
+}
+
+export interface Apply {
+  readonly kind: 'apply'
+  readonly target: Selection
+  readonly reason: 'change' | 'rollback' | 'cut-off' | 'start'
+  /** Set if running values are over: what the program gets instead of those if it rejects the target. */
+  readonly fallback?: Selection | undefined
+  /** True if the program notices it, so that the other units must wait for the verdict. */
+  readonly isTurn?: boolean
+  /** The delivery with which it passes stopped turns. */
+  readonly alone?: number
+  readonly ends?: readonly End[]
+}
+
+export interface AskForTurn {
+  readonly kind: 'ask for turn'
+  readonly revision: number
+  /** The deliveries that it could take alone, while the turns are stopped. */
+  readonly alone: readonly number[]
+}
+
+export type Action =
+  | Apply
+  | AskForTurn
+  /** Without a time, it waits for the verdict on the running values. */
+  | { readonly kind: 'wait'; readonly untilMs?: number }
+  | { readonly kind: 'stay' }
+
+export interface Decision extends Choice {
+  readonly action: Action
+  /** Set if running values are over. The record must get this before the action, which a crash may cut short. */
+  readonly over?: Pick<UnitRecord, 'good'> | undefined
+}

@@ -1,0 +1,150 @@
+/** Words for the log and for the cluster why a unit does not run the cluster's values. */
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import type { Choice, Fault, HeldChange, Obstacle, Selection } from './decision/types.js'
+import { isUnset, type Values } from './decision/values.js'
+import type { Program } from './program.js'
+import type { DatedProblem, UnitState } from './reporter.js'
+
+export interface Problem {
+  readonly kind: 'refused' | 'reverted'
+  readonly revision: number
+  readonly why: string
+}
+
+/** What a unit knows of itself. */
+export interface Position {
+  readonly choice: Choice
+  readonly snapshot: Values | undefined
+  readonly running: Selection | undefined
+  /** What the program is known to use, and how it fails with that. */
+  readonly used: Pick<Selection, 'upTo' | 'ahead'> | undefined
+  readonly failure: DatedProblem | undefined
+}
+
+export function whyOf({ message, details: { why } }: CountersignError): string {
+  return typeof why === 'string' ? why : message
+}
+
+const causeOf = ({ error }: Fault): unknown => error.details['cause'] ?? error.code
+
+/** True if the unit only misses its first values. A stage may keep them until it selects this unit, so nothing is blamed. */
+export function isWaiting({ choice: { target, obstacle }, snapshot, running }: Position): boolean {
+  if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? []))
+    return false
+  const { fault } = obstacle
+  return isUnset(snapshot ?? []) || fault.isStaged === true || causeOf(fault) === 'UNKNOWN_PATH'
+}
+
+const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
+  held && { revision: held.deliveredAt, fault: held.fault }
+
+const blamedIn = (target: Choice['target']): readonly HeldChange[] =>
+  (target?.held ?? []).filter(({ fault }) => fault.isPutOff !== true)
+
+/** Returns what other units should not try, or cannot take either. A change that a check holds back harms nobody. */
+export const harmIn = ({ obstacle, target }: Choice): Obstacle | undefined =>
+  obstacle ?? obstacleOf(blamedIn(target).findLast(({ fault }) => fault.tried !== undefined))
+
+export function problemOf(position: Position): Problem | undefined {
+  const { choice, snapshot, running } = position
+  const found = harmIn(choice) ?? obstacleOf(blamedIn(choice.target).at(-1))
+  if (found === undefined || isWaiting(position)) return undefined
+  const { revision, fault } = found
+  const isLeftOver = snapshot !== undefined && isUnset(snapshot) && !isUnset(running?.values ?? [])
+  const lead = isLeftOver ? 'it still runs with values that were rolled back or deleted: ' : ''
+  return { kind: fault.tried ?? 'refused', revision, why: lead + whyOf(fault.error) }
+}
+
+export function stateOf(position: Position, restarts: boolean): UnitState {
+  const { choice, running, used, failure } = position
+  const { upTo: revision = 0, ahead = [] } = used ?? {}
+  const { target = running } = choice
+  // With revision 0, the nodes would take a held change for a unit that cannot start.
+  const held = revision === 0 ? [] : (target?.held ?? [])
+  const deliveriesOf = (isTried: boolean): readonly number[] =>
+    held
+      .filter(({ fault }) => isTried === (fault.tried !== undefined || fault.isPutOff === true))
+      .map(({ deliveredAt }) => deliveredAt)
+  const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
+  return {
+    revision,
+    problem: problem && failure ? worseOf(choice, problem, failure) : (problem ?? failure),
+    isWaiting: revision === 0 && isUnset(target?.values ?? []),
+    heldBack: deliveriesOf(false),
+    skipped: deliveriesOf(true),
+    ahead,
+    isRestartDue: restarts && revision > 0 && revision < (target?.upTo ?? 0),
+  }
+}
+
+/** A report has one problem. A refusal may last for long, and must not hide that the program is down. */
+function worseOf(choice: Choice, refusal: Problem, failure: DatedProblem): DatedProblem {
+  if (harmIn(choice) === undefined || refusal.revision < failure.revision) return failure
+  if (choice.obstacle !== undefined || failure.kind !== 'failing') return refusal
+  // The values that it gave up may have ended the program, so their turns must stay stopped.
+  return { ...failure, revision: refusal.revision }
+}
+
+interface Notice {
+  /** A notice is logged once, for as long as it applies. */
+  readonly key: string
+  readonly isTried: boolean
+  readonly tell: (program: Program) => void
+}
+
+export function noticesOf(
+  { target, obstacle, warning }: Choice,
+  waits: boolean,
+): readonly Notice[] {
+  const notices = blamedIn(target).map((held): Notice => ({
+    key: held.changeId,
+    isTried: held.fault.tried !== undefined,
+    tell: (program) => program.problem(heldError(held)),
+  }))
+  if (warning !== undefined)
+    notices.push({ key: warning, isTried: false, tell: (program) => program.warn(warning) })
+  if (obstacle !== undefined) {
+    const { error, tried, isStaged = false } = obstacle.fault
+    notices.push({
+      key: `${obstacle.revision} ${whyOf(error)}`,
+      isTried: tried !== undefined,
+      tell: (program) => {
+        if (!waits) program.problem(error)
+        else if (isStaged) program.warn(`${whyOf(error)} Waiting for that.`)
+        else program.waiting(whyOf(error))
+      },
+    })
+  }
+  return notices
+}
+
+function heldError({ changeId, revision, fault, unproven }: HeldChange): CountersignError {
+  const [id, cause] = [shortId(changeId), causeOf(fault)]
+  const why = whyOf(fault.error)
+  const unset =
+    unproven === undefined
+      ? ''
+      : ` No earlier value of ${unproven} can be verified, so it is not set.`
+  const message = `The service has refused the values of index ${revision}: ${why.replace(/\.?$/, '.')} It runs without change ${id}, and still gets other changes.${unset}`
+  const advice = adviceOf(fault)
+  const correct = advice === undefined ? 'Correct' : `${advice} Otherwise correct`
+  const next = `${correct} the value, or roll that change back. See: countersign show ${id}`
+  const details = { why, cause, changeId, next }
+  return new CountersignError('VALUES_REFUSED', message, { details, cause: fault.error })
+}
+
+/** The value may be right, and the unit's identity or template wrong. */
+function adviceOf(fault: Fault): string | undefined {
+  const [cause, { next }] = [causeOf(fault), fault.error.details]
+  if (cause === 'CANNOT_OPEN') return 'If the service has got a new identity, restart it.'
+  return cause === 'INPUT_INVALID' && typeof next === 'string' ? next : undefined
+}
+
+export function revertedError(revision: number, before: number): CountersignError {
+  const message = `The cluster was lost after index ${revision} was applied. Went back to index ${before}.`
+  return new CountersignError('VALUES_REVERTED', message, { details: { revision } })
+}
+
+export const waitingText = (why: string): string =>
+  `Waiting for the first values to be set, and to reach this unit: ${why}`

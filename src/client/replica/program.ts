@@ -1,0 +1,78 @@
+/** What the library, `exec` and the file agent do for a unit: they check, apply and probe. They choose no values. */
+import { CountersignError, messageOf } from '../../base/errors.js'
+import type { Reads } from '../../base/prefixes.js'
+import { Undeliverable } from '../../domain/formats/settings/undeliverable.js'
+import type { Apply, Fault, Health, Traits } from './decision/types.js'
+import type { Values } from './decision/values.js'
+
+export interface Step extends Pick<Apply, 'reason'> {
+  readonly values: Values
+  /** What the program must be left with if it rejects the values. Undefined means what it has. */
+  readonly fallback: Values | undefined
+  /** True if it has rejected them before. */
+  readonly wasRejected: boolean
+  /** True if they only stand in for newer ones that could not be applied. */
+  readonly isMakeshift: boolean
+  /** Works out what the unit would choose if the program rejected them, and what if it rejected that too. */
+  readonly alternatives: () => AsyncIterable<Values>
+}
+
+export interface Rejection {
+  readonly error: CountersignError
+  /** False if other values would have failed too. */
+  readonly isBlamed: boolean
+}
+
+export interface Program {
+  /** It changes nothing, and may be asked about values that the program will never get. */
+  check(values: Values): Promise<Fault | null>
+  /** Results of earlier checks no longer hold, because a check may also read other files. */
+  forgetChecks?(): void
+  /** Default: all new values restart or reload the program. */
+  interrupts?(values: Values): Promise<boolean>
+  /** After `later` it calls `Unit.wake`, and the unit decides again, because a rollback may have come meanwhile. */
+  apply(step: Step): Promise<'taken' | 'later' | Rejection>
+  /** Begins to find out how the program does with the values that it has now, for `Unit.runsWith` and `Unit.noteHealth`. */
+  probe(values: Values): void
+  health(): Health
+  /** The longest delays, of which the unit takes a random share. Default: none. */
+  delays?(): Pick<Traits, 'delayMs' | 'spreadMs'>
+  problem(error: CountersignError): void
+  warn(text: string): void
+  /** Says why a reporting unit has no first values yet. */
+  waiting(why: string): void
+}
+
+/** Words what the check of a service or of an environment has thrown. */
+export function refusalBy(
+  thrown: unknown,
+  { revision }: Values,
+  prefixes: Reads,
+  why = messageOf(thrown),
+): Fault {
+  const message = `The service has refused the values of index ${revision}: ${why}`
+  const details = { why, ...(thrown instanceof CountersignError && { cause: thrown.code }) }
+  const error = new CountersignError('VALUES_REFUSED', message, { details })
+  const reads = [prefixes].flat()
+  return { ...blameOf(thrown, reads[0] ?? '/', reads), error }
+}
+
+/** Returns what a failed check blames. Without better knowledge, that is all that the program reads. */
+export function blameOf(
+  thrown: unknown,
+  prefix: string,
+  reads: readonly string[],
+): Omit<Fault, 'error'> {
+  if (thrown instanceof Undeliverable) return thrown.blame
+  const { code, details } = (thrown ?? {}) as Partial<CountersignError>
+  const path = details?.['path']
+  if (code === 'UNKNOWN_PATH' && typeof path === 'string') {
+    // A name that the library misses may have been deleted from any of its prefixes.
+    const isName = reads[0] === prefix && path.startsWith(prefix)
+    const paths = isName ? reads.map((one) => one + path.slice(prefix.length)) : [path]
+    return { paths: paths.flatMap((one) => [one, `${one}/`]) }
+  }
+  const mayLackIdentity = code === 'CANNOT_OPEN'
+  const closed = mayLackIdentity && typeof path === 'string' && { closedSecret: path }
+  return { paths: reads, whole: prefix, isVague: true, mayLackIdentity, ...closed }
+}

@@ -1,0 +1,416 @@
+/** The loop of a unit: whenever something has changed, it asks for a decision, carries that out, and stores its record. */
+import { CountersignError } from '../../base/errors.js'
+import { minOf } from '../../base/lists.js'
+import type { Range } from '../../base/prefixes.js'
+import type { Contact } from './contact.js'
+import {
+  afterApply,
+  afterContact,
+  afterGoingBack,
+  afterRejection,
+  afterRejectionElsewhere,
+  afterTime,
+  afterVerdict,
+  covers,
+  forAttempt,
+  withOver,
+} from './decision/record.js'
+import type { Apply, Choice, Decision, Fault, Situation, UnitRecord } from './decision/types.js'
+import { isReadBy, isUnset } from './decision/values.js'
+import { Inquiry } from './inquiry.js'
+import type { Ledger } from './ledger.js'
+import { retryMs, timerMsMax } from './limits.js'
+import type { Snapshot } from './mirror.js'
+import {
+  harmIn,
+  isWaiting,
+  noticesOf,
+  problemOf,
+  revertedError,
+  stateOf,
+  whyOf,
+  type Position,
+  type Problem,
+} from './problems.js'
+import type { Program } from './program.js'
+import type { AskReplicas } from './replicas.js'
+import type { DatedProblem, Reporter } from './reporter.js'
+import { Retries } from './retries.js'
+import { realClock, type Clock } from './time.js'
+import { Turns, type AskNode } from './turns.js'
+
+export interface UnitOptions extends Range {
+  readonly record: UnitRecord
+  /** Stores the record. It does not reject. */
+  readonly keep: (record: UnitRecord) => Promise<void> | undefined
+  readonly reporter: Pick<Reporter, 'set' | 'announce'> | undefined
+  /** Without it, the unit knows no earlier values but its own. */
+  readonly ledger: Ledger | undefined
+  readonly askTurn: AskNode | undefined
+  /** Set if the program can reject values that have passed its check. */
+  readonly askReplicas?: AskReplicas | undefined
+  /** Adds what the cluster knows of a fault that leaves the program without values. It does not reject. */
+  readonly explain?: (fault: Fault) => Promise<Fault>
+  readonly contact: Contact | undefined
+  /** True if new values take a restart or a reload of another process. */
+  readonly restarts: boolean
+  readonly mayStop?: boolean
+  /** True if nothing would show a rejection, as without a reload. Earlier ones then stay in force. */
+  readonly isBlind?: boolean
+  readonly clock?: Clock
+  readonly random?: () => number
+}
+
+export class Unit {
+  readonly #options: UnitOptions
+  readonly #clock: Clock
+  readonly #turns: Turns
+  readonly #stop = new AbortController()
+  #program: Program | undefined
+
+  // What the decision looks at.
+  #snapshot: Snapshot | undefined
+  #record: UnitRecord
+  #isCutOff = false
+  /** True from a rejection, a retry or a cut-off until the unit has found other values. */
+  #isSearching = false
+  /** This unit's share of a random delay. */
+  #share: number
+
+  // What the unit has said.
+  #choice: Choice = { target: undefined }
+  #used: Position['used']
+  #failure: DatedProblem | undefined
+  #told: ReadonlySet<string> = new Set()
+
+  #inquiry: Inquiry | undefined
+  readonly #retries = new Retries()
+  /** The snapshot of which the unit has taken all that it can. */
+  #finished: Snapshot | undefined
+  #timer = new AbortController()
+  #next: Promise<void> | undefined
+  #work: Promise<void> = Promise.resolve()
+  #kept: Promise<void> | undefined
+  #isWatchingContact = false
+
+  constructor(options: UnitOptions) {
+    const { clock = realClock, random = Math.random } = options
+    this.#options = options
+    this.#clock = clock
+    this.#record = options.record
+    this.#share = random()
+    this.#turns = new Turns({
+      ask: options.askTurn,
+      announce: (turn) => options.reporter?.announce(turn),
+      answered: () => void this.wake(),
+      warn: (text) => this.#program?.warn(text),
+      clock,
+    })
+    this.#report()
+  }
+
+  get record(): UnitRecord {
+    return this.#record
+  }
+
+  /** Why the unit does not run with the cluster's values. */
+  get problem(): Problem | undefined {
+    return problemOf(this.#position())
+  }
+
+  /** True if it reports, and only misses its first values. */
+  get isWaiting(): boolean {
+    return this.#options.reporter !== undefined && isWaiting(this.#position())
+  }
+
+  get isTakingTurn(): boolean {
+    return this.#turns.isTaking
+  }
+
+  /** Gives the program its first values, and resolves with what was chosen. */
+  async start(program: Program, { isCutOff = false } = {}): Promise<Choice> {
+    this.#program = program
+    this.#isCutOff = isCutOff
+    const first = this.#settle(program)
+    this.#work = first.catch(() => undefined)
+    await first
+    return this.#choice
+  }
+
+  /** Call it each time a node confirms the snapshot. It resolves when the unit has done what it can. */
+  async update(snapshot: Snapshot): Promise<void> {
+    this.#keep(afterTime(this.#record, this.#clock.now()))
+    if (snapshot === this.#snapshot && this.#inquiry?.isIncomplete !== true) return
+    this.#snapshot = snapshot
+    await this.wake()
+  }
+
+  /** Reports the revision that the program uses, or 0, and its failure with it. */
+  runsWith(revision: number, failure?: DatedProblem): void {
+    const { running } = this.#record
+    const { upTo, ahead = [] } = this.#used ?? {}
+    if (revision === running?.values.revision) this.#used = running
+    else if (revision !== upTo && !ahead.includes(revision))
+      this.#used = { upTo: revision, ahead: [] }
+    this.#failure = failure
+    this.#report()
+    void this.wake()
+  }
+
+  /** Records how the program does with this revision, also after `stop`. A further `stop` waits until that is stored. */
+  noteHealth(revision: number, isHealthy: boolean): void {
+    if (revision === this.#record.running?.values.revision)
+      this.#keep(afterVerdict(this.#record, isHealthy, this.#clock.now()))
+  }
+
+  /** Makes the unit decide again. It does not reject: a unit that fails to decide leaves its program as it is. */
+  wake(): Promise<void> {
+    const program = this.#program
+    if (program === undefined) return Promise.resolve()
+    this.#next ??= this.#work = this.#work.then(async () => {
+      this.#next = undefined
+      await this.#settle(program).catch((thrown: unknown) => {
+        program.problem(CountersignError.from(thrown))
+        this.#wakeAt(this.#clock.now() + retryMs.min)
+      })
+    })
+    return this.#next
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    this.#timer.abort()
+    this.#turns.leave()
+    await this.#work
+    await this.#kept
+  }
+
+  #isStopped(): boolean {
+    return this.#stop.signal.aborted
+  }
+
+  async #settle(program: Program): Promise<void> {
+    const { explain } = this.#options
+    for (let isFirst = true; !this.#isStopped(); isFirst = false) {
+      const last = this.#inquiry
+      const inquiry = this.#inquire(program, isFirst)
+      if (inquiry.snapshot !== last?.snapshot) await this.#learnRejections(program)
+      const situation = this.#situation(program)
+      let decision = await inquiry.decide(situation, this.#stop.signal)
+      const { target, obstacle } = decision
+      // Asking takes time, in which a unit that has had values could already take their rollback.
+      const isNew = isUnset(this.#record.running?.values ?? [])
+      if (isNew && target === undefined && obstacle !== undefined && explain !== undefined)
+        decision = { ...decision, obstacle: { ...obstacle, fault: await explain(obstacle.fault) } }
+      if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
+      this.#keep(withOver(this.#record, decision.over))
+      const { action } = decision
+      if (action.kind !== 'apply') {
+        this.#rest(program, situation, decision)
+        return
+      }
+      await this.#turns.begin(action, situation.health === 'healthy')
+      if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
+      if ((await this.#apply(program, inquiry, situation, decision, action)) === 'later') return
+    }
+  }
+
+  /** A new snapshot goes to the program before anything that it has rejected is tried again, so no emergency waits for that. */
+  #inquire(program: Program, mayRetry: boolean): Inquiry {
+    const { ledger, isBlind = false } = this.#options
+    const [last, nowMs] = [this.#inquiry, this.#clock.now()]
+    const isSame = last !== undefined && last.snapshot === this.#snapshot
+    if (isSame && !(mayRetry && this.#retries.take(nowMs))) return last
+    if (!isSame) this.#retries.restart(nowMs)
+    // What has come meanwhile needs a turn of its own.
+    if (!isSame && this.#snapshot !== undefined) this.#isSearching = false
+    const isRetry = last === undefined || (isSame && this.#finished === this.#snapshot)
+    // It is stored with the outcome, so that a crash in between forgets no rejection.
+    this.#record = forAttempt(this.#record, isRetry && !isBlind)
+    // A retry reuses the fetched history, unless a look-up has failed, a stage may have begun or a stand-in may have ended.
+    if (!isSame || this.#choice.standInEndsAt !== undefined || last.mayBeOutdated)
+      return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
+    last.forgetChecks()
+    return last
+  }
+
+  /** A program that does not run cannot reject values. It would just fail to start with them. */
+  async #learnRejections(program: Program): Promise<void> {
+    const { askReplicas } = this.#options
+    const { values } = this.#snapshot ?? {}
+    const { running, verdict } = this.#record
+    if (askReplicas === undefined || values === undefined || program.health() === 'healthy') return
+    if (verdict === 'proven' && values.equals(running?.values)) return
+    for (const writes of await askReplicas('rejected')) {
+      const own = writes.filter(
+        ({ path, undoes }) => undoes === undefined && isReadBy(this.#options, path),
+      )
+      this.#record = afterRejectionElsewhere(this.#record, own, values)
+    }
+  }
+
+  #situation(program: Program): Situation {
+    const { prefix, within, askTurn, contact, ledger, mayStop = false } = this.#options
+    const { delayMs = 0, spreadMs = 0 } = program.delays?.() ?? {}
+    const nowMs = this.#clock.now()
+    this.#keep(afterTime(this.#record, nowMs))
+    return {
+      snapshot: this.#snapshot?.values,
+      record: this.#record,
+      health: program.health(),
+      turn: this.#turns.state,
+      nowMs,
+      traits: {
+        prefix,
+        within,
+        mayStop,
+        takesTurns: askTurn !== undefined,
+        delayMs: this.#share * delayMs,
+        spreadMs: this.#share * spreadMs,
+        revertAfterMs: contact?.afterMs,
+      },
+      hasHistory: ledger !== undefined,
+      isCutOff: this.#isCutOff,
+      hasGivenUp:
+        this.#isSearching ||
+        (this.#finished === this.#snapshot && harmIn(this.#choice)?.fault.tried !== undefined),
+    }
+  }
+
+  async #apply(
+    program: Program,
+    inquiry: Inquiry,
+    situation: Situation,
+    decision: Decision,
+    action: Apply,
+  ): Promise<'done' | 'later'> {
+    const { random = Math.random } = this.#options
+    const { reason, fallback } = action
+    const { values } = action.target
+    this.#isSearching = situation.hasGivenUp
+    const outcome = await program.apply({
+      values,
+      reason,
+      fallback: fallback?.values,
+      wasRejected: this.#record.refused.some(
+        (one) => one.kind === 'refused' && covers(one, values),
+      ),
+      isMakeshift: harmIn(decision) !== undefined,
+      alternatives: () => inquiry.alternativesTo(action, { ...situation, record: this.#record }),
+    })
+    if (typeof outcome === 'object') {
+      const { error, isBlamed } = outcome
+      this.#keep(afterRejection(this.#record, action, { why: whyOf(error), isBlamed }))
+      this.#isSearching = true
+      program.problem(error)
+    } else {
+      if (outcome === 'taken') {
+        const now = { record: this.#record, nowMs: this.#clock.now() }
+        this.#keep(afterApply({ ...situation, ...now }, action))
+      }
+      this.#tell(program, decision)
+      if (outcome === 'later') return outcome
+      if (reason === 'cut-off') void this.#wentBack(program, values.revision)
+    }
+    this.#turns.leave(action.alone !== undefined || reason === 'start')
+    this.#share = random()
+    if (this.#record.running !== undefined) program.probe(this.#record.running.values)
+    return 'done'
+  }
+
+  #rest(program: Program, { health, nowMs }: Situation, decision: Decision): void {
+    const { action, target, obstacle, standInEndsAt } = decision
+    this.#tell(program, decision)
+    if (health !== 'starting' && health !== 'unready') this.#turns.end()
+    this.#isSearching = false
+    if (action.kind === 'stay') this.#finished = this.#snapshot
+    if (action.kind === 'stay') this.#turns.leave()
+    else this.#turns.wait(nowMs)
+    if (action.kind !== 'ask for turn') this.#turns.stopAsking()
+    else this.#turns.ask({ ...action, running: this.#used?.upTo ?? 0 })
+
+    // No watch tells of the early end of a stand-in, so the unit keeps asking.
+    const pauseMsMax = standInEndsAt === undefined ? retryMs.max : retryMs.standIn
+    if ((obstacle ?? target?.held[0] ?? standInEndsAt) !== undefined)
+      this.#retries.plan(this.#clock.now(), pauseMsMax)
+    const untilMs = action.kind === 'wait' ? action.untilMs : undefined
+    const retries = this.#record.refused.map(({ retryAt }) => retryAt)
+    const times = [untilMs, standInEndsAt, ...retries].flatMap((at) => (at && at > nowMs ? at : []))
+    this.#wakeAt(minOf([this.#retries.atMs, ...times]))
+    void this.#watchContact()
+  }
+
+  #wakeAt(atMs: number): void {
+    this.#timer.abort()
+    if (atMs === Infinity) return
+    const { signal } = (this.#timer = new AbortController())
+    const ms = Math.min(timerMsMax, Math.max(1, Math.ceil(atMs - this.#clock.now())))
+    void this.#clock.pause(ms, signal).then(() => (signal.aborted ? undefined : this.wake()))
+  }
+
+  #tell(program: Program, choice: Choice): void {
+    const isLogged = this.#isSearching || harmIn(this.#choice)?.fault.tried !== undefined
+    this.#choice = choice
+    const notices = noticesOf(choice, this.isWaiting)
+    for (const { key, isTried, tell } of notices) {
+      // What was given up in this run was logged when it failed.
+      if (!this.#told.has(key) && !(isTried && isLogged)) tell(program)
+    }
+    this.#told = new Set(notices.map(({ key }) => key))
+    this.#report()
+  }
+
+  async #watchContact(): Promise<void> {
+    const { contact } = this.#options
+    if (contact === undefined || this.#isWatchingContact) return
+    this.#isWatchingContact = true
+    this.#isCutOff = false
+    const { signal } = this.#stop
+    for (let open = this.#record.unconfirmed; open !== undefined; open = this.#record.unconfirmed) {
+      await this.#clock.pause(Math.min(contact.afterMs / 4, 1_000), signal)
+      const isDue = this.#clock.now() >= open.sinceMs + contact.afterMs
+      const isReached = signal.aborted || (await contact.reach(signal))
+      if (this.#isStopped()) return
+      this.#isCutOff = !isReached
+      if (!isReached) await this.wake()
+      else if (isDue && open === this.#record.unconfirmed) this.#keep(afterContact(this.#record))
+    }
+    this.#isCutOff = false
+    this.#isWatchingContact = false
+  }
+
+  async #wentBack(program: Program, revision: number): Promise<void> {
+    const refusal = this.#record.refused.at(-1)
+    // Until a node answers, the unit cannot know whether the change has been rolled back.
+    this.#snapshot = undefined
+    this.#isCutOff = false
+    this.#isSearching = true
+    if (refusal === undefined) return
+    program.problem(revertedError(refusal.revision, revision))
+    const isReached = await this.#options.contact?.reach(this.#stop.signal)
+    if (this.#isStopped()) return
+    this.#keep(afterGoingBack(this.#record, refusal, isReached === true))
+    await this.wake()
+  }
+
+  #keep(record: UnitRecord): void {
+    if (record === this.#record) return
+    this.#record = record
+    this.#kept = this.#options.keep(record)
+  }
+
+  #position(): Position {
+    return {
+      choice: this.#choice,
+      snapshot: this.#snapshot?.values,
+      running: this.#record.running,
+      used: this.#used,
+      failure: this.#failure,
+    }
+  }
+
+  #report(): void {
+    const { reporter, restarts } = this.#options
+    reporter?.set(stateOf(this.#position(), restarts))
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * A receipt shows a whole change, so somebody who may read only a part of it can verify none of its values. These checks
+ * keep such a change from arising (docs/reference/access-rules.md#the-same-readers).
+ */
+import { hasFeature } from '../../approval/bodies/features.js'
+import { decodeDocuments } from '../../approval/documents/registry.js'
+import { overlay } from '../../approval/documents/transition.js'
+import { globCovers, globsOverlap, isSystemPath, parsedGlobs } from '../../approval/forms/path.js'
+import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
+import { limits } from '../../approval/limits.js'
+import { pathsNamedBy, Readership } from '../../approval/readership.js'
+import { isFolderGlob } from '../../approval/service-scope.js'
+import type { Glob, Op, Path, ProposeBody } from '../../approval/types.js'
+import { caches } from '../../../base/caches.js'
+import { refusal, type Refusal } from '../../../base/errors.js'
+import { aside } from '../../../base/pacing.js'
+import { atOnce, mapInSteps, type Steps } from '../../../base/steps.js'
+import { compareCodeUnits } from '../../signing/json.js'
+import { decodeParts, decodeStoredRevision, type ReadContext } from '../apply-context.js'
+import { isRollingOut, isUnderReview } from '../state/change-index.js'
+import type { Parts } from '../state/config-tree.js'
+import type { ChangeRow, RevisionRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+import { findSplits, isSplitByUndoing, layoutsIn, type Split, isUnderChoices } from './splits.js'
+
+/** Runs at proposal and before activation. `digest` is that of the revision. */
+export function checkReaders(
+  context: ReadContext,
+  body: ProposeBody,
+  digest: string,
+  partsOf: () => Parts,
+): Refusal | null {
+  const { governance, changes } = context.state
+  if (!hasFeature(governance, 'sameReaders')) return null
+  if (body.ops.every(({ path }) => isSystemPath(path))) return checkSplitsNothing(context, body.ops)
+  // A mixed change from an earlier level must still be able to end.
+  const target = body.target && changes.get(body.target.changeId)
+  if (target !== undefined && (isUnderReview(target) || isRollingOut(target))) return null
+  const paths = findMixed(context, body, digest, partsOf)
+  if (paths === null) return null
+  const where = body.revision === 1 ? '' : ', counting its earlier revisions'
+  const message = `The change shows ${paths.join(' and ')}${where}, which have different readers. Anybody who may read only one of them could not verify it.`
+  return refusal('READERS_DIFFER', message, { paths })
+}
+
+type Pair = readonly [Path, Path]
+
+/** Every Tick asks about each approved change. */
+const knownPairs = caches.bounded<string, Pair | null>(4096)
+
+/** Returns two paths with different readers, among all that this revision and the earlier ones show. */
+function findMixed(
+  { state, reader }: ReadContext,
+  body: ProposeBody,
+  digest: string,
+  partsOf: () => Parts,
+): Pair | null {
+  if (state.governance.readers.size === 0) return null
+  const readership = readershipOf(state)
+  const name = `readers of ${digest} under ${readership.digest}`
+  return knownPairs.of(name, () => {
+    const earlier = Array.from({ length: body.revision - 1 }, (_, at) =>
+      reader.revision(body.changeId, at + 1),
+    )
+    const hasLayout = body.ops.some(({ path }) => isLayoutPath(path))
+    const steps = compareShown(readership, body, hasLayout ? partsOf() : new Map(), earlier)
+    const isSmall = !hasLayout && earlier.length === 0 && body.ops.length <= limits.opsMax
+    return isSmall ? atOnce(steps) : aside(name, steps)
+  })
+}
+
+function* compareShown(
+  readership: Readership,
+  body: ProposeBody,
+  parts: Parts,
+  earlier: readonly RevisionRow[],
+): Steps<Pair | null> {
+  const first = body.ops[0]?.path ?? ''
+  const { key } = readership.of(first)
+  for (const row of [undefined, ...earlier]) {
+    const paths = row
+      ? pathsShownBy(decodeStoredRevision(row), () => decodeParts(row.detached))
+      : pathsShownBy(body, () => parts)
+    const keys = yield* mapInSteps(paths, (path) => readership.of(path).key)
+    const other = paths.find((_, at) => keys[at] !== key)
+    if (other !== undefined) return [first, other]
+    yield 0
+  }
+  return null
+}
+
+export const pathsShownBy = (body: ProposeBody, partsOf: () => Parts): readonly Path[] => [
+  ...body.ops.map(({ path }) => path),
+  ...layoutsIn(body, partsOf).flatMap(([path, value]) => pathsNamedBy(path, value)),
+]
+
+/** Returns who could read what after these writes. */
+export function readershipOf({ governance }: State, ops: readonly Op[] = []): Readership {
+  const decoded = decodeDocuments(ops.filter(mayAlterReaders), governance.featureLevel)
+  const documents = decoded.kind === 'refused' ? [] : decoded.documents
+  const readers = new Map(governance.readers)
+  for (const document of documents) {
+    if (document.kind !== 'readers') continue
+    if (document.value === 'deleted') readers.delete(document.name)
+    else readers.set(document.name, document.value)
+  }
+  return new Readership(readers.values(), overlay(governance, documents).people())
+}
+
+export const mayAlterReaders = ({ path }: Op): boolean => /^\/sys\/(readers|people)\//.test(path)
+
+/** Refuses a restriction or a scope that newly splits a change which readers still need. */
+export function checkSplitsNothing(context: ReadContext, ops: readonly Op[]): Refusal | null {
+  const { state } = context
+  if (!hasFeature(state.governance, 'sameReaders') || !ops.some(mayAlterReaders)) return null
+  const [before, after] = [readershipOf(state), readershipOf(state, ops)]
+  if (before.digest === after.digest) return null
+  const splits = findSplits(context, before, after)
+  const [first] = splits
+  if (first === undefined) return null
+  const { changeId, paths, hidden, isByRollback } = first
+  const more = splits.length === 1 ? '' : ` and ${splits.length - 1} more`
+  const what = isByRollback ? 'a rollback of change' : 'change'
+  const wait = isByRollback ? 'Wait until it can no longer be rolled back, or' : 'First'
+  const message = `Some readers of ${paths[0] ?? ''} could no longer verify ${what} ${changeId}${more}, because it also shows ${hidden}. ${wait} write the values again, and let that reach all readers: ${cureOf(state, splits, before, after)}`
+  return refusal('SPLITS_CHANGE', message, { changeId })
+}
+
+/** A rewrite does not hold up a restriction. So its rollback must not bring back the layout with the restricted names. */
+export function checkRewriteUndoable(context: ReadContext, change: ChangeRow): Refusal | null {
+  const { governance } = context.state
+  if (!hasFeature(governance, 'sameReaders') || governance.readers.size === 0) return null
+  if (!isSplitByUndoing(context, change, readershipOf(context.state))) return null
+  const what = isUnderChoices(context.state, change) ? 'is overwritten' : 'altered no value'
+  const message = `The change ${what}, and its rollback would show paths that some of its readers may not read.`
+  return refusal('NO_GRANT', message, { changeId: change.changeId })
+}
+
+const foldersNamedMax = 8
+
+/** Returns the command that writes the needed values again, apart from those that are about to get other readers. */
+export function cureOf(
+  { entries }: State,
+  splits: readonly Split[],
+  before: Readership,
+  after: Readership,
+): string {
+  // A whole file is named, because naming a part of it would take that part out of its layout.
+  const own = splits
+    .flatMap(({ paths }) => paths)
+    .map((path) => path.slice(0, path.lastIndexOf('/') + 1))
+  const files = [...new Set(own)].map(
+    (folder) => foldersOver(folder).find((over) => entries.has(layoutPathOf(over))) ?? folder,
+  )
+  const all = new Set(files)
+  const tops = [...all].filter(
+    (one) => !foldersOver(one).some((over) => over !== one && all.has(over)),
+  )
+  const common = foldersOver(tops[0] ?? '/').find((over) =>
+    tops.every((one) => one.startsWith(over)),
+  )
+  const folders = tops.length > foldersNamedMax ? [common ?? '/'] : tops
+  const parting = [...globsOnlyIn(before, after), ...globsOnlyIn(after, before)]
+    .filter((glob) => folders.some((folder) => dividesFolder(glob, folder)))
+    .map((glob) => (isFolderGlob(glob) ? glob.slice(0, -2) : glob))
+  const options = [...new Set([...folders, ...parting])]
+    .sort(compareCodeUnits)
+    .map((place) => `--rewrite ${place.includes('*') ? `"${place}"` : place}`)
+  return `countersign propose ${options.join(' ')}`
+}
+
+function globsOnlyIn(one: Readership, other: Readership): readonly Glob[] {
+  const grantsOf = ({ documents, scopes }: Readership): readonly (readonly [Glob, string])[] => [
+    ...documents.flatMap(({ paths, people, groups }) =>
+      paths.map((glob) => [glob, JSON.stringify([people, groups])] as const),
+    ),
+    ...scopes.map(([service, prefix]) => [`${prefix}**`, service] as const),
+  ]
+  const shared = new Set(grantsOf(other).map(String))
+  return grantsOf(one).flatMap((grant) => (shared.has(String(grant)) ? [] : grant[0]))
+}
+
+function dividesFolder(glob: Glob, folder: string): boolean {
+  const [part = [], whole = []] = parsedGlobs([glob, `${folder}**`])
+  return globsOverlap(part, whole) && !globCovers(part, whole)
+}
+
+/** The nearest comes first. */
+const foldersOver = (prefix: string): readonly string[] =>
+  [...prefix.matchAll(/\//g)].map(({ index }) => prefix.slice(0, index + 1)).reverse()

@@ -1,0 +1,104 @@
+/** The end of an emergency that was not ratified in time. No freeze stops it, or it would outlast its approval. */
+import { hasFeature } from '../../approval/bodies/features.js'
+import type { Path } from '../../approval/types.js'
+import { refusal } from '../../../base/errors.js'
+import { invariant } from '../../../base/invariant.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
+import { compareCodeUnits } from '../../signing/json.js'
+import { oneWayAmong } from '../after-state.js'
+import type { ReadContext } from '../apply-context.js'
+import { findMisfits } from '../check-values.js'
+import { checkMayWrite } from '../epoch/earlier-changes.js'
+import type { Activation } from '../events.js'
+import { refuse } from '../refused.js'
+import { isUnderReview } from '../state/change-index.js'
+import { type Write, contentAt, restoringOp } from '../state/config-tree.js'
+import { loadHistory } from '../state/large-change.js'
+import type { ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+import { coverRestored, withoutIdleDeletions, type Covered } from './covered.js'
+import {
+  findLapsedUnder,
+  findUnfinishedBefore,
+  unsettledBefore,
+  stillRestsOn,
+  withWhatTheyRestOn,
+} from './rests-on.js'
+
+/**
+ * Restores each path that still holds the emergency's value, and refuses only if there is none. Below feature level 16,
+ * it restores all paths or none.
+ */
+export function findLapse(context: ReadContext, change: ChangeRow): Covered {
+  const { state } = context
+  const activation = state.activationOf(change)
+  const isDue = isUnderReview(change) && (change.review.until ?? Infinity) <= state.logTime
+  invariant(activation !== undefined && isDue, 'A change lapses whose review has not run out.')
+  const ended = checkMayWrite(state, change)
+  if (ended !== null) return refuse(ended)
+  loadHistory(state, change)
+  const oneWay = oneWayAmong(state, change.paths)
+  const restored = withWhatTheyRestOn(state, activation, restoredByLapse(state, activation))
+  if (hasFeature(state.governance, 'lapseByPath')) {
+    const resting = restored.filter(({ op }) => stillRestsOn(state, activation, op.path))
+    const left = findRuledOut(state, change, resting)
+    const writes = resting.filter(({ op }) => !left.has(op.path))
+    if (writes.length > 0) return { kind: 'covered', writes: withoutIdleDeletions(state, writes) }
+  }
+  if (oneWay.length === 0) return coverRestored(context, change, activation, restored)
+  const message = machineText.oneWay({ list: oneWay.join(', ') })
+  return refuse(refusal('ROLLBACK_CONFLICT', message, { paths: oneWay }))
+}
+
+/** Only a quorum can have made a path one-way since, or given it a schema that its old value fails. */
+function findRuledOut(
+  state: State,
+  change: ChangeRow,
+  writes: readonly Write[],
+): ReadonlySet<Path> {
+  const paths = writes.map(({ op }) => op.path)
+  return new Set([
+    ...oneWayAmong(state, paths),
+    ...findMisfits(state, writes, state.activationOf(change)?.index ?? 0),
+    // That emergency lapsed while one of these two reasons held.
+    ...paths.filter((path) => findLapsedUnder(state, path, change) !== undefined),
+  ])
+}
+
+/** Returns the paths that would keep the emergency's value. */
+export function findLeftByLapse({ state }: ReadContext, change: ChangeRow): readonly Path[] {
+  const activation = state.activationOf(change)
+  if (activation === undefined) return []
+  const resting = restoredByLapse(state, activation).filter(({ op }) =>
+    stillRestsOn(state, activation, op.path),
+  )
+  return [...findRuledOut(state, change, resting)]
+}
+
+/**
+ * Where the emergency has replaced a value that only some readers had, they all get the one before that. Otherwise any
+ * unfinished rollout would let two people set a value for good.
+ */
+function restoredByLapse(state: State, activation: Activation): readonly Write[] {
+  const maySkip = hasFeature(state.governance, 'authorities')
+  return activation.written.map((own) => {
+    const staged = maySkip ? findUnfinishedBefore(state, activation, own.path) : undefined
+    const { path, previousModRevision } = staged ?? own
+    const content = contentAt(state, path, previousModRevision)
+    return { op: restoringOp(path, content), content, ...(staged && { skips: staged.modRevision }) }
+  })
+}
+
+/** Returns the topmost rollouts and emergencies under which a value of this one still lies, in changeId order. */
+export function findUnsettledOver(
+  state: State,
+  { changeId, paths }: ChangeRow,
+): readonly ChangeRow[] {
+  const found = new Map<string, ChangeRow>()
+  for (const path of hasFeature(state.governance, 'lapseByPath') ? paths : []) {
+    const [top, ...under] = unsettledBefore(state, path, Infinity)
+    if (top?.state === 'ACTIVE' && under.some((one) => one.changeId === changeId))
+      found.set(top.changeId, top)
+  }
+  return [...found.values()].sort((a, b) => compareCodeUnits(a.changeId, b.changeId))
+}

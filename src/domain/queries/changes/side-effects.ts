@@ -1,0 +1,127 @@
+/** Warns signers of what a change or its rollback does beyond its own diff. It names only ids and documents, which are public. */
+import { isOpen } from '../../../core/approval/change-state.js'
+import { shortId } from '../../../base/short-id.js'
+import { describeWidenings } from '../../wording/documents/index.js'
+import type { ReadContext, ApplyContext } from '../../../core/state-machine/apply-context.js'
+import {
+  findDependencies,
+  findDependents,
+  isRevocable,
+} from '../../../core/state-machine/dependencies.js'
+import { widenedBy } from '../../../core/state-machine/readers/widenings.js'
+import type { ChangeRow } from '../../../core/state-machine/state/records.js'
+import type { State } from '../../../core/state-machine/state/state.js'
+import { hasFeature } from '../../../core/approval/index.js'
+import { compareCodeUnits } from '../../../core/signing/index.js'
+import { stillRestsOn } from '../../../core/state-machine/rollback/rests-on.js'
+import { grantInForce } from '../../../core/state-machine/rollback/grant.js'
+import { warnOfCopies } from './copy-warnings.js'
+import { warnOfSchemas } from './schema-warnings.js'
+import { isTemporary } from '../../../core/state-machine/state/change-index.js'
+import { warnOfEarlyEnd } from '../standing/early-end-warning.js'
+import { warnOfStanding } from '../standing/standing-warnings.js'
+import { warnOfTemporary } from '../standing/temporary-warnings.js'
+import { firstFew } from '../../../base/wording.js'
+
+export function warnOfSideEffects(
+  context: ReadContext,
+  change: ChangeRow,
+): { readonly warnings?: readonly string[] } {
+  if (!isOpen(change)) {
+    const warnings = isTemporary(change) ? warnOfEarlyEnd(context.state, change) : []
+    return warnings.length === 0 ? {} : { warnings }
+  }
+  const { state, reader } = context
+  const { ops, target, stages } = reader.body(change)
+  // Nothing is sealed yet for a service that the change adds, and its own sentences name its folders.
+  const widenings = widenedBy(state, ops).filter(
+    ({ kind, who }) => kind === 'read' || state.governance.services.has(who),
+  )
+  const dependents = target === undefined ? [] : findDependents(state, target)
+  const warnings = [
+    ...describeWidenings(widenings),
+    ...(dependents.length === 0
+      ? []
+      : [
+          `This rolls back what these active changes depend on: ${dependents.map(shortId).join(', ')}. Check with \`countersign show\` that each is safe without it.`,
+        ]),
+    ...warnOfSchemas(state, reader.body(change)),
+    ...warnOfCopies(context, change),
+    ...warnOfBlockedRollbacks(context, change),
+    ...warnOfStanding(context, change),
+    ...warnOfTemporary(context, change),
+    ...(target === undefined ? warnOfLapses(state, change, (stages?.length ?? 0) > 1) : []),
+  ]
+  return warnings.length === 0 ? {} : { warnings }
+}
+
+/** A choice is never open. `step` is the preview in which it has just taken effect. */
+export function warnOfChoice(
+  step: ApplyContext,
+  change: ChangeRow,
+): { readonly warnings?: readonly string[] } {
+  const paused = step.events.flatMap((event) =>
+    event.kind === 'paused' ? shortId(event.changeId) : [],
+  )
+  const stale = step.events.flatMap((event) =>
+    event.kind === 'stateChanged' && event.to === 'STALE' ? shortId(event.changeId) : [],
+  )
+  const warnings = [
+    ...paused.map(
+      (id) =>
+        `It overwrites a value of change ${id}, and pauses its rollout. See: countersign show ${id}`,
+    ),
+    ...(stale.length === 0
+      ? []
+      : [
+          `It closes these open changes, which must then be proposed and approved again: ${firstFew(stale, 5)}.`,
+        ]),
+    ...warnOfTemporary(step, change),
+  ]
+  return warnings.length === 0 ? {} : { warnings }
+}
+
+function warnOfBlockedRollbacks(context: ReadContext, change: ChangeRow): readonly string[] {
+  const { state, reader } = context
+  if (change.kind === 'emergency' || !hasFeature(state.governance, 'dependents')) return []
+  const blocked = findDependencies(state, reader.body(change)).filter((id) => {
+    const other = state.changes.get(id)
+    return (
+      other !== undefined &&
+      !other.paths.every(isRevocable) &&
+      grantInForce(context, other).kind === 'granted'
+    )
+  })
+  if (blocked.length === 0) return []
+  return [
+    `It depends on ${blocked.map(shortId).join(', ')}, whose pre-approved rollback may then have to wait for that of this change.`,
+  ]
+}
+
+/** The change shares a path with each of these emergencies, and so has their readers. */
+function warnOfLapses(
+  state: State,
+  { paths, kind }: ChangeRow,
+  isStaged: boolean,
+): readonly string[] {
+  const { underReview } = state.changeIndex
+  if (underReview.size === 0 || !hasFeature(state.governance, 'lapseByPath')) return []
+  const own = new Set(paths)
+  return [...underReview].sort(compareCodeUnits).flatMap((changeId) => {
+    const activation = state.activationOf(state.changes.get(changeId))
+    const resting =
+      activation?.written.filter(({ path }) => stillRestsOn(state, activation, path)) ?? []
+    const shared = resting.filter(({ path }) => own.has(path)).length
+    const isPart = shared < resting.length
+    if (shared === 0 || (kind === 'emergency' && !isPart)) return []
+    const id = shortId(changeId)
+    const end = kind === 'emergency' ? 'ratified' : 'fully rolled out'
+    const then =
+      isPart && (isStaged || kind === 'emergency')
+        ? `both are rolled back unless this one is ${end}`
+        : isStaged
+          ? 'a pause rolls both back, and after its last stage this change has no pre-approved rollback'
+          : 'this change has no pre-approved rollback'
+    return `It writes over ${isPart ? 'a part of ' : ''}the emergency ${id}. Once the time to ratify that has run out, ${then}. See: countersign show ${id}`
+  })
+}

@@ -1,0 +1,60 @@
+/** Decides the state of a unit, and that of a service in one environment. */
+import { turnOf } from '../../../core/approval/index.js'
+import { driftedSince, isUnwell, whyUnready, type KnownUnit } from '../../incidents/index.js'
+import type { ServiceCell, ServiceHealth, UnitState } from './types.js'
+
+/** The worst comes first. */
+export const healthOrder: readonly ServiceHealth[] = [
+  'failing',
+  'degraded',
+  'drifted',
+  'behind',
+  'suspended',
+  'updating',
+  'unknown',
+  'no-units',
+  'restricted',
+  'healthy',
+]
+
+/** What one unit in each state makes of its service. The worst comes first. */
+const consequences: Readonly<Record<UnitState, ServiceHealth>> = {
+  failing: 'failing',
+  died: 'failing',
+  refused: 'degraded',
+  reverted: 'degraded',
+  silent: 'degraded',
+  unknown: 'degraded',
+  drifted: 'drifted',
+  behind: 'behind',
+  unready: 'updating',
+  updating: 'updating',
+  starting: 'updating',
+  healthy: 'healthy',
+  unreporting: 'unknown',
+}
+
+export const unitStateOrder = Object.keys(consequences) as readonly UnitState[]
+
+export function unitStateOf(unit: KnownUnit, isBehind: boolean): UnitState {
+  const { presence, problem, revision } = unit
+  if (presence === 'unreporting' || presence === 'unknown') return presence
+  if (isUnwell(unit)) return problem?.kind ?? 'died'
+  if (revision === 0) return 'starting'
+  if (driftedSince(unit) !== undefined) return 'drifted'
+  if (whyUnready(unit) !== undefined) return 'unready'
+  if (turnOf(unit) !== undefined) return 'updating'
+  return isBehind ? 'behind' : 'healthy'
+}
+
+/** `isComplete` is false while the node may not have heard all units yet. */
+export function healthOf(
+  { states, units, rollouts }: Pick<ServiceCell, 'states' | 'units' | 'rollouts'>,
+  isComplete: boolean,
+): ServiceHealth {
+  if (states.silent === units) return 'failing'
+  const worst = unitStateOrder.find((state) => state in states)
+  const health = worst === undefined ? 'no-units' : consequences[worst]
+  if (!isComplete && (health === 'healthy' || health === 'no-units')) return 'unknown'
+  return health === 'healthy' && rollouts.length > 0 ? 'updating' : health
+}

@@ -1,0 +1,261 @@
+/** Makes the view of services from the state, and from what one node has heard of units. */
+import { deploymentsPrefix, type Ms } from '../../../core/approval/index.js'
+import { eachInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
+import { mapInSteps, type Steps } from '../../../base/steps.js'
+import type { KnownUnit } from '../../incidents/index.js'
+import { compareCodeUnits } from '../../../core/signing/index.js'
+import type { ReadContext } from '../../../core/state-machine/apply-context.js'
+import type { ReadFilter } from '../access/read-filter.js'
+import { openFilter } from '../access/state-filters.js'
+import type { StandingView } from '../views.js'
+import { gatherActivity, type Activity } from './activity.js'
+import { Configurations } from './configurations.js'
+import { listDeployments } from './deployments.js'
+import { compareSettings, type SharedSides, listDifferences } from './differences.js'
+import { Environments } from '../../wording/documents/index.js'
+import { Folders } from './folders.js'
+import { healthOf, healthOrder, unitStateOrder } from './health.js'
+import { cellItemsMax, serviceItemsMax, serviceListBytesMax, serviceUnitsMax } from './limits.js'
+import { findMembers, type Member } from './members.js'
+import { rowsOf, type Row } from './rows.js'
+import { switchOf } from './switches.js'
+import type {
+  ServiceCell,
+  ServiceDetail,
+  ServiceList,
+  ServiceQuery,
+  ServiceRow,
+  ServiceSwitch,
+  SettingDifference,
+  SourceComparison,
+} from './types.js'
+import { countUnits, showUnit, type CountedUnit } from './units.js'
+import { countUpdates } from './updates.js'
+
+export interface FleetInput {
+  readonly units: readonly KnownUnit[]
+  /** False while the node may not have heard all units yet. */
+  readonly isComplete: boolean
+  /** The standing approvals, as the caller may see them. */
+  readonly standing: readonly StandingView[]
+  readonly nowMs: Ms
+  /** Absent if every path is readable. */
+  readonly access?: ReadFilter
+}
+
+/** A name that fits no service gives the names that exist. */
+export type FoundService = ServiceDetail | { readonly names: readonly string[] }
+
+interface Scene {
+  readonly folders: Folders
+  readonly environments: Environments
+  readonly rows: readonly Row[]
+  readonly activity: Activity
+  readonly configurations: Configurations
+  readonly isComplete: boolean
+}
+
+export function* serviceList(current: () => ReadContext, input: FleetInput): Steps<ServiceList> {
+  const scene = yield* sceneOf(current, input)
+  const all: ServiceRow[] = []
+  for (const row of scene.rows) {
+    const cells: ServiceCell[] = []
+    for (const member of row.members)
+      cells.push((yield* cellOf(scene, row, member, cellItemsMax)).cell)
+    all.push(withHealth(row, cells))
+  }
+  const services: ServiceRow[] = []
+  let bytes = 0
+  for (const row of yield* sortInSteps(all, troubleFirst)) {
+    bytes += Buffer.byteLength(JSON.stringify(row))
+    if (bytes > serviceListBytesMax) break
+    services.push(row)
+    yield 0
+  }
+  const names = new Set(services.flatMap(({ cells }) => cells.map((cell) => cell.environment)))
+  return { environments: [...names].sort(scene.environments.compare), services, total: all.length }
+}
+
+export function* serviceDetail(
+  current: () => ReadContext,
+  input: FleetInput,
+  { name, unit: wanted = '' }: ServiceQuery,
+): Steps<FoundService> {
+  const scene = yield* sceneOf(current, input)
+  const row = scene.rows.find(
+    (one) => one.name === name || one.members.some(({ record }) => record?.name === name),
+  )
+  if (row === undefined) return { names: scene.rows.map((one) => one.name) }
+  const cells: ServiceCell[] = []
+  const matching: (readonly [CountedUnit, environment: string])[] = []
+  let differences: readonly SettingDifference[] = []
+  for (const member of row.members) {
+    const { cell, units } = yield* cellOf(scene, row, member, serviceItemsMax)
+    cells.push(cell)
+    const shared = sharedSides(row.members, cell.source?.folder, cell.folder)
+    differences = differences.concat(yield* listDifferences(scene.folders, cell, shared))
+    yield* eachInSteps(units, (one) => {
+      if (one.unit.unit.includes(wanted)) matching.push([one, cell.environment])
+    })
+  }
+  const sorted = yield* sortInSteps(matching, ([a], [b]) => worstUnitFirst(a, b))
+  const units = yield* mapInSteps(sorted.slice(0, serviceUnitsMax), ([unit, environment]) =>
+    showUnit(unit, environment, scene.folders.access),
+  )
+  return { ...withHealth(row, cells), units, unitsTotal: matching.length, differences }
+}
+
+function* sceneOf(current: () => ReadContext, input: FleetInput): Steps<Scene> {
+  const { access = openFilter(current), units, isComplete } = input
+  const folders = new Folders(current, access)
+  const policies = [...current().state.governance.policies()]
+  const environments = new Environments(policies.flatMap(({ document }) => document.rules))
+  const members = yield* findMembers(folders, environments, units)
+  const rows = yield* rowsOf(members, environments)
+  const places = new Set(members.flatMap(placesOf))
+  const activity = yield* gatherActivity(folders, environments, places, input)
+  const configurations = new Configurations(folders)
+  return { folders, environments, rows, activity, configurations, isComplete }
+}
+
+function* cellOf(
+  scene: Scene,
+  row: Row,
+  member: Member,
+  itemsMax: number,
+): Steps<{ readonly cell: ServiceCell; readonly units: readonly CountedUnit[] }> {
+  const { folders, configurations } = scene
+  const { environment, record, folder, reads } = member
+  const { mayWatch, seesAllOf, titled } = folders.access
+  const isPartial = !reads.every(seesAllOf)
+  const isRestricted =
+    isPartial && !seesAllOf(folder) && (yield* folders.visible(folder)).length === 0
+  const prefixes = record?.defaultPrefixes?.filter((one, at) => at === 0 || mayWatch(one)) ?? []
+  const census = yield* countUnits(isRestricted ? [] : member.units, configurations, prefixes)
+  const { states, running, unread } = census
+  const units = census.units.length - (states.unreporting ?? 0)
+  const updates = yield* countUpdates(census.units, itemsMax)
+  const { counts, ...underWay } = yield* activityOf(scene, member, itemsMax)
+  const { rollouts } = underWay
+  const source = isRestricted ? undefined : yield* compareWithSource(scene, row, member)
+  const health = isRestricted
+    ? 'restricted'
+    : healthOf({ states, units, rollouts }, scene.isComplete)
+  const cell: ServiceCell = {
+    environment,
+    ...(record && { record: record.name }),
+    folder,
+    reads,
+    health: record?.status === 'suspended' ? 'suspended' : health,
+    units,
+    states,
+    running: running.slice(0, itemsMax).map(titled),
+    ...(updates.total > 0 && { updates: updates.listed.map(titled) }),
+    ...(unread.length > 0 && { unread }),
+    ...underWay,
+    counts: {
+      running: running.length,
+      ...counts,
+      ...(updates.total > 0 && { updates: updates.total }),
+    },
+    ...(source && { source }),
+    isPartial,
+  }
+  yield 0
+  return { cell, units: census.units }
+}
+
+const placesOf = ({ reads, targets }: Member): readonly string[] => [...reads, ...targets]
+
+interface CellActivity extends Pick<
+  ServiceCell,
+  'deployments' | 'rollouts' | 'waiting' | 'temporary' | 'switches'
+> {
+  readonly counts: Omit<ServiceCell['counts'], 'running' | 'updates'>
+}
+
+/** Returns the part of a cell that does not depend on its units. */
+function* activityOf(
+  { folders, activity }: Scene,
+  member: Member,
+  itemsMax: number,
+): Steps<CellActivity> {
+  const places = placesOf(member)
+  const deployments = yield* listDeployments(folders, member.targets)
+  const rollouts = activity.rollouts.under(places)
+  const waiting = activity.waiting.under(places)
+  const temporary = activity.temporary.under(places)
+  // The list is cut short, which must not hide a switch that needs a renewal.
+  const standing = activity.standing
+    .under(places)
+    .toSorted(
+      (a, b) =>
+        Number(a.state === 'in-force') - Number(b.state === 'in-force') ||
+        a.document.until - b.document.until,
+    )
+  const switches: ServiceSwitch[] = []
+  for (const view of standing.slice(0, itemsMax))
+    switches.push(yield* switchOf(folders, activity, view, member))
+  return {
+    ...(deployments.length > 0 && { deployments: deployments.slice(0, itemsMax) }),
+    rollouts: rollouts.slice(0, itemsMax),
+    waiting: waiting.slice(0, itemsMax),
+    temporary: temporary.slice(0, itemsMax),
+    switches,
+    counts: {
+      rollouts: rollouts.length,
+      waiting: waiting.length,
+      temporary: temporary.length,
+      switches: standing.length,
+      ...(deployments.length > 0 && { deployments: deployments.length }),
+    },
+  }
+}
+
+/** Without a rule, the source is the environment to the left in the row. */
+function* compareWithSource(
+  { environments, folders }: Scene,
+  { members }: Row,
+  member: Member,
+): Steps<SourceComparison | undefined> {
+  const { folder: to } = member
+  const from = environments.sourceOf(to) ?? members[members.indexOf(member) - 1]?.folder
+  // Releases and approvals of artifacts name their targets, so they always differ.
+  if (!from || to === '' || to.startsWith(deploymentsPrefix)) return undefined
+  const compared = yield* compareSettings(folders, { from, to }, sharedSides(members, from, to))
+  if (compared === undefined) return undefined
+  return {
+    environment: environments.locate(from).environment,
+    folder: from,
+    differing: compared.differing.length,
+    sealed: compared.sealed.length,
+  }
+}
+
+/** If no service has joined for one side, its prefixes are unknown, and only the two folders are compared. */
+function sharedSides(
+  members: readonly Member[],
+  from: string | undefined,
+  to: string,
+): SharedSides {
+  const [source, target] = [from, to].map((side) => {
+    const record = members.find(({ folder }) => folder === side)?.record
+    const [own = side, ...shared] = record?.defaultPrefixes ?? []
+    return record !== undefined && record.status !== 'described' && own === side
+      ? shared
+      : undefined
+  })
+  return source && target ? { from: source, to: target } : { from: [], to: [] }
+}
+
+function withHealth({ name }: Row, cells: readonly ServiceCell[]): ServiceRow {
+  const worst = healthOrder.find((health) => cells.some((cell) => cell.health === health))
+  return { name, health: worst ?? 'unknown', cells }
+}
+
+const troubleFirst = (a: ServiceRow, b: ServiceRow): number =>
+  healthOrder.indexOf(a.health) - healthOrder.indexOf(b.health) || compareCodeUnits(a.name, b.name)
+
+const worstUnitFirst = (a: CountedUnit, b: CountedUnit): number =>
+  unitStateOrder.indexOf(a.state) - unitStateOrder.indexOf(b.state) ||
+  compareCodeUnits(a.unit.unit, b.unit.unit)

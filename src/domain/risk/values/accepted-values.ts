@@ -1,0 +1,78 @@
+/** The values that a setting had before, from the history of its path. */
+import { groupedBy } from '../../../base/grouped-by.js'
+import { differencesOf } from '../changes/compare.js'
+import type { ChangedLeaf, Scalar } from '../changes/differences.js'
+import { isPlain } from '../changes/tree.js'
+import type { Edit, PastChange } from '../subject.js'
+import { weightOfEdit } from '../weight.js'
+
+export const didHarm = ({ outcome }: PastChange): boolean =>
+  outcome === 'rolled-back' || outcome === 'blamed'
+
+export const textOf = (value: Scalar): string => (value === null ? '' : String(value))
+
+export function nameOf({ path, inside }: Pick<ChangedLeaf, 'path' | 'inside'>): string {
+  return inside === '' ? path : `${path}.${inside}`
+}
+
+interface Write {
+  readonly leaf: Pick<ChangedLeaf, 'path' | 'inside' | 'before' | 'after'>
+  readonly isHarmful: boolean
+}
+
+/** The weight of the past edits that are compared, newest first. Comparing parses the documents inside texts. */
+const weightMax = 600_000
+
+/**
+ * Returns a function that lists the values of a changed setting that did no harm, oldest first. A value counts once
+ * each time it is chosen. Rewriting the object around it is no choice, and says nothing about other values.
+ */
+export function acceptedValues(
+  edits: readonly Edit[],
+  history: readonly PastChange[],
+): (leaf: ChangedLeaf) => readonly string[] {
+  const paths = new Set(edits.map(({ path }) => path))
+  const writes: Write[] = []
+  let left = weightMax
+  for (const past of history.toReversed()) {
+    for (const edit of past.edits) {
+      if (!paths.has(edit.path)) continue
+      const weight = weightOfEdit(edit)
+      if (weight > left) continue
+      left -= weight
+      for (const leaf of leavesOf(edit)) writes.push({ leaf, isHarmful: didHarm(past) })
+    }
+  }
+  const byName = groupedBy(writes.reverse(), ({ leaf }) => nameOf(leaf))
+  return (leaf) => {
+    const accepted: string[] = []
+    let last: Scalar | undefined
+    for (const write of [...(byName.get(nameOf(leaf)) ?? []), { leaf, isHarmful: true }]) {
+      const { before, after } = write.leaf
+      if (before !== undefined && before !== last) accepted.push(textOf(before))
+      if (after !== undefined && !write.isHarmful) accepted.push(textOf(after))
+      last = after
+    }
+    return accepted
+  }
+}
+
+/** Cached, because consecutive analyses see the same history. */
+const compared = new WeakMap<Edit, readonly Write['leaf'][]>()
+
+function leavesOf(edit: Edit): readonly Write['leaf'][] {
+  let leaves = compared.get(edit)
+  if (leaves === undefined) {
+    const { path, before, after } = edit
+    if (isPlain(before) && isPlain(after))
+      return before === after ? [] : [{ path, inside: '', before, after }]
+    leaves = differencesOf({ edits: [edit] }).leaves.map(({ path, inside, before, after }) => ({
+      path,
+      inside,
+      before,
+      after,
+    }))
+    compared.set(edit, leaves)
+  }
+  return leaves
+}

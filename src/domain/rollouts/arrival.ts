@@ -1,0 +1,84 @@
+/** Says how long a change without stages will take to reach the units that read it. */
+import { readModeTextIn } from '../../core/approval/index.js'
+import { groupInSteps } from '../../base/lists-in-steps.js'
+import { mapInSteps, type Steps } from '../../base/steps.js'
+import { lengthText } from '../../base/time-text.js'
+import { counted } from '../../base/wording.js'
+import { isOnlyWritten, isRestartDue, roleOf, serviceOf } from './own-labels.js'
+import type { TurnTimes } from './turn-times.js'
+import type { KnownUnit } from './types.js'
+
+const servicesNamedMax = 3
+
+const withoutTurns = {
+  'in place': (units: string) => `It reaches ${units} within seconds, through the library.`,
+  'at a restart': (units: string) =>
+    `For ${units} the time is not known: the program may take it only when somebody restarts or reloads it.`,
+  unknown: (units: string) =>
+    `For ${units} the time is not known: no current report says how a change is taken.`,
+} as const
+
+interface Estimate {
+  /** Infinity if it is not known. */
+  readonly ms: number
+  readonly text: string
+}
+
+/** `readers` are the units that read one of its paths. The slowest services come first. */
+export function* explainArrival(
+  readers: readonly KnownUnit[],
+  msOfTurn: TurnTimes['msOf'],
+): Steps<readonly string[]> {
+  if (readers.length === 0)
+    return ['No unit reports on these paths, so it is not known when programs get it.']
+  const byWay = yield* groupInSteps(readers, wayOf)
+  const services = yield* groupInSteps(byWay.get('in turns') ?? [], serviceOf)
+  const estimates = yield* mapInSteps([...services.values()], (units) =>
+    estimateOf(units, msOfTurn),
+  )
+  const sorted = estimates.toSorted((a, b) => (a.ms === b.ms ? 0 : b.ms - a.ms))
+  const more = sorted.length - servicesNamedMax
+  return [
+    ...sorted.slice(0, servicesNamedMax).map(({ text }) => text),
+    ...(more > 0 ? [`The units of ${counted(more, 'more service')} also take turns.`] : []),
+    ...[...byWay].flatMap(([way, { length }]) =>
+      way === 'in turns' ? [] : withoutTurns[way](counted(length, 'unit')),
+    ),
+  ]
+}
+
+function wayOf(unit: KnownUnit): keyof typeof withoutTurns | 'in turns' {
+  if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return 'unknown'
+  if (isRestartDue(unit) || isOnlyWritten(unit)) return 'at a restart'
+  const [kind] = readModeTextIn(unit.labels).split(' ', 1)
+  if (kind === 'library') return 'in place'
+  return kind === 'environment' || kind === 'files' ? 'in turns' : 'unknown'
+}
+
+function estimateOf(units: readonly KnownUnit[], msOfTurn: TurnTimes['msOf']): Estimate {
+  const [name = ''] = units.slice(0, 1).map((unit) => roleOf(unit) || unit.person)
+  const rounds = roundsOf(units.length)
+  const who =
+    units.length === 1
+      ? `The unit of ${name} restarts or reloads for it`
+      : `The ${units.length} units of ${name} restart or reload in turns, in up to ${rounds} rounds`
+  const turnMs = units.reduce((most, unit) => Math.max(most, msOfTurn(unit) ?? -1), -1)
+  if (turnMs < 0) {
+    return {
+      ms: Infinity,
+      text: `${who}. How long that takes is not known, because this node has not timed a turn there yet.`,
+    }
+  }
+  const seconds = Math.max(1, Math.round(turnMs / 1000))
+  const time = `Expect about ${lengthText(rounds * seconds)}, because a turn took ${lengthText(seconds)} last time.`
+  return { ms: rounds * turnMs, text: `${who}. ${time}` }
+}
+
+/** Follows the budget of progress.ts for units that all stay healthy. A test compares it with the real queue. */
+export function roundsOf(size: number): number {
+  let rounds = 0
+  for (let done = 0; done < size; rounds++) {
+    done += Math.max(1, Math.floor(Math.min(size / 4, Math.max(size / 100, 2 * done))))
+  }
+  return rounds
+}

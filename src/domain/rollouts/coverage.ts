@@ -1,0 +1,82 @@
+/** Gives every service that reads a change a unit in its first stage, however small the service is. */
+import { appliedByDefault, limits, turnOf, type Id } from '../../core/approval/index.js'
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { compareCodeUnits } from '../../core/signing/index.js'
+import { firstOf, isLive, nameOf, sharedNamesOf } from './candidates.js'
+import { isOutage, needsCure } from './cure.js'
+import { isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
+import type { Reach } from './reach.js'
+import type { Standing } from './standing.js'
+import { allOf, type Reporters } from './verdicts.js'
+
+interface Chosen {
+  /** The names that the selection has already. */
+  readonly named: readonly string[]
+  /** True if no name may be added that several reporters use. */
+  readonly isGuarded: boolean
+}
+
+/**
+ * Returns a name for each service that the change has not reached. A service in an outage also gets it on a failing
+ * unit, which has nothing to lose, and shows whether the change is the cure.
+ */
+export function* namesForServices(
+  reach: Reach,
+  reporters: Reporters,
+  { named, isGuarded }: Chosen,
+): Steps<readonly string[]> {
+  const names = new Set(named)
+  const isNamed = (one: Standing): boolean => one.at !== undefined || names.has(nameOf(one))
+  const { units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
+  const room = Math.min(limits.unitsAddedMax, limits.selectedUnitsMax - before.length)
+  const untried = (yield* servicesOf(reporters)).filter((all) =>
+    all.every(({ at, unit }) => at === undefined || isAwaitingTurn(unit, at)),
+  )
+  if (untried.length === 0) return []
+  const shared = yield* sharedNamesOf(yield* filterInSteps(allOf(reporters), isLive))
+  const borrowers = new Set<Id>()
+  for (const service of untried) {
+    const live = yield* filterInSteps(service, isLive)
+    const healthy = live.filter(
+      (one) => one.unit.problem === undefined && !one.hasOlderProblem && !needsCure(one),
+    )
+    // Units that wait behind a failing one could not try the change until that one has it.
+    const isQueued = healthy.some(({ unit }) => turnOf(unit)?.state === 'waiting')
+    const unhealthy = service.filter((one) => needsCure(one) && !one.unit.isReplaced)
+    // One that is down between two restarts comes back under its name.
+    const isWanted = (one: Standing): boolean => isQueued || isLive(one)
+    const failing =
+      isQueued || isOutage(service, appliedByDefault) ? unhealthy.filter(isWanted) : []
+    for (const candidates of [healthy, failing]) {
+      const signer = candidates[0]?.unit.signer
+      if (signer === undefined || names.size >= room || candidates.some(isNamed)) continue
+      const own = candidates.filter((one) => !shared.has(nameOf(one)))
+      // A liar could otherwise invent a service under the name of each honest unit.
+      if (own.length === 0 && (isGuarded || borrowers.has(signer))) continue
+      if (own.length === 0) borrowers.add(signer)
+      for (const name of yield* firstOf(reach, own.length > 0 ? own : candidates)) names.add(name)
+    }
+  }
+  return [...names].slice(named.length)
+}
+
+/** Each replica may have a key of its own, so single units that look alike are one service. Every node gets the same order. */
+function* servicesOf(reporters: Reporters): Steps<Reporters> {
+  const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
+  const byKey = yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))
+  const services = yield* groupInSteps(readers, ({ unit }) =>
+    byKey.get(serviceOf(unit))?.length === 1 ? roleOf(unit) : serviceOf(unit),
+  )
+  const sorted = [...services].sort(([a], [b]) => compareCodeUnits(a, b)).map(([, units]) => units)
+  // Keys take turns, so that one which invents services cannot use up the names.
+  const byPerson = yield* groupInSteps(sorted, (units) =>
+    units.every(({ unit }) => unit.person === units[0]?.unit.person)
+      ? units[0]?.unit.person
+      : units,
+  )
+  return [...byPerson.values()]
+    .flatMap((own) => own.map((units, turn) => ({ units, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ units }) => units)
+}

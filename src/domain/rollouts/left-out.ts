@@ -1,0 +1,35 @@
+/** Finds the changes that running replicas leave out. A new one cannot always find those by itself (docs/reference/delivery.md). */
+import { gapsIn, type Hex16, type Revision } from '../../core/approval/index.js'
+import { eachInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import type { Reach } from './reach.js'
+import { standingsOf } from './standing.js'
+import type { KnownUnit, LeftOut } from './types.js'
+
+/** Each takes a read, and a reporter can invent any number. */
+const deliveriesMax = 16
+
+export function* leftOutBy(
+  replicas: readonly KnownUnit[],
+  deliveredWith: (revision: Revision) => Steps<readonly Reach[]>,
+): Steps<LeftOut> {
+  function* changesIn(gap: 'skipped' | 'held-back'): Steps<readonly Hex16[]> {
+    const units = new Map<Revision, KnownUnit>()
+    yield* eachInSteps(replicas, (unit) => {
+      if (unit.problem?.kind !== 'refused') return
+      for (const at of gapsIn(unit, gap) ?? [])
+        if (Number.isSafeInteger(at) && at > 0) units.set(at, unit)
+    })
+    const ids = new Set<Hex16>()
+    for (const [at, unit] of [...units].sort(([a], [b]) => a - b).slice(-deliveriesMax)) {
+      for (const reach of yield* deliveredWith(at)) {
+        if (!reach.isReadBy(unit)) continue
+        const standings = yield* standingsOf(reach, replicas)
+        if (standings.every(({ state }) => state !== 'applied'))
+          ids.add(reach.change.delivery.changeId)
+      }
+    }
+    return [...ids]
+  }
+  return { rejected: yield* changesIn('skipped'), heldBack: yield* changesIn('held-back') }
+}

@@ -1,0 +1,66 @@
+/** Says why healthy units do not take a change or a rollback that has reached them, and when a rollback has harmed. */
+import { appliedByDefault, turnOf } from '../../core/approval/index.js'
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { shortId } from '../../base/short-id.js'
+import type { Steps } from '../../base/steps.js'
+import { isFailing, troubleOf } from './accidents.js'
+import { isAwaitingTurn, serviceOf } from './own-labels.js'
+import { progressOf } from './progress.js'
+import type { Reach } from './reach.js'
+import type { Standing } from './standing.js'
+
+const undoText = ({ change }: Reach): string =>
+  `If those have stopped working, bring the change back: countersign rollback ${shortId(change.delivery.changeId)} --undo`
+
+function stoppedTexts(reach: Reach, isInVain: boolean): readonly string[] {
+  const { rolledBackAt, isEnd } = reach.change
+  if (isEnd) {
+    return [
+      'The earlier values have harmed a unit that was healthy, so the others keep the temporary ones. A unit that starts now gets the earlier values.',
+      'If those have stopped working, propose the temporary values again. If that unit fails for another reason, restart the others.',
+    ]
+  }
+  if (rolledBackAt === undefined) {
+    return [
+      'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix. If that unit fails for another reason, restart the others.',
+    ]
+  }
+  return [
+    `The rollback has ${isInVain ? 'not helped the unit that failed' : 'harmed a unit that was healthy'}, so the others keep the values of the change. A unit that starts now gets the old values.`,
+    undoText(reach),
+    'If that unit fails for another reason, restart the others to give them the old values.',
+  ]
+}
+
+export function* explainQueues(
+  reach: Reach,
+  readers: readonly Standing[],
+  applied: number = appliedByDefault,
+): Steps<readonly string[]> {
+  const { rolledBackAt } = reach.change
+  const isQueued = ({ state, unit, at = 0 }: Standing): boolean =>
+    (state === 'pending' || state === 'failing') && isAwaitingTurn(unit, rolledBackAt ?? at)
+  const isRollback = rolledBackAt !== undefined && reach.change.isEnd !== true
+  const isOfNote = (one: Standing): boolean => isQueued(one) || (isRollback && isFailing(one.unit))
+  if ((yield* filterInSteps(readers, isOfNote)).length === 0) return []
+  for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
+    const queued = service.filter(isQueued)
+    if (!service.some(isOfNote)) continue
+    const { isStopped, isInVain, harmed } = yield* progressOf(reach, service, applied)
+    if (isStopped && queued.length > 0) return stoppedTexts(reach, isInVain)
+    // A unit that the rollback has cured, or that has started since, was not healthy with the change.
+    const wasHealthy = ({ unit }: Standing): boolean =>
+      troubleOf(unit)?.hasTakenChange === true && (unit.cure?.revision ?? 0) < (rolledBackAt ?? 0)
+    if (isStopped && harmed.some(wasHealthy))
+      return ['A unit that was healthy has failed with the old values.', undoText(reach)]
+    const isBehindAnother = queued.some(
+      ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),
+    )
+    if (isBehindAnother && service.some(({ unit }) => isFailing(unit))) {
+      return [
+        'Some units take this only together with an earlier change or rollback, which waits while a unit fails. To see which: countersign status',
+      ]
+    }
+  }
+  return []
+}

@@ -1,0 +1,281 @@
+/**
+ * Says whose turn it is to take new values (docs/reference/rollout-rules.md#turns). Every node derives the same order from the
+ * reports, so the units need no lock, and the nodes no leader.
+ */
+import { turnOf, unwrittenEnd, type Revision } from '../../core/approval/index.js'
+import { eachInSteps, filterInSteps, sortInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { compareCodeUnits } from '../../core/signing/index.js'
+import { isDown, troubleOf } from './accidents.js'
+import { isTakingTurn } from './own-labels.js'
+import { progressOf, type Progress } from './progress.js'
+import type { Reach } from './reach.js'
+import { standingsOf, type Standing } from './standing.js'
+import type { KnownUnit, Turn } from './types.js'
+
+/** A unit that takes turns has said so by then. Others, such as older builds, then hold nobody up. */
+export const announcedMs = 5000
+/** Healthy units wait this long to see whether a rollback helps the failing ones. */
+const unconfirmedMsMax = 60_000
+/** A unit waits this much longer for each unit before it, so that a long queue asks not much more than a short one. */
+const askAgainMsPerUnit = 4
+
+export interface QueuedChange {
+  readonly reach: Reach
+  /** The percentage of the units with it that must be healthy. */
+  readonly applied: number
+}
+
+interface Lacked extends Progress, QueuedChange {
+  /** The later changes with which the harmed units have recovered. Without those, it would harm the next one too. */
+  readonly fixes: readonly Reach[]
+}
+
+type Stop = Progress & QueuedChange
+
+interface Place {
+  readonly unit: KnownUnit
+  readonly lacks: Lacked[]
+  isStopped: boolean
+  /** True while the units that stopped with something that it lacks use up the budget. */
+  isBlocked: boolean
+  /** The units before it, and those of them that have said that they wait. */
+  ahead: number
+  aheadWaiting: number
+  /** The same with those that cannot go. */
+  position: number
+}
+
+/** One queue serves all changes, because a unit takes all that it lacks at once. */
+export interface Queue {
+  readonly places: ReadonlyMap<string, Readonly<Place>>
+  /** The units that have had their turn, and no verdict yet. */
+  readonly busy: ReadonlySet<string>
+  /** The queues of the changes that stopped units offer to take alone. */
+  readonly passing?: ReadonlyMap<Lacked, Queue>
+  /** The stopped unit that may next give up a temporary value whose end wrote nothing. */
+  readonly ending?: string | undefined
+}
+
+export const queueKeyOf = ({ person, unit }: Pick<KnownUnit, 'person' | 'unit'>): string =>
+  `${person} ${unit}`
+
+/** `units` are those of one service. */
+export function* queueOf(
+  units: readonly KnownUnit[],
+  changes: readonly QueuedChange[],
+): Steps<Queue> {
+  const { stops, ...queue } = yield* lineUp(units, changes, (unit) => turnOf(unit) !== undefined)
+  const offered = new Set<Lacked>()
+  yield* eachInSteps([...queue.places.values()], ({ unit, lacks, isStopped }) => {
+    for (const one of isStopped ? lacks : []) {
+      // What has needed a fix would harm the next unit that takes it alone.
+      if (offers(unit, one) && one.fixes.length === 0) offered.add(one)
+    }
+  })
+  const passing = new Map<Lacked, Queue>()
+  for (const one of offered) {
+    const explained = harmedByOthers(one, stops)
+    const others: KnownUnit[] = []
+    yield* eachInSteps(units, (unit) => {
+      const isExplained = explained.has(queueKeyOf(unit))
+      if (offers(unit, one) && (isExplained || !isDown(unit))) {
+        // Any problem of it is with another change, so it needs a place here.
+        const { problem: _problem, trouble: _trouble, ...waiting } = unit
+        others.push(waiting)
+      } else if (!isExplained) others.push(unit)
+    })
+    passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
+  }
+  return { ...queue, passing, ending: yield* nextToEnd(units, queue) }
+}
+
+/** No report shows who has taken such an end, so it goes one by one, and stops at the first unit that it harms. */
+function* nextToEnd(
+  units: readonly KnownUnit[],
+  { places, busy }: Queue,
+): Steps<string | undefined> {
+  const [next] = yield* sortInSteps(
+    yield* filterInSteps(
+      places.values(),
+      ({ unit, isStopped }) => isStopped && turnOf(unit)?.alone?.includes(unwrittenEnd) === true,
+    ),
+    longestBehindFirst,
+  )
+  if (next === undefined || busy.size > 0) return undefined
+  const harmed = yield* filterInSteps(units, (unit) => {
+    const { state, alone } = troubleOf(unit)?.turn ?? {}
+    return state === 'taking' && alone?.includes(unwrittenEnd) === true
+  })
+  return harmed.length === 0 ? queueKeyOf(next.unit) : undefined
+}
+
+const dueOf = (unit: KnownUnit, { reach }: QueuedChange): Revision =>
+  reach.change.rolledBackAt ?? reach.deliveredAt(unit) ?? 0
+
+const offers = (unit: KnownUnit, change: QueuedChange): boolean =>
+  turnOf(unit)?.alone?.includes(dueOf(unit, change)) === true
+
+/**
+ * Returns the units whose failure says nothing against an emergency or a choice, because they also have another stopped
+ * change. A rollback gets no such benefit of the doubt, since it would cost one more unit that nobody has chosen to risk.
+ */
+function harmedByOthers(change: Lacked, stops: readonly Stop[]): ReadonlySet<string> {
+  const { reach } = change
+  if (reach.change.rolledBackAt !== undefined) return new Set()
+  const keys = stops
+    .filter((stop) => writtenAt(stop.reach) !== writtenAt(reach))
+    .flatMap((stop) =>
+      stop.harmed.flatMap(({ unit }) => {
+        const { state, alone } = troubleOf(unit)?.turn ?? {}
+        const hasTriedIt = unit.problem?.revision === dueOf(unit, stop)
+        const lacksIt = !hasTriedIt && unit.revision > 0 && unit.revision < dueOf(unit, stop)
+        return lacksIt || (state === 'taking' && alone?.includes(dueOf(unit, change)) === true)
+          ? []
+          : queueKeyOf(unit)
+      }),
+    )
+  return new Set(keys)
+}
+
+function* lineUp(
+  units: readonly KnownUnit[],
+  changes: readonly QueuedChange[],
+  isQueued: (unit: KnownUnit) => boolean,
+): Steps<Queue & { readonly stops: readonly Stop[] }> {
+  const running = yield* filterInSteps(
+    units,
+    (unit) =>
+      unit.presence !== 'left' &&
+      unit.revision > 0 &&
+      (!isDown(unit) || unit.problem?.kind === 'died' || turnOf(unit)?.state === 'waiting'),
+  )
+  const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
+  const busy = new Set<string>()
+  yield* eachInSteps(running, (unit) => isTakingTurn(unit) && busy.add(queueKeyOf(unit)))
+  const places = new Map<string, Place>()
+  const stops: Stop[] = []
+  for (const { reach, applied } of changes) {
+    if (!reach.mayDeliverAfter(oldest)) continue
+    const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
+    if (progress.isStopped) stops.push({ ...progress, reach, applied })
+    if (progress.lacking.length === 0) continue
+    const lacked = { ...progress, reach, applied, fixes: fixesOf(reach, progress, changes) }
+    yield* eachInSteps(progress.lacking, ({ unit }) => {
+      const key = queueKeyOf(unit)
+      const place = places.get(key) ?? {
+        unit,
+        lacks: [],
+        isStopped: false,
+        isBlocked: false,
+        ahead: 0,
+        position: 0,
+        aheadWaiting: 0,
+      }
+      places.set(key, place)
+      place.lacks.push(lacked)
+    })
+  }
+  let [ahead, aheadWaiting, position] = [0, 0, 0]
+  yield* eachInSteps(yield* sortInSteps([...places.values()], longestBehindFirst), (place) => {
+    const isStopped = place.lacks.some(
+      (one) =>
+        (one.isStopped && !isSuperseded(one, place.lacks)) ||
+        one.fixes.some((fix) => fix.deliveredAt(place.unit) === undefined),
+    )
+    const isBlocked = place.lacks.some(
+      (one) => one.undecided.length >= one.budget && !isSuperseded(one, place.lacks),
+    )
+    Object.assign(place, { isStopped, isBlocked, ahead, aheadWaiting, position: position++ })
+    if (isStopped || isBlocked || busy.has(queueKeyOf(place.unit))) return
+    ahead += 1
+    if (isQueued(place.unit)) aheadWaiting += 1
+  })
+  return { places, busy, stops }
+}
+
+function longestBehindFirst({ unit: a }: Place, { unit: b }: Place): number {
+  return (
+    a.revision - b.revision ||
+    compareCodeUnits(a.unit, b.unit) ||
+    compareCodeUnits(a.person, b.person)
+  )
+}
+
+const writtenAt = ({ change }: Reach): Revision =>
+  change.rolledBackAt ?? change.delivery.moves[0]?.index ?? 0
+
+const overwrites = (later: Reach, earlier: Reach): boolean =>
+  writtenAt(later) > writtenAt(earlier) && later.isReadBy({ reads: earlier.change.paths })
+
+function fixesOf(
+  reach: Reach,
+  { recovered: [one] }: Progress,
+  changes: readonly QueuedChange[],
+): readonly Reach[] {
+  if (one?.unit.cure === undefined) return []
+  const { failedWith, revision } = one.unit.cure
+  const isSoleCause = failedWith === (reach.change.rolledBackAt ?? one.at)
+  return changes.flatMap(({ reach: later }) => {
+    const at = later.deliveredAt(one.unit) ?? 0
+    const isActive = later.change.rolledBackAt === undefined
+    return isActive &&
+      at > failedWith &&
+      at <= revision &&
+      (isSoleCause || overwrites(later, reach))
+      ? later
+      : []
+  })
+}
+
+/**
+ * True if a later change of the same paths has reached this unit, and no harmed one is still to try it. It may be the
+ * fix, or the harmed unit may be broken, so one more unit tries.
+ */
+function isSuperseded({ reach, harmed, undecided }: Lacked, lacks: readonly Lacked[]): boolean {
+  return lacks.some(({ reach: later }) => {
+    const isTrying = ({ state, unit }: Standing): boolean =>
+      state !== 'silent' && state !== 'left' && unit.revision < (later.deliveredAt(unit) ?? 0)
+    return overwrites(later, reach) && !harmed.some(isTrying) && !undecided.some(isTrying)
+  })
+}
+
+export function turnAt(
+  { places, busy, passing, ending }: Queue,
+  key: string,
+  waitedMs: number,
+): Turn {
+  const place = places.get(key)
+  if (place === undefined) return { state: 'free', askAgainMs: 0 }
+  const paceMs = askAgainMsPerUnit * (place.isStopped ? places.size : place.ahead)
+  if (place.isStopped) {
+    const mayPass = (one: Lacked): boolean => {
+      const queue = passing?.get(one)
+      return queue !== undefined && turnAt(queue, key, waitedMs).state === 'go'
+    }
+    const passes = turnOf(place.unit)?.alone?.find((revision) => {
+      if (revision === unwrittenEnd) return key === ending && waitedMs >= announcedMs
+      const its = place.lacks.filter((one) => dueOf(place.unit, one) === revision)
+      return its.length > 0 && its.every(mayPass)
+    })
+    const askAgainMs = Math.max(1000, paceMs)
+    return { state: 'stopped', askAgainMs, ...(passes !== undefined && { passes }) }
+  }
+  const others = busy.size - (busy.has(key) ? 1 : 0)
+  const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)
+  const { problem, isSettling = false, follows } = place.unit
+  // A unit that has crashed with a change does not know that at its next start.
+  const mayHaveCrashed =
+    isSettling && place.lacks.some(({ reach }) => reach.change.rolledBackAt !== undefined)
+  const mayGo =
+    !place.isBlocked &&
+    place.lacks.every(
+      ({ budget, isUnconfirmed }) =>
+        ahead < budget && (!isUnconfirmed || mayHaveCrashed || waitedMs >= unconfirmedMsMax),
+    )
+  // Only the failure of its own last run shows that. A deployment also starts units soon after another has failed.
+  const isUrgent = problem?.kind === 'failing' || (mayHaveCrashed && follows !== undefined)
+  return mayGo || isUrgent
+    ? { state: 'go', askAgainMs: 0 }
+    : { state: 'wait', askAgainMs: Math.max(200, paceMs) }
+}

@@ -1,0 +1,146 @@
+/** Says which units a change concerns, and when it was delivered to each. */
+import {
+  deliveredAt,
+  rolloutPosition,
+  seedOf,
+  type Delivery,
+  type Label,
+  type Ms,
+  type Path,
+  type Reader,
+  type Revision,
+} from '../../core/approval/index.js'
+import { maxOf } from '../../base/lists.js'
+import type { Steps } from '../../base/steps.js'
+import { areSameLabels } from './own-labels.js'
+import type { KnownUnit } from './types.js'
+
+export interface DeliveredChange {
+  readonly delivery: Delivery
+  readonly paths: readonly Path[]
+  /** The revision at which each of these paths was written again. Later stages do not deliver it. */
+  readonly overwritten?: Readonly<Record<Path, Revision>> | undefined
+  /** True if a unit that it has not reached has no value at one of these paths. */
+  readonly addsValues?: boolean | undefined
+  /** The log index of its rollback. */
+  readonly rolledBackAt?: Revision | undefined
+  /** The paths that it wrote, if those may be fewer. A unit that reads none of them hears nothing of it. */
+  readonly restored?: readonly Path[] | undefined
+  /** True if that was the planned end of a temporary change. */
+  readonly isEnd?: boolean | undefined
+  /** True if the nodes rolled it back because of the reports of units. */
+  readonly isByReports?: boolean | undefined
+}
+
+interface Remembered {
+  readonly labels: readonly Label[]
+  readonly at: Revision | undefined
+}
+
+/** One step hashes this many names, in a few milliseconds. */
+const hashesInStep = 500
+/** Units whose names are hashed already take about as long. */
+const unitsInStep = 1024
+/** Beyond twice the units and this many, the remembered names are mostly of units that are gone. */
+const spareNames = 1000
+
+/** Remembers its answers, since each takes a hash. A new stage or selection needs a new `Reach`. */
+export class Reach {
+  readonly change: DeliveredChange
+  readonly #prefixes = new Set<string>()
+  readonly #delivered = new Map<string, Remembered>()
+  readonly #positions = new Map<string, number>()
+  #hashed = 0
+
+  constructor(change: DeliveredChange) {
+    this.change = change
+    for (const path of change.paths) {
+      this.#prefixes.add(path)
+      for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) {
+        this.#prefixes.add(path.slice(0, at + 1))
+      }
+    }
+  }
+
+  /** True if this object's answers hold for that state of the same change. */
+  isCurrent({ delivery, rolledBackAt }: DeliveredChange): boolean {
+    const own = this.change
+    return (
+      own.rolledBackAt === rolledBackAt &&
+      own.delivery.moves.length === delivery.moves.length &&
+      own.delivery.selections?.length === delivery.selections?.length
+    )
+  }
+
+  isReadBy({ reads }: Pick<KnownUnit, 'reads'>): boolean {
+    return reads.some((prefix) => this.#prefixes.has(prefix))
+  }
+
+  /** False if no unit got anything from this change or its rollback after that revision. It takes no hash. */
+  mayDeliverAfter(revision: Revision): boolean {
+    return lastStepOf(this.change) > revision
+  }
+
+  deliveredAt(reader: Reader): Revision | undefined {
+    const { delivery } = this.change
+    if (delivery.stages === undefined) return delivery.moves[0]?.index
+    const { unit, labels = [] } = reader
+    const known = this.#delivered.get(unit)
+    if (known !== undefined && areSameLabels(known.labels, labels)) return known.at
+    const at = deliveredAt(delivery, reader)
+    this.#delivered.set(unit, { labels, at })
+    this.#hashed += 1
+    return at
+  }
+
+  /** Returns the revision that a unit reached at `at` must report. It hears nothing of a stage whose paths are overwritten. */
+  dueAt({ reads }: Pick<KnownUnit, 'reads'>, at: Revision): Revision {
+    const { paths, overwritten, rolledBackAt, restored } = this.change
+    const isRead = (path: Path): boolean =>
+      reads.some((read) => (read.endsWith('/') ? path.startsWith(read) : path === read))
+    if (rolledBackAt !== undefined) return restored?.some(isRead) === false ? at : rolledBackAt
+    if (overwritten === undefined) return at
+    return Math.min(at, maxOf(paths.filter(isRead).map((path) => overwritten[path] ?? at)))
+  }
+
+  /** Returns the latest step of the delivery that the log dates at or before this time, below that index. 0 if none. */
+  loggedAt(time: Ms, below: Revision = Infinity): Revision {
+    const { moves, selections = [] } = this.change.delivery
+    const latestOf = (steps: Delivery['moves']): Revision =>
+      steps.findLast(({ index, at = Infinity }) => index < below && at <= time)?.index ?? 0
+    return Math.max(latestOf(moves), latestOf(selections))
+  }
+
+  positionOf(unit: string): number {
+    const known = this.#positions.get(unit)
+    if (known !== undefined) return known
+    const position = rolloutPosition(seedOf(this.change.delivery), unit)
+    this.#positions.set(unit, position)
+    this.#hashed += 1
+    return position
+  }
+
+  /** Maps the units, and ends a step after many of them, or when enough names have been hashed. */
+  *map<Unit, Result>(units: readonly Unit[], map: (unit: Unit) => Result): Steps<Result[]> {
+    const results: Result[] = []
+    for (const unit of units) {
+      results.push(map(unit))
+      if (this.#hashed < hashesInStep && results.length % unitsInStep !== 0) continue
+      this.#hashed = 0
+      yield 0
+    }
+    return results
+  }
+
+  /** Keeps the memory in proportion to the number of units, however often their names change. */
+  trim(units: number): void {
+    for (const names of [this.#delivered, this.#positions]) {
+      if (names.size > 2 * units + spareNames) names.clear()
+    }
+  }
+}
+
+export function lastStepOf({ delivery, rolledBackAt }: Omit<DeliveredChange, 'paths'>): Revision {
+  const { moves, selections } = delivery
+  return Math.max(rolledBackAt ?? 0, moves.at(-1)?.index ?? 0, selections?.at(-1)?.index ?? 0)
+}

@@ -1,0 +1,59 @@
+/** Says whose reports count for a change. */
+import {
+  reportersGroup,
+  serviceScopeOf,
+  type Group,
+  type Id,
+  type Path,
+  type Person,
+  type ReportTerms,
+} from '../../core/approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import type { KnownUnit } from './types.js'
+
+/** The keys on which a report depends: that of the unit's person, and that of the relay which signs for it. */
+export type Reporter = Pick<KnownUnit, 'signer' | 'person'>
+
+export interface Documents {
+  get(
+    path: Path,
+    view: 'tree',
+  ): { readonly content: { readonly kind: string; readonly value?: unknown } } | null | undefined
+}
+
+export function membersOf(documents: Documents, group: Id): readonly Id[] {
+  const document = documents.get(`/sys/groups/${group}`, 'tree')?.content.value
+  return (document as Group | undefined)?.members ?? []
+}
+
+/** Returns each reporter of these units once. Whether one counts is read from documents, which is too slow for every unit. */
+export function distinctReporters(units: readonly Reporter[]): Steps<readonly Reporter[]> {
+  const seen = new Set<string>()
+  return filterInSteps(units, ({ signer, person }) => {
+    const key = `${signer} ${person}`
+    if (seen.has(key)) return false
+    seen.add(key)
+    return true
+  })
+}
+
+/** Returns a test for the reporters that count. Every rule must name the person in `from`, and a relay in `relays`. */
+export function countingReporters(
+  documents: Documents,
+  { from, relays = from.map(() => []) }: Pick<ReportTerms, 'from' | 'relays'>,
+): (reporter: Reporter) => boolean {
+  const personOf = (id: Id): Person | undefined =>
+    documents.get(`/sys/people/${id}`, 'tree')?.content.value as Person | undefined
+  const isActive = (id: Id): boolean => personOf(id)?.status === 'active'
+  const namedIn = (lists: ReportTerms['from']): ((id: Id) => boolean) => {
+    const sets = lists.map((groups) => new Set(groups.flatMap((id) => membersOf(documents, id))))
+    return (id) => sets.every((members) => members.has(id)) && isActive(id)
+  }
+  const [isNamed, mayRelay] = [namedIn(from), namedIn(relays)]
+  // Nodes take the reports of a service with a scope only on that scope. A rule that names other groups still decides.
+  const isNamedByOthers = namedIn(from.filter((groups) => !groups.includes(reportersGroup)))
+  const mayReport = (id: Id): boolean =>
+    serviceScopeOf(personOf(id)) === undefined ? isNamed(id) : isNamedByOthers(id)
+  return ({ signer, person }) => mayReport(person) && (signer === person || mayRelay(signer))
+}

@@ -1,0 +1,67 @@
+/** Says where the stages of a change protect less than they seem to, on the units that read its paths now. */
+import type { Stage } from '../../core/approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { hasLabels, isOnlySignalled, processesOf } from './own-labels.js'
+import type { KnownUnit } from './types.js'
+
+export interface StagePlan {
+  readonly stages: readonly Stage[]
+  /** What a stage needs in order to pass, besides its time. */
+  readonly evidence: 'reports' | 'signals' | 'none'
+}
+
+export function* findStageWarnings(
+  { stages, evidence }: StagePlan,
+  readers: readonly KnownUnit[],
+): Steps<readonly string[]> {
+  const [first] = readers
+  if (first === undefined) return withoutUnits[evidence]
+  const [shared] = yield* filterInSteps(readers, (unit) => processesOf(unit) > 1)
+  const signalled = yield* filterInSteps(readers, isOnlySignalled)
+  const isSingle = readers.every(({ unit }) => unit === first.unit)
+  const warnings: string[] = []
+  for (const [at, stage] of stages.entries()) {
+    if (!('labels' in stage)) continue
+    const having = yield* filterInSteps(readers, (unit) => hasLabels(unit, stage.labels))
+    const labels = stage.labels.map(({ name, value }) => `${name}=${value}`).join(' and ')
+    if (having.length === 0) {
+      warnings.push(`No known unit has ${labels}, so stage ${at + 1} tries the change on nobody.`)
+    } else if (having.length === readers.length && !isSingle) {
+      warnings.push(`Every known unit has ${labels}, so stage ${at + 1} reaches all of them.`)
+    }
+  }
+  if (shared !== undefined) {
+    warnings.push(
+      `${processesOf(shared)} processes report under one name, ${nameOf(shared)}, so a stage reaches all of them at once. Give each its own --unit.`,
+    )
+  } else if (isSingle) {
+    warnings.push(
+      `${nameOf(first)} is the only known unit, so the stage that reaches it reaches the whole service.`,
+    )
+  }
+  if (signalled.length > 0) {
+    warnings.push(
+      `A stage cannot try the change on ${someOf(signalled)}: exec only sends a signal, which changes no environment. Use --on-change restart.`,
+    )
+  }
+  return warnings
+}
+
+const withoutUnits: Readonly<Record<StagePlan['evidence'], readonly string[]>> = {
+  reports: [
+    'No unit that reads these paths reports with a key that counts, so the stages will wait until one does.',
+  ],
+  signals: [],
+  none: [
+    'No unit is known to read these paths and no signal is watched, so the stages pass on their time alone.',
+  ],
+}
+
+/** A unit chooses its name, so it is quoted and cannot pass for our words. */
+const nameOf = ({ unit }: KnownUnit): string => JSON.stringify(unit)
+
+export function someOf(units: readonly KnownUnit[]): string {
+  const more = units.length > 1 ? [`${units.length - 1} more`] : []
+  return [...units.slice(0, 1).map(nameOf), ...more].join(' and ')
+}

@@ -1,0 +1,153 @@
+/** What a node knows of the units that read the configuration, and what that says about one change. */
+import type {
+  Hex16,
+  ReportedTurn,
+  Id,
+  Ms,
+  Reader,
+  Revision,
+  UnitCounts,
+  UnitProblem,
+  UnitProblemKind,
+} from '../../core/approval/index.js'
+
+export type Problem = UnitProblem & { readonly since: Ms }
+
+/** Failures between which no run has lasted, such as a crash loop. They have one cause, which came before the first. */
+export interface Trouble {
+  readonly first: Problem
+  /** The revisions with which it has failed. */
+  readonly revisions: readonly Revision[]
+  readonly lastAt: Ms
+  readonly isRepeated: boolean
+  /** How long the latest failed run had had its values. */
+  readonly lifeMs: number
+  /** The latest revision that the service had run well, for much longer than that. */
+  readonly wellRevision: Revision
+  /** How long the unit had been healthy with its values before the first failure. It is 0 if that came in its turn. */
+  readonly healthyMs: number
+  /** The latest revision with which any unit of the service had been healthy for `provenMs`. */
+  readonly provenRevision?: Revision
+  /** How many runs before this one had failed with the same revision, each after it had looked well again. */
+  readonly relapses?: number
+  /** True if the unit had run other values before those of the first failure. */
+  readonly hasTakenChange?: boolean
+  /** The first revision with which the service was heard. */
+  readonly earliestRevision: Revision
+  /** Where the unit stood with its turn at the first failure. */
+  readonly turn?: ReportedTurn | undefined
+}
+
+/** A unit has become healthy with `revision`, after it or the run before it had failed with `failedWith`. */
+export interface Cure {
+  readonly failedWith: Revision
+  readonly revision: Revision
+}
+
+/** One unit as one reporter describes it. Times are on the clock of the node or edge that holds it. */
+export interface KnownUnit extends Reader {
+  /** The person who signed the report. */
+  readonly signer: Id
+  /** The person whom the signer speaks for; the signer itself if nobody else. */
+  readonly person: Id
+  readonly reads: readonly string[]
+  readonly revision: Revision
+  /** When this run was first heard. */
+  readonly startedAt: Ms
+  /** When it was first heard with this revision. */
+  readonly revisionSince: Ms
+  readonly heardAt: Ms
+  /** `unknown`: the node or edge that reports for it is silent. `unreporting`: it reads, and sends no reports. */
+  readonly presence: 'reporting' | 'unknown' | 'unreporting' | 'left'
+  readonly problem?: Problem
+  /** What its problem, or its leaving, belongs to. */
+  readonly trouble?: Trouble
+  /** The earlier runs in its place that were stopped in quick succession, oldest first. They may have other names. */
+  readonly stops?: readonly KnownUnit[]
+  /** It follows a failed run, and has not lasted long enough to show that it is healthy. */
+  readonly isSettling?: true
+  /** The trouble of the run before it. */
+  readonly follows?: Trouble
+  readonly cure?: Cure
+  /** It is gone, and a unit with another name has come. */
+  readonly isReplaced?: true
+  /** Set if several processes report under this name at once. */
+  readonly processes?: number
+}
+
+/** A unit that does not run a change as it should. `pending`: it is reached, and has not applied it yet. */
+export interface Straggler {
+  readonly unit: string
+  readonly person: Id
+  readonly state: UnitProblemKind | 'pending' | 'unknown' | 'unreporting'
+  readonly revision: Revision
+  readonly since: Ms
+  readonly why?: string
+}
+
+/** The answer to "is it live?" for one change. After its rollback, it is about the restored values. */
+export interface Adoption extends UnitCounts {
+  readonly changeId: string
+  readonly of: 'change' | 'rollback'
+  /** All reporting units that read one of its paths, reached or not. */
+  readonly units: number
+  /** How many of `applied` have only written files, which their programs may not have loaded. Absent if none. */
+  readonly written?: number
+  /** How many units are in each state of a straggler. */
+  readonly states: Readonly<Partial<Record<Straggler['state'], number>>>
+  /** Some of each state, failures first. */
+  readonly stragglers: readonly Straggler[]
+  /** True if every stage has begun and every reporting unit has the values. False if no unit reports. */
+  readonly isComplete: boolean
+  /** A later change has written over values that the rollback restored. Units that run that one count as applied. */
+  readonly isOverwritten?: boolean
+  /** What the current stage lacks, as a sentence. Absent if it does not wait for reports. */
+  readonly waitsFor?: string
+  /** What people can do about a stage that waits, or about units that have not recovered. It holds no text of users. */
+  readonly nextSteps?: readonly string[]
+}
+
+/** Why a node does not blame a change although units fail. server/reports/doubt-texts.ts has each kind in words. */
+export interface Doubt {
+  readonly kind:
+    | 'alike'
+    | 'few'
+    | 'brief'
+    | 'new'
+    | 'trusted'
+    | 'later-change'
+    | 'callee'
+    | 'callers'
+    | 'outweighed'
+    | 'untried'
+  /** Other changes that went out just before the failure. */
+  readonly changeIds: readonly Hex16[]
+}
+
+/** A healthy unit that runs the values of `running` asks whether it may take those of `revision`. */
+export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
+  /** The person whose key it reports with. Empty for the caller's. */
+  readonly person: string
+  /** The edge that signs its reports, which fills this in itself. Otherwise empty. */
+  readonly relay: string
+  readonly running: Revision
+  readonly revision: Revision
+  readonly waitedMs: number
+  /** True if it needs no restart. It then takes turns only for rollbacks and for changes with stages. */
+  readonly isInPlace: boolean
+}
+
+/** The changes that the replicas of a unit leave out, and that none of them runs. A question for revision 0 gets them. */
+export interface LeftOut {
+  /** Their programs have got these, and rejected them. */
+  readonly rejected?: readonly Hex16[]
+  readonly heldBack?: readonly Hex16[]
+}
+
+export interface Turn extends LeftOut {
+  /** `free`: it needs no turn. `stopped`: the values have harmed another unit. `unknown`: its reports do not arrive. */
+  readonly state: 'go' | 'free' | 'wait' | 'stopped' | 'unknown'
+  readonly askAgainMs: number
+  /** With `stopped`: it is the unit's turn to take this delivery alone. */
+  readonly passes?: Revision
+}

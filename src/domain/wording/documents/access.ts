@@ -1,0 +1,35 @@
+/** The wording of the access that a change gives. No single document shows it, since it follows from several. */
+import type { ReadWidening, Widening } from '../../../core/approval/access.js'
+import { listed } from './sentence.js'
+
+/** Returns one sentence for each restriction and set of paths, and one for each service's secrets. */
+export function describeWidenings(widenings: readonly Widening[]): readonly string[] {
+  const alike = new Map<string, readonly [ReadWidening, string[]]>()
+  const secrets: string[] = []
+  for (const one of widenings) {
+    if (one.kind === 'open') {
+      const { who, globs } = one
+      secrets.push(
+        globs.length === 0
+          ? `The holder of the new identity of ${who} can open what is sealed for it from now on.`
+          : `Imports will seal the secrets under ${listed(globs)} for ${who} too.`,
+      )
+      continue
+    }
+    const key = [one.restriction, one.isByKey, one.who === null, ...one.globs].join()
+    const entry = alike.get(key) ?? [one, []]
+    if (one.who !== null) entry[1].push(one.who)
+    alike.set(key, entry)
+  }
+  return [...[...alike.values()].map(([one, people]) => readersText(one, people)), ...secrets]
+}
+
+function readersText(
+  { restriction, globs, isByKey }: ReadWidening,
+  people: readonly string[],
+): string {
+  const path = `/sys/readers/${restriction}`
+  if (people.length === 0) return `${path} will no longer restrict all of ${listed(globs)}.`
+  const who = isByKey ? `the holder of the new key of ${listed(people, 'or')}` : listed(people)
+  return `This lets ${who} read what ${path} restricts under ${listed(globs)}.`
+}

@@ -1,0 +1,59 @@
+/** Puts the state and the end of an incident into words. */
+import { shortId } from '../../../base/short-id.js'
+
+/** Says what ended the incident, as a clause. Returns undefined if that is not known. */
+export function endingText({
+  endedBy,
+  endedByChange = '',
+}: {
+  readonly endedBy?: string
+  readonly endedByChange?: string
+}): string | undefined {
+  const id = shortId(endedByChange)
+  switch (endedBy ?? '') {
+    case 'rollback':
+      return 'the units run the old values again'
+    case 'change':
+      return `the units came back with change ${id}`
+    case 'emergency':
+      return `the units came back with the emergency change ${id}`
+    case 'other-rollback':
+      return `the units came back when another change, ${id}, was rolled back`
+    case 'units':
+      return 'the units came back later, and no rollback or change is known to have helped'
+    case 'loss':
+      return 'the failed units did not come back, and the others are healthy'
+    default:
+      return undefined
+  }
+}
+
+export function rollbackHarmText({
+  failedWith,
+}: {
+  readonly failedWith?: string
+}): string | undefined {
+  const hasHarmed = failedWith === 'rollback' || failedWith === 'both'
+  return hasHarmed ? 'healthy units began to fail after the rollback' : undefined
+}
+
+interface Ongoing {
+  readonly state: string
+  readonly failing: number
+  readonly silent: number
+  readonly hasEnded?: boolean
+}
+
+/** Returns the rest of a sentence whose subject is the change. */
+export function ongoingText({ state, failing, silent, hasEnded }: Ongoing): string {
+  const counted = (count: number, what: string): readonly string[] =>
+    count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'unit' : 'units'}`]
+  const units = [...counted(failing, 'failing'), ...counted(silent, 'silent')].join(' and ')
+  if (hasEnded === true)
+    return `was temporary and has ended${units === '' ? '' : `, but has ${units}`}`
+  if (state === 'unblamed') return `has ${units}, and is still active`
+  if (state === 'rolled-back') {
+    return `was rolled back, but ${units === '' ? 'the service has not recovered yet' : `has ${units}`}`
+  }
+  return `was blamed, ${units === '' ? '' : `has ${units}, `}and is still active`
+}

@@ -1,0 +1,188 @@
+/** The wording of standing approvals: one sentence on what one person can do, and then the details. */
+import {
+  deploymentsPrefix,
+  type AllowedValues,
+  type ArtifactForm,
+  type StandingApproval,
+} from '../../../core/approval/index.js'
+import { firstFew } from '../../../base/wording.js'
+import type { Json } from '../../../core/signing/index.js'
+import {
+  compareFields,
+  isSame,
+  names,
+  type FieldWording,
+  type Sides,
+  type Wording,
+} from './compare-fields.js'
+import {
+  clause,
+  counted,
+  insteadOf,
+  listed,
+  withValues,
+  type Clause,
+  type DescriptionContext,
+} from './sentence.js'
+
+type Choice = readonly AllowedValues[]
+type TimeText = DescriptionContext['timeText']
+
+/** Says in one sentence what the standing approval lets one person or pipeline do. It is safe to print. */
+export function standingText(approval: StandingApproval, timeText: TimeText): string {
+  return `Until ${timeText(approval.until)}, ${powerText(approval)}.`
+}
+
+export function powerText(approval: StandingApproval): string {
+  const how = approval.forms === undefined ? ' alone' : ', with the approval of one human,'
+  const length = approval.lasts === undefined ? '' : `, for up to ${approval.lasts} at a time`
+  return `${choosersText(approval)} may${how} ${actionsText(approval)}${length}`
+}
+
+export function choosersText({ people, groups }: StandingApproval): string {
+  const members = groups.length === 0 ? [] : [`any member of ${listed(groups, 'or')}`]
+  return listed([...people, ...members], 'or')
+}
+
+/** A longer list would not read as one sentence. The details then have it. */
+const actionsLengthMax = 320
+
+/** Returns what a use does, such as `set /prod/shop/replicas to a whole number from 2 to 20`. */
+export function actionsText(approval: StandingApproval): string {
+  const whole = allActionsText(approval)
+  if (whole.length <= actionsLengthMax) return whole
+  const { choices = [], forms = [] } = approval
+  const paths = [...new Set([...choices.flat(), ...forms].map(({ path }) => path))]
+  return `set ${firstFew(paths, 3)} to the values that it lists`
+}
+
+function allActionsText({ choices = [], forms = [] }: StandingApproval): string {
+  return [...choices.map(choiceText), ...forms.map(formText)].join(', or ')
+}
+
+export function choiceText(choice: Choice): string {
+  const parts = choice.map((allowed) => `${allowed.path} to ${allowedText(allowed)}`)
+  return `set ${listed(parts)}${choice.length > 1 ? ' together' : ''}`
+}
+
+export function allowedText(allowed: AllowedValues): string {
+  if (!('values' in allowed)) {
+    const { min, max, type } = allowed
+    const noun = type === 'number' ? 'any number' : 'a whole number'
+    return `${noun} from ${min} to ${max}${type === 'text' ? ' (as text)' : ''}`
+  }
+  const { values } = allowed
+  if (values.every(isWord)) return listed(values.map(wordText), 'or')
+  return values.length === 1 ? 'the listed value' : `one of ${values.length} listed values`
+}
+
+function formText({ path, prefix }: ArtifactForm): string {
+  const start = isWord(prefix) ? wordText(prefix) : 'the listed prefix'
+  if (path.startsWith(deploymentsPrefix)) {
+    return `deploy any artifact that it calls ${start} to ${path.slice(deploymentsPrefix.length)}`
+  }
+  return `set ${path} to any tag${prefix === '' ? '' : ` after ${start}`}`
+}
+
+/** Only a value without spaces and quotes stands in a sentence, where another could pose as our words. */
+function isWord(value: Json): boolean {
+  if (typeof value === 'string') return /^[\w.:/@+=%-]{0,100}$/.test(value)
+  return typeof value !== 'object' || value === null
+}
+
+const wordText = (value: Json): string => JSON.stringify(value)
+
+export function describeStanding(
+  { before, after }: Sides<StandingApproval>,
+  context: DescriptionContext,
+): readonly Clause[] {
+  const { timeText } = context
+  if (after === undefined) {
+    const was = before === undefined ? '' : `. It said that ${powerText(before)}`
+    return [clause(`is removed${was}`)]
+  }
+  const isSameTerms = isSame({ ...before, until: 0 }, { ...after, until: 0 })
+  const altered = before === undefined ? [] : compareFields(wordingOf(timeText), before, after)
+  const others = isSameTerms ? 'on the same terms' : 'on other terms'
+  const renewal = `is renewed ${others}, which lifts any suspension so far and restarts the count of uses`
+  return [
+    clause(`until ${timeText(after.until)}, ${powerText(after)}`, !isSameTerms && 'bypass'),
+    ...(before === undefined ? [] : [clause(renewal), ...altered]),
+    ...unsaidValues(after),
+    ...membersToday(after, context),
+    clause(`it can be used ${counted(after.perDay, 'time')} a day. ${useText(after)}`),
+  ]
+}
+
+function useText({ forms, stages }: StandingApproval): string {
+  if (forms !== undefined) return 'Vetoes, checks, stages and promotion apply to each use as usual'
+  const how =
+    stages === 'none' ? 'goes to all units without stages' : 'goes through the required stages'
+  return `A use ${how}, and skips promotion, checks and the risk report`
+}
+
+function membersToday({ groups }: StandingApproval, { members }: DescriptionContext): Clause[] {
+  return groups.map((group) => {
+    const known = members?.get(group)
+    const today = known === undefined ? '' : `${group} today has ${listed(known) || 'no members'}. `
+    return clause(`${today}${today ? 'Any' : 'any'} human who joins ${group} gets this right too`)
+  })
+}
+
+/** Lists what the one sentence has only summed up. */
+function unsaidValues(approval: StandingApproval): readonly Clause[] {
+  const { choices = [], forms = [] } = approval
+  const isSummedUp = allActionsText(approval).length > actionsLengthMax
+  return [...choices.map(choiceClause), ...forms.map(formClause)]
+    .filter((said) => isSummedUp || 'after' in said)
+    .map((said) => ({ ...said, text: `a use can ${said.text}` }))
+}
+
+function choiceClause(choice: Choice): Clause {
+  const unsaid = choice.flatMap((allowed) =>
+    'values' in allowed && !allowed.values.every(isWord)
+      ? [[allowed.path, allowed.values] as const]
+      : [],
+  )
+  const said = clause(choiceText(choice))
+  return unsaid.length === 0 ? said : withValues(said, undefined, Object.fromEntries(unsaid))
+}
+
+function formClause(form: ArtifactForm): Clause {
+  const said = clause(formText(form))
+  return isWord(form.prefix) ? said : withValues(said, undefined, form.prefix)
+}
+
+function actions<Item>(toClause: (item: Item) => Clause): FieldWording<readonly Item[]> {
+  const onlyIn = (items: readonly Item[], others: readonly Item[]): readonly Clause[] =>
+    items.filter((item) => !others.some((other) => isSame(item, other))).map(toClause)
+  return (before = [], after = []) => [
+    ...onlyIn(before, after).map((said) =>
+      withValues(clause(`before, a use could ${said.text}`), said.after, undefined),
+    ),
+    ...onlyIn(after, before).map((said) => ({ ...said, text: `now a use can ${said.text}` })),
+  ]
+}
+
+const named = (start: string): FieldWording<readonly string[]> =>
+  names(
+    (text) => clause(`now also names ${start}${text}`),
+    (text) => clause(`no longer names ${start}${text}`),
+  )
+
+function wordingOf(timeText: TimeText): Wording<StandingApproval> {
+  return {
+    until: (before = 0) => [clause(`its earlier end was ${timeText(before)}`)],
+    people: named(''),
+    groups: named('the members of '),
+    choices: actions(choiceClause),
+    forms: actions(formClause),
+    lasts: (before, after) => [
+      clause(`a use now lasts ${after ?? 'for ever'}${insteadOf(before ?? 'for ever')}`),
+    ],
+    perDay: (before, after = 0) => [
+      clause(`now allows ${counted(after, 'use')} a day${insteadOf(before)}`),
+    ],
+    stages: (_, after) => [clause(`a use ${after === 'none' ? 'no longer' : 'now'} has stages`)],
+  }
+}

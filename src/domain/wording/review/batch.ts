@@ -1,0 +1,110 @@
+/** Selects and orders what a person approves in one step. What needs attention is left for them to name. */
+import { isSystemPath, partOf, type Id } from '../../../core/approval/index.js'
+import { groupedBy } from '../../../base/grouped-by.js'
+import { shortId } from '../../../base/short-id.js'
+import type { Adoption } from '../../incidents/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import type { SignedRevision } from './content.js'
+import { escapeLine } from './escape.js'
+import { whyStranded } from './linked-changes.js'
+import { possibleActions, rejectersOf } from './possible-actions.js'
+import { signedRating } from './risk-texts.js'
+import { groupSameEdits } from './same-edits.js'
+import { shownReport } from './shown-report.js'
+import { findSourceFailure } from './source-texts.js'
+import {
+  areDifferentBuilds,
+  buildIn,
+  deploymentIn,
+  hasLowerVersion,
+  versionKey,
+  type Build,
+} from './versions.js'
+import { trialWarning } from './trial-texts.js'
+import { shownTrials } from './trials.js'
+
+interface Found {
+  readonly change: ChangeView
+  readonly opened: SignedRevision
+  /** Earlier rejections and revocations of what it deploys. */
+  readonly objections?: readonly unknown[]
+  readonly sourceUnits?: readonly Adoption[]
+}
+
+export interface Skipped<T> {
+  readonly group: readonly T[]
+  /** A sentence that is safe to print. */
+  readonly why: string
+  /** False if approving it would be in vain, or would deploy an older version. */
+  readonly isApprovable: boolean
+}
+
+export interface Batch<T> {
+  /** In the order of signing: the oldest first, and the same edits for several environments together. */
+  readonly groups: readonly (readonly T[])[]
+  readonly leftOut: readonly Skipped<T>[]
+}
+
+/** If the person has asked for a part by its id, `named`, its other parts are offered too, each by itself. */
+export function planBatch<T extends Found>(found: readonly T[], person: Id, named = ''): Batch<T> {
+  const all = found.toSorted((a, b) => a.change.openedIndex - b.change.openedIndex)
+  const versions = new Map(groupedBy(all, ({ opened }) => versionKey(opened.body)))
+  versions.delete(undefined)
+  const approvable = all.filter((one) =>
+    possibleActions({ ...one, groups: {} }, person).includes('approve'),
+  )
+  const namedParts = partOf(named)?.all ?? []
+  const groups: (readonly T[])[] = []
+  const leftOut: Skipped<T>[] = []
+  for (const group of groupSameEdits(approvable)) {
+    const [futile] = group.flatMap(
+      (one) => whyFutile(one, versions.get(versionKey(one.opened.body))) ?? [],
+    )
+    const isNamed = group.every(({ change }) => namedParts.includes(change.changeId))
+    const why =
+      futile ?? (isNamed ? undefined : group.flatMap((one) => whyNotRoutine(one) ?? [])[0])
+    if (why === undefined) groups.push(group)
+    else leftOut.push({ group, why, isApprovable: futile === undefined })
+  }
+  return { groups, leftOut }
+}
+
+function whyFutile(
+  { change, opened: { body } }: Found,
+  versions: readonly Found[] = [],
+): string | undefined {
+  const stranded = whyStranded(change)
+  if (stranded !== undefined) return escapeLine(stranded)
+  const digest = deploymentIn(body)
+  // Without a registry or a tag, the name may be that of a file, and two files called `up.sql` are both needed.
+  if (digest !== null && !/[/:]/.test(digest.artifact)) return undefined
+  const own = buildIn(digest)
+  const isNewer = (other: Build): boolean =>
+    areDifferentBuilds(own, other) && !hasLowerVersion(other, own)
+  const newer = versions.findLast(
+    (other) =>
+      other.change.openedIndex > change.openedIndex &&
+      other.opened.body.person === body.person &&
+      (digest === null || isNewer(buildIn(deploymentIn(other.opened.body)))),
+  )
+  return newer && `Change ${shortId(newer.change.changeId)} is a newer version of it.`
+}
+
+function whyNotRoutine(found: Found): string | undefined {
+  const {
+    change,
+    opened: { body },
+    objections = [],
+  } = found
+  if (body.ops.some(({ path }) => isSystemPath(path)))
+    return 'It changes who may do what, under /sys/.'
+  if (partOf(body.changeId) !== undefined) return 'It is part of a retirement or a rename.'
+  if (body.kind === 'emergency') return 'It is an emergency.'
+  const warning = findSourceFailure(found)?.text ?? trialWarning(shownTrials(change))
+  if (warning !== undefined) return `${warning}.`
+  const report = shownReport(change)
+  if (report !== undefined && signedRating(report) === 'high') return 'Its risk is high.'
+  if (rejectersOf(change).length > 0) return 'Somebody has rejected it.'
+  if (objections.length > 0) return 'It was rejected or revoked before.'
+  return (change.revokedSigners ?? []).length > 0 ? 'A key that signed it is revoked.' : undefined
+}

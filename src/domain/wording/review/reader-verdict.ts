@@ -1,0 +1,182 @@
+/** The part of the cluster's verdict that is about its readers (docs/operating/monitoring.md#readers-that-cannot-follow). */
+import { hasFeature } from '../../../core/approval/index.js'
+import type { ReaderFinding } from '../../queries/index.js'
+import { findShortage } from './disk-verdict.js'
+import { escapeLine } from './escape.js'
+
+export interface Reason {
+  /** Stable, for scripts (docs/operating/monitoring.md#the-verdict). */
+  readonly kind: string
+  readonly text: string
+  /** The facts behind it, and the next step. */
+  readonly detail: string
+}
+
+/** A fault makes the cluster degraded. Any other concern is a note. */
+export interface Concern extends Reason {
+  readonly isFault: boolean
+}
+
+/** A `suspicion` rests on the calls of somebody who has no key, or is no service. */
+type Weight = 'fault' | 'suspicion' | 'older'
+
+const shownMax: Readonly<Record<Weight, number>> = { fault: 50, suspicion: 5, older: 3 }
+const weights: readonly Weight[] = ['fault', 'suspicion', 'older']
+
+export function weightOf({ kind, isFault }: ReaderFinding): Weight {
+  if (kind === 'older') return 'older'
+  return isFault === true ? 'fault' : 'suspicion'
+}
+
+const readerKey = ({ person, host, isEdge = false }: ReaderFinding): string =>
+  `${person ?? host ?? ''} ${isEdge}`
+
+/** Drops repeats, and keeps one more of each weight than is shown. The result does not depend on who has seen what. */
+export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFinding[] {
+  const stopped = new Set(
+    all.filter(({ kind, level }) => kind !== 'older' && level !== undefined).map(readerKey),
+  )
+  const distinct = new Map(
+    all
+      .filter((one) => one.kind !== 'older' || !stopped.has(readerKey(one)))
+      .map((one) => [
+        `${readerKey(one)} ${one.kind} ${weightOf(one)} ${one.kind === 'older' ? '' : readerName(one)}`,
+        one,
+      ]),
+  )
+  // The nodes select the units of a stage differently while an older edge is listed, so those come first.
+  const rankOf = ({ kind, isEdge }: ReaderFinding): number =>
+    kind === 'older' && isEdge === true ? 0 : 1
+  const sorted = [...distinct]
+    .sort(([a, one], [b, other]) => rankOf(one) - rankOf(other) || (a < b ? -1 : 1))
+    .map(([, one]) => one)
+  return weights.flatMap((weight) =>
+    sorted.filter((one) => weightOf(one) === weight).slice(0, shownMax[weight] + 1),
+  )
+}
+
+export function describeReaders(
+  all: readonly ReaderFinding[],
+  featureLevel: number,
+): Readonly<Record<Weight, readonly Reason[]>> {
+  const selected = selectFindings(all)
+  const describe = (weight: Weight): readonly Reason[] =>
+    selected
+      .filter((one) => weightOf(one) === weight)
+      .map((one, at) => {
+        const kind = `reader-${one.kind}`
+        if (at === shownMax[weight])
+          return {
+            kind,
+            text: more[weight],
+            detail: 'They are named once those above are dealt with.',
+          }
+        const [what, detail] = explain(one, featureLevel)
+        return { kind, text: `${readerName(one)} ${what}.`, detail: whereOf(one) + detail }
+      })
+  return { fault: describe('fault'), suspicion: describe('suspicion'), older: describe('older') }
+}
+
+const more: Readonly<Record<Weight, string>> = {
+  fault: 'More readers cannot follow.',
+  suspicion: 'More readers seem to have stopped.',
+  older: 'More readers run an older version.',
+}
+
+export function readerName({ person, name, host = '', isEdge, units }: ReaderFinding): string {
+  const role = isEdge === true ? 'edge' : 'reader'
+  const own =
+    name === undefined || name === person ? '' : ` (${units === undefined ? '' : 'unit '}${name})`
+  return escapeLine(
+    person === undefined ? `An anonymous ${role}${own} at ${host}` : `The ${role} ${person}${own}`,
+  )
+}
+
+function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
+  const facts = [
+    units > 1 && `This affects ${units} units. `,
+    person !== undefined && host !== undefined && `Last seen at ${host}. `,
+    through !== undefined && `Reported by ${through}. `,
+  ]
+  return escapeLine(facts.filter((fact) => fact !== false).join(''))
+}
+
+const restrictedCure =
+  'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/reference/delivery.md#skipped-changes).'
+
+const olderCure =
+  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/operating/upgrading.md#if-an-older-reader-has-stopped).'
+
+function explain(
+  { kind, revision = 0, level, disk }: ReaderFinding,
+  featureLevel: number,
+): readonly [what: string, detail: string] {
+  const knows = `It knows feature levels up to ${level ?? 0}, and the cluster is at ${featureLevel}.`
+  const isTooOld = level !== undefined && level < featureLevel
+  const cure = hasFeature(featureLevel, 'temporaryChanges') ? ` ${olderCure}` : ''
+  switch (kind) {
+    case 'refusing':
+      return [
+        `refuses or holds back the change of index ${revision}`,
+        'Its log says why, and `countersign changes` lists the latest changes. Correct the values, or roll that change back.',
+      ]
+    case 'behind':
+      return [
+        `stays at index ${revision}, although a later change has reached it`,
+        'Its log says why. See docs/operating/runbook-changes.md#units-are-behind',
+      ]
+    case 'stopped':
+      return [
+        `stays at index ${revision}, because newer values have harmed another unit`,
+        '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/reference/rollout-rules.md#turns',
+      ]
+    case 'skipping':
+      return [`cannot verify the change of index ${revision}, and has skipped it`, restrictedCure]
+    case 'restricted':
+      return [
+        'cannot follow: it is refused a receipt',
+        restrictedCure +
+          (level === undefined ? '' : ' Also upgrade it: its older version cannot skip a change.'),
+      ]
+    case 'locked-out':
+      return [
+        'cannot follow: its key is refused',
+        'Its log says why. Restart it with a valid key, or stop it if it is retired.',
+      ]
+    case 'lost-access':
+      return [
+        'has lost the right to read some of its paths',
+        'Their values may be out of date. Have it named under /sys/readers/, delete its data folder, and start it with --as (docs/operating/edge.md#restricted-paths).',
+      ]
+    case 'disk-full':
+      return [
+        `has a disk that ${findShortage(disk)?.state ?? 'is nearly full'}`,
+        'It exits when it cannot write. See docs/operating/runbook.md#a-disk-is-nearly-full',
+      ]
+    case 'alarm':
+      return [
+        'has seen two audit logs that contradict each other',
+        'Delete nothing. See docs/operating/runbook.md#an-edge-has-seen-two-histories',
+      ]
+    case 'certificate':
+      return [
+        'needs a new certificate',
+        'See docs/operating/runbook.md#an-edge-certificate-expires',
+      ]
+    case 'older':
+      return [
+        'runs an older version',
+        `${knows} Upgrade it ${isTooOld ? 'soon: a change that uses a newer feature can stop it, and keep it from starting' : 'before you raise the level beyond that'}.${cure}`,
+      ]
+    default:
+      return isTooOld
+        ? [
+            `runs an older version, and cannot follow beyond index ${revision}`,
+            `${knows} Upgrade it.${cure}`,
+          ]
+        : [
+            `cannot follow beyond index ${revision}`,
+            'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/delivery.md#when-a-reader-is-stale',
+          ]
+  }
+}

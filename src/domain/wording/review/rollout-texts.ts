@@ -1,0 +1,61 @@
+import { decodeBody, featureLevelMax, type Stage } from '../../../core/approval/index.js'
+import type { ActionView, ChangeView, RolloutView } from '../../queries/index.js'
+import { lackingText } from './approvals.js'
+import { escapeLine } from './escape.js'
+
+export function stageText(stage: Stage): string {
+  if ('share' in stage) {
+    return stage.share === 100 ? 'all units' : `${stage.share} % of the units`
+  }
+  const labels = stage.labels.map(({ name, value }) => `${wordText(name)}=${wordText(value)}`)
+  return `units with ${labels.join(' and ')}`
+}
+
+/** Says which units the nodes have selected so far. Undefined before the first selection, or once the rollout is over. */
+export function selectionText({ state, selections }: RolloutView): string | undefined {
+  const { cutPpm, units } = selections?.at(-1) ?? {}
+  if (cutPpm === undefined || state === 'everywhere' || state === 'ended') return undefined
+  const share = `the first ${Number((cutPpm / 10_000).toPrecision(2))} % in this rollout's order`
+  const parts = [...(cutPpm === 0 ? [] : [share]), ...(units ?? []).map(wordText)]
+  return parts.length === 0 ? 'none' : parts.join(', ')
+}
+
+/** Says why stages were shorter than signed. Undefined if none was. */
+export function curedText({ moves }: Pick<RolloutView, 'moves'>): string | undefined {
+  const stages = moves.filter(({ cured }) => cured).map(({ stage }) => stage + 1)
+  if (stages.length === 0) return undefined
+  return `${stages.length === 1 ? 'Stage' : 'Stages'} ${stages.join(', ')} passed early: a majority of the nodes saw failing units become healthy with this change.`
+}
+
+/** Says what a person signs by waiving the reports of the current stage. */
+export function waiverText({ rollout }: Pick<ChangeView, 'rollout'>): string {
+  const { stage = 0, plan = [] } = rollout ?? {}
+  const next = plan[stage + 1]
+  const whom = next === undefined ? 'more units' : stageText(next)
+  return `You sign that stage ${stage + 1} of ${plan.length} passes without reports. The change then goes to ${whom}, although units and signals have not shown that it works.`
+}
+
+/** Undefined unless the reports of the current stage can be waived. */
+export function waiverNeedsText({ waiver }: Pick<ChangeView, 'waiver'>): string | undefined {
+  if (waiver === undefined) return undefined
+  const { by } = waiver.floor
+  const signed = by.length === 0 ? '' : ` Signed by ${by.map(escapeLine).join(', ')}.`
+  return `To pass without reports, it needs ${lackingText(waiver, 'signature')}.${signed}`
+}
+
+/** Words a `resume` that waives reports, from its signed bytes, to follow "asks". Undefined for other actions. */
+export function waivedStageText({ envelope }: ActionView): string | undefined {
+  const decoded = decodeBody(envelope, featureLevelMax)
+  if (decoded.kind !== 'ok' || decoded.signed.word !== 'stage') return undefined
+  const stage = decoded.signed.body.withoutReports
+  return stage === undefined ? undefined : `to let stage ${stage + 1} pass without reports`
+}
+
+/** Anything but a plain word is quoted, so that one label or name cannot read as two. */
+export function wordText(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : quotedText(text)
+}
+
+export function quotedText(text: string): string {
+  return `"${escapeLine(text).replaceAll('"', '\\"')}"`
+}

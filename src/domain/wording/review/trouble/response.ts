@@ -1,0 +1,103 @@
+/** Says what the nodes have done about a change, or why they have not. Their own reasons are shown as they give them. */
+import { unitReportsTrigger } from '../../../../core/approval/index.js'
+import { stageNumberText } from '../../documents/index.js'
+import type { ChangeView } from '../../../queries/index.js'
+import { isExplainedByUnits, nextStepTexts } from '../adoption-texts.js'
+import { escapeLine } from '../escape.js'
+import { triggerText } from '../incident-texts.js'
+import { obstacleText } from '../obstacle-text.js'
+import { ageMark, changeMark, phrase, type Phrase } from '../phrase.js'
+import type { ChangeFacts, Circumstances } from './types.js'
+
+export function responseLines(facts: ChangeFacts, circumstances: Circumstances): readonly Phrase[] {
+  const { change, adoption } = facts
+  const outcome =
+    change.state === 'ACTIVE'
+      ? [keptLine(facts, circumstances), ...rolloutLines(facts)]
+      : [undoneLine(facts, circumstances)]
+  return [...outcome, ...nextStepTexts(adoption)]
+}
+
+/** Log time stands still on an idle cluster, so a node may call a rollback open whose time is over. */
+export function canRollBack({ wayBack: rollback }: ChangeView, nowMs: number): boolean {
+  return rollback?.state === 'open' && nowMs < (rollback.until ?? Infinity)
+}
+
+/** True while units fail that were healthy until they took the rollback. */
+export function isRollbackHarmful({ change, incident }: ChangeFacts): boolean {
+  if (change.state !== 'ROLLED_BACK' || incident?.awaitsRecovery !== true) return false
+  return incident.failedWith === 'rollback' || incident.failedWith === 'both'
+}
+
+/** A unit needs about this long to restart with the old values and to pass its health check. */
+const recoveryMs = 30_000
+
+/** True if units go on failing after the rollback. The old values may have stopped working meanwhile. */
+export function isRollbackInVain(
+  { change: { state, closed, end }, adoption }: ChangeFacts,
+  nowMs: number,
+): boolean {
+  if (state !== 'ROLLED_BACK' || end?.state === 'ended' || adoption?.applied !== 0) return false
+  const { failing = 0, died = 0 } = adoption.states
+  return failing + died > 0 && nowMs >= (closed?.at ?? nowMs) + recoveryMs
+}
+
+function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
+  const { changeId, closed, end, actions, review } = facts.change
+  const [id, when] = [changeMark(changeId), ageMark(closed?.at ?? nowMs, nowMs)]
+  if (end?.state === 'ended') return phrase`${id} was temporary, and ended ${when}.`
+  const people = actions.flatMap(({ action, person }) => (action === 'rollback' ? person : []))
+  const asked = people.length === 0 ? '' : `, as ${people.map(escapeLine).join(', ')} asked`
+  const isUnratified = people.length === 0 && review !== undefined && review.state !== 'ratified'
+  return [
+    phrase`It rolled ${id} back ${when}${asked}.${blameText(facts)}`,
+    isUnratified ? ' The emergency had not been ratified.' : '',
+    isRollbackHarmful(facts)
+      ? phrase` ${{ as: 'warning', text: 'Units that were healthy have failed since the rollback.' }}`
+      : isRollbackInVain(facts, nowMs)
+        ? ' Units still fail, so the cause lies elsewhere, or the old values no longer work.'
+        : '',
+  ]
+}
+
+function keptLine(facts: ChangeFacts, circumstances: Circumstances): Phrase {
+  const frozen = facts.incident?.state === 'frozen' ? ' They froze its paths.' : ''
+  const why = whyKept(facts, circumstances)
+  return phrase`It has not rolled ${changeMark(facts.change.changeId)} back${why === undefined ? '' : `: ${why}`}.${blameText(facts)}${frozen}`
+}
+
+function blameText({ incident }: ChangeFacts): string {
+  const trigger = incident?.trigger
+  return trigger === undefined ? '' : ` Detectors blamed it, based on ${triggerText(trigger)}.`
+}
+
+/** Returns what keeps the nodes from rolling back whatever the units report. */
+function whyKept(
+  { change, incident, adoption }: ChangeFacts,
+  { nowMs, isAutomationOff, hasLeader }: Circumstances,
+): string | undefined {
+  const { until = Infinity, triggers = [], by = [] } = change.wayBack ?? {}
+  if (by.length === 0) return 'no rollback was approved with it'
+  if (until <= nowMs) return 'the time for its pre-approved rollback is over'
+  if (!canRollBack(change, nowMs)) return 'its pre-approved rollback cannot be used now'
+  if (isAutomationOff) return 'automatic rollbacks are turned off'
+  if (!hasLeader) return 'the cluster has no leader'
+  if (incident?.trigger !== undefined) return 'too few detectors have asked for that'
+  if (!triggers.includes(unitReportsTrigger)) return 'reports of units cannot undo this change'
+  return nextStepTexts(adoption).length > 0 ? undefined : 'no detector has blamed it so far'
+}
+
+function rolloutLines({
+  change: { rollout, explanation, activation },
+  adoption,
+}: ChangeFacts): string[] {
+  if (rollout === undefined || rollout.state === 'everywhere') return []
+  const stage = stageNumberText(rollout)
+  if (rollout.state === 'paused') return [`The rollout is paused in ${stage}.`]
+  const waits = adoption?.waitsFor === undefined ? '' : `: ${escapeLine(adoption.waitsFor)}`
+  const unwatched =
+    activation?.reports === undefined ? ', and failing units do not stop its stages' : ''
+  if (rollout.state === 'running') return [`The rollout is in ${stage}${unwatched}${waits}.`]
+  const holds = explanation.blocked.filter((one) => !isExplainedByUnits(one))
+  return [`It holds the rollout in ${stage}${waits}.`, ...holds.map((one) => obstacleText(one))]
+}

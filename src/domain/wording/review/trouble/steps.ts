@@ -1,0 +1,184 @@
+/** Finds what a person can do about a service in trouble. What the rules would refuse is left out. */
+import {
+  checkAuthorByRules,
+  effectiveRules,
+  isSystemPath,
+  type ChangeKind,
+  type Governed,
+  type Id,
+  type Path,
+} from '../../../../core/approval/index.js'
+import { shellWord } from '../../../../base/shell-word.js'
+import { shortId } from '../../../../base/short-id.js'
+import { timeText } from '../../../../base/time-text.js'
+import { consequenceOf, earlyEndText } from '../consequence.js'
+import { escapeLine } from '../escape.js'
+import { rolloutCommand } from '../next-commands.js'
+import { plainWords } from '../plain-words.js'
+import { possibleActions } from '../possible-actions.js'
+import { canRollBack, isRollbackHarmful, isRollbackInVain } from './response.js'
+import { isBystander } from './stranded-units.js'
+import { namesText, switchStep, whoText } from './switch-step.js'
+import type { ChangeFacts, Circumstances, TroubleFacts, TroubleStep } from './types.js'
+
+/** A step, or a sentence that says why it cannot be taken. */
+type Found = TroubleStep | string
+
+export function findSteps(
+  facts: TroubleFacts,
+  circumstances: Circumstances,
+): { readonly steps: readonly TroubleStep[]; readonly obstacles: readonly string[] } {
+  if (!circumstances.hasLeader)
+    return { steps: [], obstacles: ['Nothing can be changed until the cluster has a leader.'] }
+  if (circumstances.policies === undefined)
+    return { steps: [], obstacles: ['The rules could not be read. Try again.'] }
+  const found = [
+    ...facts.changes
+      .filter((one) => !isBystander(one, facts))
+      .flatMap((one) => [...stepsOfChange(one, facts, circumstances)]),
+    ...facts.switches.flatMap((one) => switchStep(one, circumstances) ?? []),
+    ...(facts.hasMoreSwitches ? ['There are more switches: countersign allow'] : []),
+  ]
+  const steps = found.filter((one) => typeof one !== 'string')
+  const obstacles = [...new Set(found.filter((one) => typeof one === 'string'))]
+  const isStuck = obstacles.length === 0 && !steps.some(({ isAlone }) => isAlone)
+  // Deleting the first values of a service cures nothing.
+  const canUndo =
+    !facts.changes.every(onlyAdds) &&
+    steps.some(({ kind }) => ['rollback', 'undo-rollback', 'end'].includes(kind))
+  return {
+    steps: canUndo ? steps : [...steps, ...emergencySteps(facts, circumstances)],
+    obstacles: isStuck ? ['No rollback or switch applies here.'] : obstacles,
+  }
+}
+
+function* stepsOfChange(
+  facts: ChangeFacts,
+  trouble: TroubleFacts,
+  circumstances: Circumstances,
+): Iterable<Found> {
+  const { change, adoption } = facts
+  const { changeId, paths, wayBack: rollback } = change
+  const id = shortId(changeId)
+  const proposal = { target: changeId, isAlone: false }
+  const mayNeedUndo = isRollbackHarmful(facts) || isRollbackInVain(facts, circumstances.nowMs)
+  if (mayNeedUndo && adoption?.isOverwritten !== true) {
+    const command = `${rolloutCommand('rollback', changeId)} --undo`
+    const text = 'This proposes the values that the rollback took away, for the usual approvals.'
+    yield mayPropose('config', paths, circumstances)
+      ? { ...proposal, kind: 'undo-rollback', label: `Undo the rollback of ${id}`, text, command }
+      : `Somebody who may propose these settings can undo the rollback: ${command}`
+  }
+  if (change.state !== 'ACTIVE' || rollback === undefined) return
+  const end = endStep(facts, trouble, circumstances)
+  if (end !== undefined) {
+    yield end
+  } else if (canRollBack(change, circumstances.nowMs)) {
+    const others = rollback.people.filter((one) => !rollback.asked.includes(one))
+    yield (
+      grantStep('rollback', facts, circumstances) ??
+      `The rollback of ${id} needs a request from others: ${namesText(others)}.`
+    )
+    const pause = grantStep('pause', facts, circumstances)
+    if (pause !== undefined) yield pause
+  } else if (rollback.by.length > 0 && circumstances.nowMs < (rollback.until ?? Infinity)) {
+    yield `${id} cannot be rolled back now. ${escapeLine(plainWords(rollback.why))}`
+  } else if (rollback.first.length === 0 && mayPropose('rollback', paths, circumstances)) {
+    yield {
+      ...proposal,
+      kind: 'propose-rollback',
+      label: `Propose to roll back ${id}`,
+      text: `This proposes the earlier values, which need new approvals.${cautionText(facts)}`,
+      command: `${rolloutCommand('rollback', changeId)} --propose`,
+    }
+  }
+}
+
+/** The people who may roll a change back may also pause it. */
+function grantStep(
+  kind: 'rollback' | 'pause',
+  facts: ChangeFacts,
+  { person, groups }: Circumstances,
+): TroubleStep | undefined {
+  const context = { ...facts, groups }
+  const { changeId, wayBack: rollback } = facts.change
+  const able = (person === undefined ? (rollback?.people ?? []) : [person]).filter((one) =>
+    possibleActions(context, one).includes(kind),
+  )
+  const alone = able.filter(
+    (one) => consequenceOf(kind, context, one, timeText).effect !== 'recorded',
+  )
+  const people = alone.length > 0 ? alone : able
+  if (people[0] === undefined) return undefined
+  const { text } = consequenceOf(kind, context, people[0], timeText)
+  return {
+    kind,
+    target: changeId,
+    isAlone: alone.length > 0,
+    label: `${kind === 'pause' ? 'Pause' : 'Roll back'} ${shortId(changeId)}`,
+    text: text + (kind === 'pause' ? '' : cautionText(facts)) + whoText(people, person),
+    command: rolloutCommand(kind, changeId),
+  }
+}
+
+const onlyAdds = ({ change }: ChangeFacts): boolean =>
+  change.activation?.written.every((one) => one.previousModRevision === 0) === true
+
+function cautionText(facts: ChangeFacts): string {
+  if (onlyAdds(facts)) return ' These settings had no values before, so that deletes them.'
+  const hasSecret = facts.opened.body.ops.some((op) => 'sealed' in op)
+  return hasSecret ? ' Check first that the earlier secret still works.' : ''
+}
+
+/** Those who may use a standing approval can end its temporary uses, which unlike a rollback suspends nothing. */
+function endStep(
+  { change: { changeId, standing, mayEnd = [] } }: ChangeFacts,
+  { switches }: TroubleFacts,
+  { person }: Circumstances,
+): TroubleStep | undefined {
+  const approval = switches.find((one) => one.approval.name === standing)?.approval
+  if (approval?.state !== 'in-force') return undefined
+  const people = mayEnd.filter((one) => approval.people.includes(one) && one === (person ?? one))
+  if (people.length === 0) return undefined
+  return {
+    kind: 'end',
+    target: changeId,
+    isAlone: true,
+    label: `End ${shortId(changeId)} now`,
+    text: earlyEndText + whoText(people, person),
+    command: `countersign withdraw ${shortId(changeId)}`,
+  }
+}
+
+function emergencySteps({ service }: TroubleFacts, circumstances: Circumstances): TroubleStep[] {
+  const { folder = '', isPartial = false } = service?.cell ?? {}
+  const path = `${folder}NAME`
+  if (!folder.endsWith('/') || isPartial || isSystemPath(path)) return []
+  if (!mayPropose('emergency', [path], circumstances)) return []
+  return [
+    {
+      kind: 'emergency',
+      target: folder,
+      isAlone: false,
+      label: 'Propose an emergency change',
+      text: 'It skips the stages once it is approved, and must be ratified later.',
+      command: `countersign propose --emergency --set ${escapeLine(shellWord(path))}=VALUE --reason WHY`,
+    },
+  ]
+}
+
+function mayPropose(
+  kind: ChangeKind,
+  paths: readonly Path[],
+  { person, author, policies = [], groups }: Circumstances,
+): boolean {
+  const rules = effectiveRules({ policies: () => policies }, { kind, paths })
+  if (person === undefined) return rules.some(({ rule }) => rule.propose !== undefined)
+  if (author?.status !== 'active' || author.kind !== 'human') return false
+  const members = new Map(Object.entries(groups))
+  // For a human, the check reads only the groups.
+  const governed = {
+    group: (name: Id) => ({ name, purpose: '', members: members.get(name) ?? [] }),
+  } as Governed
+  return checkAuthorByRules({ rules, paths, author, governed }) === null
+}

@@ -1,0 +1,21 @@
+/** Authentication of callers, and control of read access (docs/operating/read-access.md). */
+export {
+  activeKeyOf,
+  activeOwnerOf,
+  isTrialKeyAt,
+  Callers,
+  everybody,
+  refusedBecause,
+  type ReaderIdentity,
+} from './callers.js'
+export { RateLimit } from '../../../base/rate-limit.js'
+export { isNoise } from './noise.js'
+export {
+  admitEverything,
+  configFor,
+  isActivePerson,
+  nodeFor,
+  publicReads,
+  type NodeReads,
+  type ReaderPort,
+} from './read-access.js'

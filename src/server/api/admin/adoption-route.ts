@@ -1,0 +1,31 @@
+import type { FastifyInstance } from 'fastify'
+import type { Adoption } from '../../../domain/incidents/index.js'
+import type { ConfigCallers } from '../../node/config/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
+import { admit, readFor } from '../http/index.js'
+import { readFewAtOnce } from '../reading/index.js'
+import { adoptionsOf, type Fleet } from '../reports/index.js'
+import type { ReaderOf } from './page-reader.js'
+import { changeParams } from './routes.js'
+
+/** A change that is not active has no units. That is no error, because the page asks for every change. */
+export function addAdoptionRoute(
+  server: FastifyInstance,
+  readers: { readonly of: ReaderOf; readonly callers: ConfigCallers },
+  units: Fleet,
+): void {
+  server.get<{ Params: { changeId: string } }>(
+    '/changes/:changeId/adoption',
+    { schema: { params: changeParams } },
+    async (request, reply): Promise<Adoption> => {
+      admit(request, readers.callers)
+      const { changeId } = request.params
+      const { node } = readers.of(request)
+      const { value } = await readFewAtOnce(node, readFor(reply), (now: () => ConfigReads) =>
+        adoptionsOf(now, units, { changeIds: [changeId], paths: [], seesAllOf: node.seesAllOf() }),
+      )
+      const counts = { units: 0, reached: 0, applied: 0, failed: 0, states: {}, stragglers: [] }
+      return value[0] ?? { changeId, of: 'change', ...counts, isComplete: false }
+    },
+  )
+}

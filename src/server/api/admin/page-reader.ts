@@ -1,0 +1,73 @@
+/**
+ * The page identifies its user by a token signed with the key that is open in the browser. The token has its own
+ * header, because a login proxy in front of the page may use `authorization`.
+ */
+import type { FastifyRequest } from 'fastify'
+import { CountersignError } from '../../../base/errors.js'
+import type { ConfigCallers } from '../../node/config/index.js'
+import type { NodePort } from '../../node/ports/index.js'
+import {
+  admitEverything,
+  everybody,
+  nodeFor,
+  type Callers,
+  type NodeReads,
+} from '../access/index.js'
+import { isAdmitted } from '../http/index.js'
+
+const tokenHeader = 'countersign-token'
+
+export interface PageReader {
+  /** The node, restricted to what this reader may see. */
+  readonly node: NodeReads
+  /** Absent for an anonymous reader. */
+  readonly token?: string
+}
+
+/** Throws RATE_LIMITED. */
+export type ReaderOf = (request: FastifyRequest) => PageReader
+
+/** `config` names the callers that may read values on this port. */
+export function pageReaders(node: NodePort, callers: Callers, config: ConfigCallers): ReaderOf {
+  const identify = identifiedReaders(node, callers)
+  return (request) => {
+    const reader = identify(request)
+    return isAdmitted(request, config) ? reader : { ...reader, node: hidingValues(reader.node) }
+  }
+}
+
+/** Lists of changes are open to everybody who reaches the port, so their rows must not carry values to them. */
+export function hidingValues(node: NodeReads): NodeReads {
+  const read: NodeReads['read'] = (consistency, query) =>
+    node.read(consistency, (reads) => query({ ...reads, hidesValues: true }))
+  return Object.assign(Object.create(node) as NodeReads, { read })
+}
+
+/** Entries, parts and snapshots hold every value. Programs send their token in `authorization`. */
+export function auditLogGuard(node: NodePort, callers: Callers): (request: FastifyRequest) => void {
+  return ({ headers }) => {
+    if (node.present.filterFor(null).seesAll) return
+    const { [tokenHeader]: token, authorization = '' } = headers
+    const bearer = typeof token === 'string' ? `Bearer ${token}` : authorization
+    // A backup makes thousands of requests, which must not use up its owner's reads.
+    const reader = /^bearer /i.test(bearer) ? callers.identify(bearer) : everybody
+    admitEverything(node, reader, 'the entries of the audit log, which hold restricted values')
+  }
+}
+
+function identifiedReaders(node: NodePort, callers: Callers): ReaderOf {
+  return ({ headers }) => {
+    const token = headers[tokenHeader]
+    if (typeof token !== 'string') return { node: nodeFor(node, everybody) }
+    try {
+      const reader = callers.reader(`Bearer ${token}`)
+      return { node: nodeFor(node, reader), ...(reader.person !== null && { token }) }
+    } catch (thrown) {
+      const { code, message } = CountersignError.from(thrown)
+      if (code !== 'TOKEN_REFUSED') throw thrown
+      // A wrong clock must not block public data. Fall back to anonymous access, and explain why on restricted paths.
+      const problem = { why: message.replace(/\.$/, ''), next: 'Check the clock of your machine.' }
+      return { node: nodeFor(node, { person: null, notCounted: () => problem }) }
+    }
+  }
+}

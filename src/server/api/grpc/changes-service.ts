@@ -1,0 +1,446 @@
+import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
+import {
+  commandBytesMaxFor,
+  durationText,
+  isAtOrBelow,
+  limits,
+  type Ms,
+} from '../../../core/approval/index.js'
+import { toBuffer } from '../../../base/bytes.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { CountersignError, type Refusal } from '../../../base/errors.js'
+import type { Steps } from '../../../base/steps.js'
+import { timeSlices } from '../../../base/time-slices.js'
+import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
+import { isSignatureLength, payloadWord, type PayloadWord } from '../../../core/signing/index.js'
+import type { PreviewView } from '../../../domain/queries/index.js'
+import { readReport } from '../../../domain/risk/index.js'
+import type { Command } from '../../../core/state-machine/index.js'
+import {
+  changesMethods,
+  previewDiff,
+  traceparentHeader,
+  type Accepted,
+  type ListChangesRequest,
+  type NumberedAnswer,
+  type NumberedMessage,
+  type SignedMessage,
+} from '../../../wire/index.js'
+import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
+import {
+  changesPage,
+  differenceOf,
+  readInSlices,
+  readPaced,
+  listStanding,
+} from '../reading/index.js'
+import {
+  firstRefusal,
+  warnedChange,
+  warnedPreview,
+  withChecks,
+  withServiceWarnings,
+  type Fleet,
+} from '../reports/index.js'
+import * as fields from './fields.js'
+import {
+  IncomingRequest,
+  bidiStream,
+  failStream,
+  joined,
+  logFailure,
+  unary,
+  type ServiceContext,
+} from './handlers.js'
+import { detachedPartsMax, keyIdLength, payloadTypeBytesMax } from './limits.js'
+import { fitted, toRefusal } from './to-grpc-status.js'
+import { waitingList } from './waiting-list.js'
+
+const defaultLimit = 100
+
+export function changesService(
+  context: ServiceContext & { readonly submitStreamWindow: number; readonly units: Fleet },
+  node: Pick<NodePort, 'submit'>,
+  reads: NodeReads,
+  reader: ReaderIdentity,
+): UntypedServiceImplementation {
+  const methods = changesMethods
+  const { olderReaders, firstValues } = context.units
+  const checks = [olderReaders, firstValues].filter((check) => check !== undefined)
+  const checkedNode = (): typeof node => withChecks(node, checks)
+  const submitting = (name: keyof typeof typesOf): ReturnType<typeof unary> =>
+    unary(
+      context,
+      methods[name],
+      async (message) => submit(checkedNode(), context, commandOf(message, typesOf[name])),
+      ({ envelope }) => envelope,
+    )
+  return {
+    propose: submitting('propose'),
+    decide: submitting('decide'),
+    comment: submitting('comment'),
+    withdraw: submitting('withdraw'),
+    activate: submitting('activate'),
+    rollback: submitting('rollback'),
+    stage: submitting('stage'),
+    acknowledge: submitting('acknowledge'),
+    attachRisk: submitting('attachRisk'),
+    reportCheck: submitting('reportCheck'),
+    proposeStream: bidiStream(context, methods.proposeStream, (call) => {
+      serveSubmitStream(call, { ...context, node: checkedNode() })
+    }),
+    get: unary(context, methods.get, async (request, caller) => {
+      const id = fields.changeId(request.changeId)
+      const asker = fields.optionalId(request.asker, 'asker')
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, revision } = await readPaced(
+        reads,
+        how,
+        (state: ConfigReads) =>
+          state.change(id, asker, 'all', context.wallMs()) ??
+          (state.isShortIdTaken(id) ? 'taken' : 'free'),
+      )
+      if (typeof value === 'string') {
+        throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
+          details: { changeId: id, ...(value === 'taken' && { isShortIdTaken: true }) },
+        })
+      }
+      const warned = await readInSlices(
+        reads,
+        { consistency: 'local', caller },
+        (now: () => ConfigReads) => warnedChange(now, context.units, value, reads.seesAllOf()),
+      )
+      return { change: await withServiceWarnings(context.units, warned.value, id), revision }
+    }),
+    list: unary(context, methods.list, async (request, caller) => {
+      const filter = filterOf(request)
+      const { response } = methods.list
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, revision } = await readInSlices(reads, how, (now: () => ConfigReads) =>
+        changesPage(now, filter, (summary) => {
+          const row = request.withDifference
+            ? { ...summary, difference: differenceOf(now(), summary) }
+            : summary
+          const part = response.encode({ changes: [row], revision: 0, next: 0 })
+          return { openedIndex: summary.openedIndex, part }
+        }),
+      )
+      const next = value.length < filter.limit ? 0 : (value.at(-1)?.openedIndex ?? 0)
+      const end = response.encode({ changes: [], revision, next })
+      return joined([...value.map(({ part }) => part), end])
+    }),
+    listWaiting: unary(context, methods.listWaiting, (request, caller) => {
+      const query = {
+        person: fields.optionalId(request.person, 'person') ?? '',
+        limit: fields.limit(request.limit, defaultLimit),
+        consistency: fields.consistency(request),
+        caller,
+      }
+      const isKnown = reader.person !== null && reader.notCounted() === null
+      const name = isKnown ? `person ${reader.person}` : ''
+      return waitingList({ node: reads, name }, query, context.wallMs())
+    }),
+    listStanding: unary(context, methods.listStanding, async (request, caller) => {
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, firstRevision: revision } = await readInSlices(
+        reads,
+        how,
+        (now: () => ConfigReads) =>
+          request.endsUnder === undefined
+            ? encodeStanding(now, context.wallMs())
+            : encodeEnds(now(), fields.prefix(request.endsUnder)),
+      )
+      return joined([...value, methods.listStanding.response.encode({ ...noStanding, revision })])
+    }),
+    preview: unary(context, methods.preview, async (message, caller) => {
+      const command = commandOf(message, allTypes)
+      const how = { consistency: 'linearizable', caller } as const
+      const { value: found, revision } = await readPaced(reads, how, (state: ConfigReads) =>
+        state.preview(command, context.wallMs()),
+      )
+      const { value } = await readInSlices(
+        reads,
+        { consistency: 'local', caller },
+        (now: () => ConfigReads) => warnedPreview(now, context.units, found, message.envelope),
+      )
+      // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
+      const isAccepted = value.result.kind === 'accepted'
+      const risk = isAccepted ? await reads.previewRisk(command) : null
+      // The review of services uses all that the author may read, and a preview can name any author.
+      const isReviewed = isAccepted && reads.seesAsSignerOf(command)
+      const warned = isReviewed ? await withServiceWarnings(context.units, value, command) : value
+      const diff = await timeSlices.run(encodeDiff(value))
+      const tier = readReport(risk)?.tier ?? 'low'
+      const refusal = isAccepted && (await timeSlices.run(firstRefusal(checks, command, tier)))
+      const result = refusal ? ({ kind: 'refused', refusal } as const) : warned.result
+      const preview = { ...explainedPreview({ ...warned, result }, context.wallMs()), diff: [] }
+      return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])
+    }),
+  }
+}
+
+const noStanding = { approvals: [], temporary: [], ends: [], revision: 0 }
+
+function* encodeEnds(reads: ConfigReads, prefix: string): Steps<readonly Uint8Array[]> {
+  const ends = yield* reads.pendingEnds((path) => isAtOrBelow(path, prefix))
+  return [changesMethods.listStanding.response.encode({ ...noStanding, ends })]
+}
+
+function* encodeStanding(now: () => ConfigReads, nowMs: Ms): Steps<readonly Uint8Array[]> {
+  const { approvals, temporary } = yield* listStanding(now, nowMs)
+  const rows = [
+    ...approvals.map((one) => ({ approvals: [one] })),
+    ...temporary.map((one) => ({ temporary: [one] })),
+  ]
+  const parts: Uint8Array[] = []
+  for (const row of rows) {
+    parts.push(changesMethods.listStanding.response.encode({ ...noStanding, ...row }))
+    yield 0
+  }
+  return parts
+}
+
+function* encodeDiff({ diff }: PreviewView): Steps<readonly Uint8Array[]> {
+  const parts: Uint8Array[] = []
+  for (const item of diff) {
+    const part = previewDiff.encode({ diff: [item] })
+    parts.push(part)
+    yield part.length
+  }
+  return parts
+}
+
+function explainedPreview(preview: PreviewView, nodeClock: number): PreviewView {
+  const { result } = preview
+  if (result.kind === 'accepted') return preview
+  return { ...preview, result: { ...result, refusal: explainLifetime(result.refusal, nodeClock) } }
+}
+
+function filterOf(request: ListChangesRequest): ChangeFilter {
+  const author = fields.optionalId(request.author, 'author')
+  const states = fields.states(request.states)
+  return {
+    ...(states.length !== 0 && { states }),
+    ...(request.prefix !== '' && { prefix: fields.prefix(request.prefix) }),
+    ...definedFields({ author }),
+    ...(request.idPrefix !== '' && { idPrefix: fields.idPrefix(request.idPrefix) }),
+    limit: fields.limit(request.limit, defaultLimit),
+    ...(request.before !== 0 && { before: request.before }),
+  }
+}
+
+async function submit(
+  node: Pick<NodePort, 'submit'>,
+  { gate, callers, wallMs }: Pick<ServiceContext, 'gate' | 'callers' | 'wallMs'>,
+  command: Command,
+): Promise<Accepted> {
+  const keyId = command.kind === 'submit' ? command.envelope.keyId : ''
+  gate.admitSigner(keyId)
+  const refund = callers.takeMessage(keyId)
+  const result = await node.submit(command)
+  // An attacker can forge or replay a message, so neither counts against the person whom it names.
+  if (result.repeated || (result.kind === 'refused' && isNoise(result.refusal.code))) refund()
+  if (result.kind === 'accepted') {
+    const { changeId, revision, state, index, activatedAt, repeated } = result
+    return { index, repeated, ...definedFields({ changeId, revision, state, activatedAt }) }
+  }
+  const { code, message, details } = explainLifetime(result.refusal, wallMs())
+  if (!result.repeated) gate.signedRefusal(keyId, code)
+  // A recorded refusal is an audited log entry. Tell the caller its index.
+  const recorded = { logIndex: result.index, repeated: result.repeated }
+  throw new CountersignError(code, message, {
+    details: result.index === 0 ? { ...details } : { ...details, ...recorded },
+  })
+}
+
+const typesOf = {
+  propose: ['propose'],
+  decide: ['approve', 'reject', 'revoke', 'ratify'],
+  comment: ['comment'],
+  withdraw: ['withdraw'],
+  activate: ['activate'],
+  rollback: ['rollback'],
+  stage: ['stage'],
+  acknowledge: ['ack'],
+  attachRisk: ['risk'],
+  reportCheck: ['check'],
+} as const satisfies Record<string, readonly PayloadWord[]>
+
+/** The stream and previews accept every message type. */
+const allTypes: readonly PayloadWord[] = Object.values(typesOf).flat()
+
+/**
+ * Checks the type and sizes of a signed message. The state machine checks its content. Throws TOO_LARGE, BODY_INVALID,
+ * BAD_SIGNATURE or BAD_TYPE.
+ */
+function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Command {
+  const { envelope, detached } = message
+  if (envelope.type.length > payloadTypeBytesMax) throw badType('an unknown type', words)
+  const word = payloadWord(envelope.type)
+  const bodyBytesMax = word === 'propose' ? limits.largeBodyBytesMax : limits.bodyBytesMax
+  withinLimit('body', envelope.body.length, bodyBytesMax)
+  withinLimit('detached', detached.length, detachedPartsMax)
+  const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
+  withinLimit('command', bytes, commandBytesMaxFor(envelope.body))
+  if (envelope.keyId.length !== keyIdLength) {
+    throw new CountersignError('BODY_INVALID', 'key_id is not 32 bytes in lower-case hex.', {
+      details: { field: 'key_id' },
+    })
+  }
+  if (!isSignatureLength(envelope.signature.length)) {
+    const message = 'signature is not 64 bytes, nor that of a passkey or security key.'
+    throw new CountersignError('BAD_SIGNATURE', message, {
+      details: { field: 'signature', bytes: envelope.signature.length },
+    })
+  }
+  if (word === null) throw badType('an unknown type', words)
+  if (!words.includes(word)) throw badType(`a message of type ${word}`, words)
+  return { kind: 'submit', envelope, detached }
+}
+
+function withinLimit(field: string, size: number, limit: number): void {
+  if (size <= limit) return
+  throw new CountersignError('TOO_LARGE', `${field} is ${size}, above the limit of ${limit}.`, {
+    details: { field, size, limit },
+  })
+}
+
+function badType(what: string, words: readonly PayloadWord[]): CountersignError {
+  return new CountersignError(
+    'BAD_TYPE',
+    `This call accepts ${words.join(', ')}, but got ${what}.`,
+    { details: { takes: words } },
+  )
+}
+
+/** Synchronized clocks differ by less than this. */
+const clocksDifferMs = 5 * 60_000
+
+/**
+ * Explains a refusal that is due to a message's `notAfter`. The state machine has no clock, so it knows only that the
+ * message and log time disagree. This node's clock shows which of the two is wrong.
+ */
+export function explainLifetime(refusal: Refusal, nodeClock: Ms): Refusal {
+  const { code, details } = refusal
+  const { notAfter, logTime } = details ?? {}
+  const isOfTime =
+    code === 'EXPIRED' || (code === 'BODY_INVALID' && details?.['field'] === 'notAfter')
+  if (!isOfTime || typeof notAfter !== 'number' || typeof logTime !== 'number') return refusal
+  const [message, next] = explained({ notAfter, logTime, nodeClock })
+  return { code, message, details: { ...details, nodeClock, next } }
+}
+
+function explained(times: Record<'notAfter' | 'logTime' | 'nodeClock', Ms>): [string, string] {
+  const { notAfter, logTime, nodeClock } = times
+  const cluster = `the cluster's time is ${timeText(logTime)}`
+  if (notAfter > logTime) {
+    return [
+      `The message is valid until ${timeText(notAfter)}, more than 30 days ahead: ${cluster}.`,
+      'Set the clock of the machine that signed it, and sign again.',
+    ]
+  }
+  const expired = `The message expired at ${timeText(notAfter)}, and ${cluster}`
+  const aheadMs = logTime - nodeClock
+  if (aheadMs > clocksDifferMs) {
+    return [
+      `${expired}. That is ${spanText(aheadMs)} ahead of this node's clock, because the clocks of the nodes were wrong earlier.`,
+      'Set it back with `countersign clock set-back`. Until then, sign with a program that uses the time of the cluster, such as the command line.',
+    ]
+  }
+  return [
+    `${expired}. This node's clock agrees. The message was signed long ago, or by a clock that is ${spanText(logTime - notAfter)} or more behind.`,
+    'Check the clock of the machine that signed it, and sign again.',
+  ]
+}
+
+/** Rounds down to minutes, so that the text does not change with every retry. */
+const spanText = (ms: Ms): string => durationText(Math.max(60_000, ms - (ms % 60_000)))
+
+function timeText(ms: Ms): string {
+  if (Math.abs(ms) > 8.64e15) return String(ms)
+  return new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z')
+}
+
+const method = changesMethods.proposeStream
+
+/**
+ * Serves ProposeStream. Messages are submitted as they arrive and answered as they complete. Reading pauses while too
+ * many are unanswered or the caller does not read its responses, so that backpressure reaches the caller and memory
+ * stays bounded.
+ */
+function serveSubmitStream(
+  call: ServerDuplexStream<Buffer, Buffer>,
+  context: ServiceContext & {
+    readonly node: Pick<NodePort, 'submit'>
+    readonly submitStreamWindow: number
+  },
+): void {
+  const peer = call.getPeer()
+  let unanswered = 0
+  let isHalfClosed = false
+  let isOver = false
+
+  call.on('data', (bytes: Buffer) => {
+    if (isOver) return
+    let request: NumberedMessage
+    try {
+      request = method.request.decode(bytes)
+    } catch (error) {
+      // A request that cannot be decoded has no number to respond to, so the whole stream fails.
+      context.gate.chargeNoise(peer, CountersignError.from(error).code)
+      end(error)
+      return
+    }
+    unanswered += 1
+    if (unanswered >= context.submitStreamWindow) call.pause()
+    void answerTo(request)
+  })
+  call.on('end', () => {
+    isHalfClosed = true
+    endWhenDone()
+  })
+  call.on('cancelled', () => {
+    isOver = true
+  })
+  call.on('drain', resumeReading)
+
+  async function answerTo({ number, message }: NumberedMessage): Promise<void> {
+    let result: NumberedAnswer['result']
+    const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
+    arrival.began(method.path.slice(1), message.envelope, context.tracing)
+    try {
+      const accepted = await context.gate.pass(peer, async () => {
+        context.refuse?.()
+        return submit(context.node, context, commandOf(message, allTypes))
+      })
+      result = { kind: 'accepted', accepted }
+      arrival.ended()
+    } catch (error) {
+      arrival.ended(CountersignError.from(error).code)
+      logFailure(context.logger, { path: method.path, requestId: arrival.id }, error)
+      result = { kind: 'refused', refusal: fitted(toRefusal(error)) }
+    }
+    unanswered -= 1
+    if (isOver) return
+    call.write(toBuffer(method.response.encode({ number, result })))
+    resumeReading()
+    endWhenDone()
+  }
+
+  function resumeReading(): void {
+    const hasRoom = unanswered < context.submitStreamWindow && !call.writableNeedDrain
+    if (hasRoom && !isOver) call.resume()
+    else call.pause()
+  }
+
+  function endWhenDone(): void {
+    if (!isHalfClosed || unanswered > 0 || isOver) return
+    isOver = true
+    call.end()
+  }
+
+  function end(error: unknown): void {
+    isOver = true
+    failStream(call, error)
+  }
+}

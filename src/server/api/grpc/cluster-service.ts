@@ -1,0 +1,40 @@
+import type { UntypedServiceImplementation } from '@grpc/grpc-js'
+import { CountersignError } from '../../../base/errors.js'
+import type { NodeReads } from '../access/index.js'
+import { clusterMethods } from '../../../wire/index.js'
+import type { Maintenance } from '../maintenance/index.js'
+import { reportStatus, type Watching } from '../reading/index.js'
+import type { Fleet } from '../reports/index.js'
+import * as fields from './fields.js'
+import { unary, type ServiceContext } from './handlers.js'
+
+export function clusterService(
+  context: ServiceContext &
+    Watching & {
+      readonly tickMs: number
+      readonly units: Fleet
+      readonly maintenance: Maintenance | undefined
+    },
+  node: NodeReads,
+): UntypedServiceImplementation {
+  return {
+    status: unary(context, clusterMethods.status, async ({ silentLeader }) => {
+      if (silentLeader !== undefined) await node.leaderSilent(silentLeader)
+      const status = reportStatus(node.status(), { ...context, nowMs: Date.now() }, context)
+      return { ...status, olderReadersAt: context.units.olderReadersAt() }
+    }),
+    reportBackup: unary(context, clusterMethods.reportBackup, async ({ token, ...report }) => {
+      if (context.maintenance === undefined) {
+        throw new CountersignError('MALFORMED_REQUEST', 'This server keeps no record of backups.')
+      }
+      await context.maintenance.backups.report(report, token)
+      return {}
+    }),
+    getHealing: unary(context, clusterMethods.getHealing, async (request) => {
+      const { value, revision } = await node.read(fields.consistency(request), (reads) =>
+        reads.healing(),
+      )
+      return { healing: value, revision }
+    }),
+  }
+}

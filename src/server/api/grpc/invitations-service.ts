@@ -1,0 +1,61 @@
+import type { UntypedServiceImplementation } from '@grpc/grpc-js'
+import { CountersignError } from '../../../base/errors.js'
+import { invitationsMethods as methods } from '../../../wire/index.js'
+import { requestTextMax, type Mailbox } from '../invitations/index.js'
+import { unary, type ServiceContext } from './handlers.js'
+
+export interface InvitationsPort {
+  readonly mailbox: Mailbox
+  /** Returns the CA in PEM and the text of genesis. */
+  readonly files: () => { readonly ca: string; readonly genesis: string }
+  readonly addresses: () => {
+    /** The URL of the web page. */
+    readonly page: string
+    readonly statusPort: number
+    readonly members: readonly { readonly id: string; readonly client: string }[]
+  }
+}
+
+export function invitationsService(
+  context: ServiceContext,
+  { mailbox, files, addresses }: InvitationsPort,
+): UntypedServiceImplementation {
+  return {
+    getFiles: unary(context, methods.getFiles, ({ onlyAddresses }) =>
+      Promise.resolve({ ...(onlyAddresses ? { ca: '', genesis: '' } : files()), ...addresses() }),
+    ),
+    handIn: unary(context, methods.handIn, ({ json }) =>
+      Promise.resolve(mailbox.handIn(parsed(json))),
+    ),
+    listRequests: unary(context, methods.listRequests, async (query) => ({
+      requests: (await mailbox.list(query)).map(({ signed, inviter, isContested }) => ({
+        json: JSON.stringify(signed),
+        inviter,
+        isContested,
+      })),
+    })),
+    record: unary(context, methods.record, async ({ json }) => {
+      await mailbox.record(parsed(json))
+      return {}
+    }),
+    listRecords: unary(context, methods.listRecords, (query) =>
+      Promise.resolve({ records: mailbox.records(query).map((one) => JSON.stringify(one)) }),
+    ),
+    leaveCertificate: unary(context, methods.leaveCertificate, ({ certificate }) => {
+      mailbox.leaveCertificate(certificate)
+      return Promise.resolve({})
+    }),
+  }
+}
+
+function parsed(json: string): unknown {
+  if (json.length > requestTextMax) {
+    const message = `The request has ${json.length} characters, and the limit is ${requestTextMax}.`
+    throw new CountersignError('TOO_LARGE', message)
+  }
+  try {
+    return JSON.parse(json)
+  } catch {
+    throw new CountersignError('BODY_INVALID', 'The request is not JSON.')
+  }
+}

@@ -1,0 +1,251 @@
+/** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
+import { unreadyLabel, type Hex16, type Path, type Revision } from '../../../core/approval/index.js'
+import { CountersignError } from '../../../base/errors.js'
+import { filterInSteps } from '../../../base/lists-in-steps.js'
+import { paced } from '../../../base/pacing.js'
+import { mapInSteps, type Steps } from '../../../base/steps.js'
+import {
+  adoptionOf,
+  countingReporters,
+  lastStepOf,
+  Reach,
+  type Adoption,
+  type Doubt,
+  type KnownUnit,
+  type SignalProblem,
+  type TurnTimes,
+} from '../../../domain/incidents/index.js'
+import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
+import type { DeliveredChange, ReaderFinding } from '../../../domain/queries/index.js'
+import type { TrialDispatcher } from '../trials/index.js'
+import { explainDoubts } from './doubt-texts.js'
+import type { FirstValuesCheck } from './first-values.js'
+import type { OlderReadersCheck } from './older-readers.js'
+import { noIncidentNews, type IncidentNews } from './incident-news.js'
+import { adoptionsMax } from './limits.js'
+import { explainSuspects } from './suspects.js'
+
+export interface AdoptionQuery {
+  readonly changeIds: readonly Hex16[]
+  readonly paths: readonly Path[]
+  /** Reports whether the asker may read all that a unit reads under this prefix. */
+  readonly seesAllOf: (prefix: string) => boolean
+}
+
+/** A node's units, and what else decides about their stages and rollbacks. */
+export interface Fleet extends UnitsPort {
+  readonly review?: ServiceReviewPort | undefined
+  readonly trials?: TrialDispatcher | undefined
+  readonly turnTimes?: TurnTimes
+  readonly firstValues?: FirstValuesCheck
+  readonly olderReaders?: OlderReadersCheck | undefined
+  readonly incidents: IncidentNews
+  /** Returns the running rollouts and the latest changes, restricted ones too. */
+  readonly deliveries: () => readonly DeliveredChange[]
+  /** Returns those of these signals that are not good. */
+  readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
+  /** Returns why this node's detector does not blame the change for failures. */
+  readonly doubts?: ((changeId: Hex16) => readonly Doubt[]) | undefined
+  /** Returns when this node's detector will pass the current stage, if only time has to pass. */
+  readonly passesAt?: ((changeId: Hex16) => number | undefined) | undefined
+  /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
+  olderReadersAt(): readonly string[]
+  /** Returns a recent verifying reader from before feature level 16, whichever node it used. */
+  readerBeforeStanding(): ReaderFinding | undefined
+  /** Returns the readers that cannot follow or are old, whichever node they use. */
+  readers(): readonly ReaderFinding[]
+}
+
+/** For a node that takes no reports. */
+export const noUnits: Fleet = {
+  units: () => mapInSteps([], (unit) => unit),
+  isComplete: () => false,
+  listensSince: () => 0,
+  deliveries: () => [],
+  signalProblems: () => [],
+  olderReadersAt: () => [],
+  readerBeforeStanding: () => undefined,
+  readers: () => [],
+  incidents: noIncidentNews,
+}
+
+/** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */
+const reaches = new WeakMap<UnitsPort, Map<Hex16, Reach>>()
+const reachesMax = 16
+
+export function reachOf(
+  port: UnitsPort,
+  { changeId, delivery, paths, overwritten, rollback }: DeliveredChange,
+): Reach {
+  const kept = reaches.get(port) ?? new Map<Hex16, Reach>()
+  const change =
+    rollback === undefined
+      ? { delivery, paths, overwritten }
+      : {
+          delivery,
+          // A rollback that leaves all its paths to a choice must still show as finished.
+          paths: rollback.paths.length === 0 && !rollback.isEnd ? paths : rollback.paths,
+          restored: rollback.paths,
+          rolledBackAt: rollback.index,
+          isEnd: rollback.isEnd,
+          isByReports: rollback.isByReports,
+        }
+  const known = kept.get(changeId)
+  if (known?.isCurrent(change) === true) return known
+  const reach = new Reach(change)
+  // A change without stages takes no hash.
+  if (delivery.stages === undefined) return reach
+  if (kept.size >= reachesMax) kept.clear()
+  reaches.set(port, kept.set(changeId, reach))
+  return reach
+}
+
+/** `now` gives the state as the asker may see it. Changes that were never active are left out. */
+export function* adoptionsOf(
+  now: () => ConfigReads,
+  port: Fleet,
+  { changeIds, paths, seesAllOf }: AdoptionQuery,
+): Steps<readonly Adoption[]> {
+  if (changeIds.length + paths.length > adoptionsMax) {
+    const message = `Ask for at most ${adoptionsMax} changes and paths at once.`
+    throw new CountersignError('INPUT_INVALID', message, { details: { field: 'change_ids' } })
+  }
+  const prefixes = paths.filter((path) => path.endsWith('/'))
+  const isViewComplete = port.isComplete()
+  const known = yield* port.units()
+  const ids = new Set([...(yield* changesLackedUnder(prefixes, now, port, known)), ...changeIds])
+  for (const path of paths.filter((one) => !prefixes.includes(one))) {
+    ids.add(now().get(path, 'tree')?.changeId ?? '')
+    yield 0
+  }
+  ids.delete('')
+  const units = yield* withoutClosedReasons(known, seesAllOf)
+  const adoptions: Adoption[] = []
+  for (const changeId of ids) {
+    const change = now().delivered(changeId)
+    if (change === undefined) continue
+    const options = { isViewComplete, ...termsOf(now(), port, change) }
+    const reach = reachOf(port, change)
+    const adoption = yield* adoptionOf(reach, units, options)
+    const isUnwell = adoption.of === 'rollback' && !adoption.isComplete
+    const readers = isUnwell ? yield* filterInSteps(units, (one) => reach.isReadBy(one)) : []
+    const doubts = adoption.of === 'change' ? (port.doubts?.(changeId) ?? []) : []
+    const nextSteps = [
+      ...(yield* paced(() => explainDoubts(changeId, doubts, now()))),
+      ...(adoption.nextSteps ?? []),
+      ...(yield* explainSuspects(now, port.deliveries, readers)),
+    ]
+    const isOverwritten =
+      changeIds.includes(changeId) && (yield* isRollbackOverwritten(now, change))
+    adoptions.push({
+      ...adoption,
+      ...(nextSteps.length > 0 && { nextSteps: [...new Set(nextSteps)] }),
+      ...(isOverwritten && { isOverwritten }),
+    })
+    yield 0
+  }
+  return adoptions
+}
+
+function* isRollbackOverwritten(
+  now: () => ConfigReads,
+  { rollback }: DeliveredChange,
+): Steps<boolean> {
+  if (rollback === undefined) return false
+  for (const path of rollback.paths) {
+    const entry = yield* paced(() => now().get(path, 'tree'))
+    if ((entry?.modRevision ?? 0) > rollback.index) return true
+    yield 0
+  }
+  return false
+}
+
+function termsOf(
+  reads: ConfigReads,
+  port: Fleet,
+  { changeId, reports, watch, wants, isWaivable = false }: DeliveredChange,
+) {
+  if (reports === undefined) return {}
+  const stage = { signals: port.signalProblems(watch), isHeld: !wants.includes('pass'), isWaivable }
+  const heard = { counts: countingReporters(reads, reports), listensSince: port.listensSince() }
+  return {
+    reports: {
+      applied: reports.applied,
+      doubts: port.doubts?.(changeId) ?? [],
+      passesAt: port.passesAt?.(changeId),
+      ...heard,
+      ...stage,
+    },
+  }
+}
+
+/** A reason may quote any value that its unit reads, also outside the change. */
+function withoutClosedReasons(
+  units: readonly KnownUnit[],
+  seesAllOf: AdoptionQuery['seesAllOf'],
+): Steps<readonly KnownUnit[]> {
+  return mapInSteps(units, (unit) => {
+    const { problem, labels = [] } = unit
+    const hasReason = problem?.why !== undefined || labels.some(({ name }) => name === unreadyLabel)
+    if (!hasReason || unit.reads.every(seesAllOf)) return unit
+    const shown = { ...unit, labels: labels.filter(({ name }) => name !== unreadyLabel) }
+    if (problem === undefined) return shown
+    const { kind, revision, since } = problem
+    return { ...shown, problem: { kind, revision, since } }
+  })
+}
+
+/** Every waiting unit asks again and again, so one question must stay cheap. */
+const lackedChangesMax = 8
+
+/** Returns the changes that the readers of these prefixes lack, in the order in which they were delivered. */
+function* changesLackedUnder(
+  prefixes: readonly string[],
+  now: () => ConfigReads,
+  port: Fleet,
+  units: readonly KnownUnit[],
+): Steps<readonly Hex16[]> {
+  if (prefixes.length === 0) return []
+  const readers = yield* filterInSteps(
+    units,
+    ({ reads, problem }) => !problem && reads.some((one) => prefixes.includes(one)),
+  )
+  const { lackedFrom } = yield* findStragglers(port, readers, yield* paced(port.deliveries))
+  const ids = [...lackedFrom].sort(([, a], [, b]) => a - b).map(([id]) => id)
+  return ids.slice(-lackedChangesMax).filter((id) => now().pathsOf(id).length > 0)
+}
+
+/** Finds the reporting units that lack one of these changes, or its rollback, although it has reached them. */
+export function* findStragglers(
+  port: UnitsPort,
+  units: readonly KnownUnit[],
+  changes: readonly DeliveredChange[],
+): Steps<{
+  readonly stragglers: ReadonlySet<KnownUnit>
+  readonly lackedFrom: ReadonlyMap<Hex16, Revision>
+}> {
+  const reporting = yield* filterInSteps(
+    units,
+    ({ presence, isReplaced }) => presence !== 'unreporting' && presence !== 'left' && !isReplaced,
+  )
+  const oldest = reporting.reduce((least, { revision }) => Math.min(least, revision), Infinity)
+  const stragglers = new Set<KnownUnit>()
+  const lackedFrom = new Map<Hex16, Revision>()
+  for (const change of changes) {
+    const { changeId, delivery, rollback } = change
+    if (lastStepOf({ delivery, rolledBackAt: rollback?.index }) <= oldest) continue
+    const reach = reachOf(port, change)
+    const behind = yield* filterInSteps(
+      reporting,
+      (unit) => reach.mayDeliverAfter(unit.revision) && reach.isReadBy(unit),
+    )
+    yield* reach.map(behind, (unit) => {
+      const at = reach.deliveredAt(unit)
+      if (at === undefined || unit.revision >= reach.dueAt(unit, at)) return
+      stragglers.add(unit)
+      lackedFrom.set(changeId, Math.min(at, lackedFrom.get(changeId) ?? at))
+    })
+    yield 0
+  }
+  return { stragglers, lackedFrom }
+}

@@ -1,0 +1,298 @@
+/** What one node hears of units: from its clients, from its own relay, and from the other nodes. */
+import type { Id, ReportBody } from '../../../core/approval/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { paced } from '../../../base/pacing.js'
+import type { Steps } from '../../../base/steps.js'
+import { timeSlices } from '../../../base/time-slices.js'
+import { TurnTimes, type KnownUnit, type Taken } from '../../../domain/incidents/index.js'
+import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
+import type { Envelope, Signer } from '../../../core/signing/index.js'
+import type { TrialProgram } from '../../../wire/index.js'
+import type { ReaderFinding } from '../../../domain/queries/index.js'
+import { activeOwnerOf } from '../access/index.js'
+import { findStragglers, type Fleet } from './adoptions.js'
+import { FirstValuesCheck, type FirstValuesReads } from './first-values.js'
+import { IncidentSurvey, type SurveyReads } from './incident-survey.js'
+import { ReportIntake } from './intake.js'
+import { waitingReportBytesMax } from './limits.js'
+import { Listening, reportTickMs } from './listening.js'
+import { OlderReadersCheck, type OlderReadersReads } from './older-readers.js'
+import { ReaderSurvey } from './reader-survey.js'
+import { ReportRelay } from './relay.js'
+import type { Sightings } from './sightings.js'
+import { standsInBy } from './stands-in.js'
+import { TurnQueues, type DeliveryReads } from './turn-queues.js'
+
+export interface NodeReportsOptions extends Pick<
+  Fleet,
+  'deliveries' | 'doubts' | 'passesAt' | 'review' | 'signalProblems' | 'trials'
+> {
+  readonly present: PresentState
+  readonly reads: SurveyReads & FirstValuesReads & DeliveryReads & OlderReadersReads
+  /** Readers of version 0.3 refuse the genesis of a newer cluster, so there a caller can only pretend to be one. */
+  readonly mayHaveOlderReaders?: boolean
+  readonly clock: Pick<Clock, 'wallMs' | 'after'>
+  readonly peers: PeerReports
+  /** The detector's key, with which this node relays plain reports. */
+  readonly key: Signer | null
+}
+
+/** One frame in this time, of about this size, leaves the stream to a peer free for Raft's messages. */
+const frameEveryMs = 25
+const frameBytes = 64 * 1024
+/** The registry takes a peer's units for unknown, and not silent, if it is not heard this often. */
+const heartbeatMs = 2 * reportTickMs
+/** An older reader counts for this long after its last call, which outlasts its restart. */
+const olderReaderMs = 10 * 60_000
+const surveyEveryMs = 2000
+
+interface Outgoing {
+  readonly reports: Envelope[]
+  readonly missed: Set<Id>
+  bytes: number
+  olderReader?: true
+  readers?: readonly ReaderFinding[]
+  olderReaders?: readonly ReaderFinding[]
+  trialPrograms?: readonly TrialProgram[]
+}
+
+export class NodeReports implements Fleet {
+  readonly deliveries: Fleet['deliveries']
+  readonly signalProblems: Fleet['signalProblems']
+  readonly doubts: Fleet['doubts']
+  readonly passesAt: Fleet['passesAt']
+  readonly review: Fleet['review']
+  readonly trials: Fleet['trials']
+  readonly incidents: IncidentSurvey
+  readonly firstValues: FirstValuesCheck
+  readonly olderReaders: OlderReadersCheck | undefined
+  readonly intake: ReportIntake
+  readonly sightings: Sightings
+  readonly turnTimes = new TurnTimes()
+  readonly #survey: ReaderSurvey
+  readonly #options: NodeReportsOptions
+  readonly #listening: Listening
+  readonly #relay: ReportRelay
+  readonly #outgoing = new Map<string, Outgoing>()
+  readonly #olderReaderSeenMs = new Map<string, number>()
+  #incomingBytes = 0
+  #incoming = Promise.resolve()
+  #advancing: Promise<void> | null = null
+  #surveying: Promise<void> | null = null
+  #surveyedAtMs = 0
+  #sentAtMs = 0
+  #cancelFlush: (() => void) | null = null
+
+  constructor(options: NodeReportsOptions) {
+    const { present, clock, key } = options
+    this.#options = options
+    this.doubts = options.doubts
+    this.passesAt = options.passesAt
+    this.review = options.review
+    this.trials = options.trials
+    this.deliveries = options.deliveries
+    this.signalProblems = options.signalProblems
+    this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
+    this.incidents = new IncidentSurvey(this, options.reads)
+    this.firstValues = new FirstValuesCheck(this, options.reads)
+    if (options.mayHaveOlderReaders === true)
+      this.olderReaders = new OlderReadersCheck(
+        () => this.#survey.olderReaders,
+        options.reads,
+        () => clock.wallMs(),
+      )
+    this.sightings = this.#survey.sightings
+    this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
+    this.#relay = new ReportRelay({
+      clusterId: () => present.clusterId(),
+      clock,
+      signer: () => {
+        const person = key === null ? undefined : activeOwnerOf(present, key.keyId)
+        return key === null || person === undefined ? null : { person, key }
+      },
+      send: async (envelope) => {
+        if (timeSlices.isSpent(envelope.body.length)) await timeSlices.next()
+        await this.intake.signed(envelope)
+      },
+    })
+    const node = { signed: this.#keep.bind(this), missed: this.#missed.bind(this) }
+    const queues = new TurnQueues({ fleet: this, reads: options.reads, present, clock, timeSlices })
+    this.intake = new ReportIntake({
+      present,
+      clock,
+      relay: this.#relay,
+      node,
+      turn: queues.turn.bind(queues),
+    })
+    options.peers.listen(this.#received.bind(this))
+  }
+
+  units(): Steps<readonly KnownUnit[]> {
+    return this.#listening.registry.units()
+  }
+
+  isComplete(): boolean {
+    return this.#listening.registry.isComplete(this.#listening.now())
+  }
+
+  listensSince(): number {
+    return this.#listening.registry.startedAt
+  }
+
+  /** Tells all nodes that an older reader uses this one, whose id is `nodeId`. */
+  noteOlderReader(nodeId: string): void {
+    this.#olderReaderSeenMs.set(nodeId, this.#options.clock.wallMs())
+    for (const peer of this.#options.peers.ids()) this.#to(peer).olderReader = true
+    this.#flushSoon()
+  }
+
+  olderReadersAt(): readonly string[] {
+    const sinceMs = this.#options.clock.wallMs() - olderReaderMs
+    return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
+  }
+
+  readerBeforeStanding(): ReaderFinding | undefined {
+    return this.#survey.readerBeforeStanding
+  }
+
+  hasOlderEdge(): boolean {
+    return this.#survey.hasOlderEdge
+  }
+
+  readers(): readonly ReaderFinding[] {
+    return this.#survey.all
+  }
+
+  async stragglers(units: readonly KnownUnit[]): Promise<number> {
+    if (units.length === 0) return 0
+    const changes = await timeSlices.run(paced(this.#options.deliveries))
+    return (await timeSlices.run(findStragglers(this, units, changes))).stragglers.size
+  }
+
+  /** Call it every `reportTickMs`. Never rejects. */
+  async tick(): Promise<void> {
+    const { registry } = this.#listening
+    const nowMs = this.#listening.now()
+    this.#advancing ??= timeSlices
+      .run(registry.advance(nowMs))
+      .finally(() => (this.#advancing = null))
+    if (registry.size > 0 && Math.abs(nowMs - this.#sentAtMs) >= heartbeatMs) this.#flushSoon()
+    if (Math.abs(nowMs - this.#surveyedAtMs) >= surveyEveryMs) {
+      this.#surveyedAtMs = nowMs
+      this.#surveying ??= this.#runSurveys().finally(() => (this.#surveying = null))
+    }
+    this.#passOnTrials()
+    await Promise.all([this.#advancing, this.#surveying, this.#relay.tick()])
+  }
+
+  stop(): void {
+    this.#options.peers.listen(() => undefined)
+    this.#cancelFlush?.()
+  }
+
+  /** News that a busy peer misses is repeated later. */
+  #passOnTrials(): void {
+    const news = this.trials?.tick() ?? []
+    if (news.length === 0) return
+    for (const peer of this.#options.peers.ids()) this.#to(peer).trialPrograms = news
+    this.#flushSoon()
+  }
+
+  async #runSurveys(): Promise<void> {
+    // A node that cannot read its state keeps the last lists.
+    await timeSlices.run(this.incidents.update(this.#listening.now())).catch(() => undefined)
+    await timeSlices.run(this.#survey.update()).catch(() => undefined)
+    const { own, ownOlder } = this.#survey
+    if (own.length + ownOlder.length === 0) return
+    for (const peer of this.#options.peers.ids()) {
+      this.#to(peer).readers = own
+      this.#to(peer).olderReaders = ownOlder
+    }
+    this.#flushSoon()
+  }
+
+  #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
+    const nowMs = this.#listening.now()
+    const taken = this.#listening.registry.take(body, nowMs, through)
+    if (taken === 'taken')
+      for (const unit of body.units) this.turnTimes.hear(body.person, unit, nowMs)
+    if (taken === 'taken' || taken === 'full') this.review?.hear(body)
+    if (through !== null || (taken !== 'taken' && taken !== 'full')) return taken
+    for (const peer of this.#options.peers.ids()) {
+      const outgoing = this.#to(peer)
+      if (outgoing.bytes > waitingReportBytesMax) outgoing.missed.add(body.person)
+      else {
+        outgoing.reports.push(envelope)
+        outgoing.bytes += envelope.body.length
+      }
+    }
+    this.#flushSoon()
+    return taken
+  }
+
+  #missed(signer: Id): void {
+    this.#listening.registry.missed(signer, this.#listening.now())
+    for (const peer of this.#options.peers.ids()) this.#to(peer).missed.add(signer)
+  }
+
+  #to(peer: string): Outgoing {
+    const outgoing = this.#outgoing.get(peer) ?? { reports: [], missed: new Set(), bytes: 0 }
+    this.#outgoing.set(peer, outgoing)
+    return outgoing
+  }
+
+  #flushSoon(): void {
+    const { clock, peers } = this.#options
+    this.#cancelFlush ??= clock.after(frameEveryMs, () => {
+      this.#cancelFlush = null
+      this.#sentAtMs = clock.wallMs()
+      const ids = peers.ids()
+      for (const peer of this.#outgoing.keys()) if (!ids.includes(peer)) this.#outgoing.delete(peer)
+      for (const peer of ids) this.#flush(peer, this.#to(peer))
+    })
+  }
+
+  #flush(peer: string, outgoing: Outgoing): void {
+    const envelopes: Envelope[] = []
+    let bytes = 0
+    for (const envelope of outgoing.reports) {
+      if (bytes >= frameBytes) break
+      envelopes.push(envelope)
+      bytes += envelope.body.length
+    }
+    const news = {
+      missed: [...outgoing.missed],
+      ...definedFields(outgoing, ['olderReader', 'olderReaders', 'readers', 'trialPrograms']),
+    }
+    if (this.#options.peers.send(peer, { envelopes, ...news })) {
+      delete outgoing.olderReader
+      delete outgoing.olderReaders
+      delete outgoing.readers
+      delete outgoing.trialPrograms
+      outgoing.reports.splice(0, envelopes.length)
+      outgoing.bytes -= bytes
+      outgoing.missed.clear()
+    }
+    if (outgoing.reports.length > 0) this.#flushSoon()
+  }
+
+  /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
+  #received(from: string, passed: PassedReports): void {
+    if (passed.readers ?? passed.olderReaders)
+      this.#survey.heard(from, passed.readers ?? [], passed.olderReaders)
+    if (passed.trialPrograms) this.trials?.hear(passed.trialPrograms)
+    if (passed.olderReader) this.#olderReaderSeenMs.set(from, this.#options.clock.wallMs())
+    if (this.#incomingBytes > waitingReportBytesMax) return
+    const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)
+    this.#incomingBytes += bytes
+    this.#incoming = this.#incoming.then(async () => {
+      for (const envelope of passed.envelopes) {
+        if (timeSlices.isSpent(envelope.body.length)) await timeSlices.next()
+        // The intake counts a refusal, and the unit has had its answer from the other node.
+        await this.intake.signed(envelope, from).catch(() => undefined)
+      }
+      this.#incomingBytes -= bytes
+      this.#listening.registry.heardFrom(from, this.#listening.now(), passed.missed)
+    })
+  }
+}

@@ -1,0 +1,156 @@
+/** What a node or an edge has recently seen of readers that cannot follow, or are old. Any caller can add to it. */
+import { isIP } from 'node:net'
+import { isId, isPath, readersLevel } from '../../../core/approval/index.js'
+import { selectFindings } from '../../../domain/wording/review/index.js'
+import { sha256OfText } from '../../../core/signing/index.js'
+import type { ReaderFinding } from '../../../domain/queries/index.js'
+import {
+  attemptsKeptMax,
+  olderReadersMax,
+  olderReadersPerSourceMax,
+  sightingMs,
+  sightingSourcesMax,
+  sightingsPerSourceMax,
+} from './limits.js'
+
+type Caller = Pick<ReaderFinding, 'person' | 'host'>
+
+interface Sighting {
+  readonly finding: ReaderFinding
+  readonly untilMs: number
+}
+
+/** Anonymous callers have a room of their own, so that they cannot push out what is known of the others. */
+interface Room {
+  readonly bySource: Map<string, Map<string, Sighting>>
+  readonly attempts: Map<string, { readonly count: number; readonly endedMs: number }>
+}
+
+const kindsOfEdges: readonly string[] = ['lost-access', 'disk-full', 'alarm', 'certificate']
+const kindsAtEdges: readonly string[] = [
+  ...kindsOfEdges,
+  'older',
+  'stuck',
+  'restricted',
+  'skipping',
+  'locked-out',
+]
+/** An edge repeats what it sees every five seconds. */
+const passedOnMs = 12_000
+
+export const isOlder = ({ level = readersLevel }: ReaderFinding): boolean => level < readersLevel
+
+export class Sightings {
+  readonly #nowMs: () => number
+  readonly #anonymous: Room = { bySource: new Map(), attempts: new Map() }
+  readonly #identified: Room = { bySource: new Map(), attempts: new Map() }
+  /** By the person on whose word they rest. Callers without a key share the empty name. */
+  readonly #older: Room['bySource'] = new Map()
+
+  constructor(nowMs: () => number = () => performance.now()) {
+    this.#nowMs = nowMs
+  }
+
+  note(finding: ReaderFinding): void {
+    this.#keep(finding, finding, sightingMs)
+  }
+
+  /** Takes an edge's word for itself and its readers. That word is worth no more than the edge's own identity. */
+  passedOn(edge: Caller, findings: readonly ReaderFinding[]): void {
+    const taken = [
+      ...findings.filter(({ kind }) => kind !== 'older').slice(0, sightingsPerSourceMax),
+      ...findings.filter(({ kind }) => kind === 'older').slice(0, olderReadersPerSourceMax),
+    ]
+    for (const one of taken) {
+      const { kind, person, name, host = '', disk, prefix = '/' } = one
+      if (prefix !== '/' && !isPath(prefix.replace(/\/$/, ''))) continue
+      if (host === '' && kindsOfEdges.includes(kind)) {
+        const isFault = edge.person !== undefined
+        this.#keep(
+          edge,
+          { ...edge, kind, isEdge: true, isFault, ...(disk && { disk }) },
+          passedOnMs,
+        )
+        continue
+      }
+      const areIds = [person, name].every((id) => id === undefined || isId(id))
+      // The zone of an IPv6 address can be any text.
+      if (!kindsAtEdges.includes(kind) || !areIds || isIP(host) === 0 || host.includes('%'))
+        continue
+      const isFault = one.isFault === true && person !== undefined && edge.person !== undefined
+      this.#keep(edge, { ...one, isFault, through: edge.person ?? edge.host ?? '' }, passedOnMs)
+    }
+  }
+
+  /**
+   * Begins an attempt, and returns the function to call if it gets nowhere. That returns how many such attempts have
+   * followed each other. Those that overlap count once, because they come from several readers behind one proxy.
+   */
+  attempt(caller: Caller, what: string): () => number {
+    const beganMs = this.#nowMs()
+    return () => {
+      const { attempts } = this.#roomOf(caller)
+      const [key, endedMs] = [sha256OfText(what), this.#nowMs()]
+      const last = attempts.get(key)
+      const isRepeat = last !== undefined && endedMs - last.endedMs <= sightingMs
+      const count = isRepeat ? last.count + Number(beganMs >= last.endedMs) : 1
+      putLast(attempts, key, { count, endedMs }, attemptsKeptMax)
+      return count
+    }
+  }
+
+  /** Returns as many as a verdict shows, and forgets those that have not been seen again. */
+  current(): readonly ReaderFinding[] {
+    const rooms = [this.#identified, this.#anonymous]
+    return selectFindings(rooms.flatMap(({ bySource }) => this.#sweep(bySource)))
+  }
+
+  /** Returns each older reader with each prefix that it reads. */
+  older(): readonly ReaderFinding[] {
+    return this.#sweep(this.#older).slice(-olderReadersMax)
+  }
+
+  #sweep(bySource: Room['bySource']): readonly ReaderFinding[] {
+    const nowMs = this.#nowMs()
+    const found: ReaderFinding[] = []
+    for (const [source, sightings] of bySource) {
+      for (const [key, { finding, untilMs }] of sightings) {
+        if (nowMs < untilMs) found.push(finding)
+        else sightings.delete(key)
+      }
+      if (sightings.size === 0) bySource.delete(source)
+    }
+    return found
+  }
+
+  #keepOlder({ person: source = '' }: Caller, finding: ReaderFinding, forMs: number): void {
+    const sightings = this.#older.get(source) ?? new Map<string, Sighting>()
+    const key = JSON.stringify([finding.person, finding.prefix, finding.isEdge])
+    putLast(sightings, key, { finding, untilMs: this.#nowMs() + forMs }, olderReadersPerSourceMax)
+    putLast(this.#older, source, sightings, olderReadersMax)
+  }
+
+  #keep(from: Caller, seen: ReaderFinding, forMs: number): void {
+    if (seen.kind === 'older' && isOlder(seen)) this.#keepOlder(from, seen, forMs)
+    // Everybody may see the verdict, so it names no path.
+    const { prefix: _prefix, ...finding } = seen
+    const { bySource } = this.#roomOf(from)
+    const { kind, person, host, name, isEdge, isFault } = finding
+    // Old readers that follow may be many, and must not push out those that have stopped, or old edges.
+    const source = kind === 'older' ? `older ${isEdge === true}` : (from.person ?? from.host ?? '')
+    const sightings = bySource.get(source) ?? new Map<string, Sighting>()
+    const key = JSON.stringify([kind, person ?? host, name, isEdge, isFault])
+    putLast(sightings, key, { finding, untilMs: this.#nowMs() + forMs }, sightingsPerSourceMax)
+    putLast(bySource, source, sightings, sightingSourcesMax)
+  }
+
+  #roomOf({ person }: Caller): Room {
+    return person === undefined ? this.#anonymous : this.#identified
+  }
+}
+
+function putLast<Value>(map: Map<string, Value>, key: string, value: Value, sizeMax: number): void {
+  map.delete(key)
+  map.set(key, value)
+  if (map.size > sizeMax) map.delete(map.keys().next().value ?? '')
+}

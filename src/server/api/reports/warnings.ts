@@ -1,0 +1,165 @@
+/** Adds what this node has heard of units and readers to the views that people read before they sign. */
+import {
+  combineReports,
+  partOf,
+  type EffectiveRule,
+  type Path,
+  type Stage,
+  pathsOfStanding,
+} from '../../../core/approval/index.js'
+import { filterInSteps } from '../../../base/lists-in-steps.js'
+import { shortId } from '../../../base/short-id.js'
+import type { Steps } from '../../../base/steps.js'
+import { readerName } from '../../../domain/wording/review/index.js'
+import {
+  olderReadersText,
+  warnOfRoutineChange,
+  whyOlderReadersStop,
+} from '../../../domain/wording/documents/index.js'
+import {
+  countingReporters,
+  distinctReporters,
+  findStageWarnings,
+  Reach,
+} from '../../../domain/incidents/index.js'
+import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import {
+  warnOfHidingRevision,
+  warnOfOwnVeto,
+  type ChangeView,
+  type PreviewView,
+} from '../../../domain/queries/index.js'
+import type { Envelope } from '../../../core/signing/index.js'
+import type { Command } from '../../../core/state-machine/index.js'
+import type { Fleet } from './adoptions.js'
+import { decodeProposal } from './decode-proposal.js'
+import { warnOfLevel } from './level-warnings.js'
+import { warnOfPart } from './part-warnings.js'
+import { arrivalAt } from './arrival.js'
+
+export function* warnedChange(
+  now: () => ConfigReads,
+  port: Fleet,
+  change: ChangeView,
+  maySee: (path: Path) => boolean,
+): Steps<ChangeView> {
+  const { rollout, paths, rules, state, revisions } = change
+  const isOver = rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)
+  const stages = isOver ? [] : rollout.plan
+  const open = state === 'OPEN' || state === 'APPROVED' ? revisions.at(-1) : undefined
+  // The page uses a standing approval without a preview, so the approval keeps its warning.
+  const ahead = change.standingApproval === undefined ? open : revisions.at(-1)
+  const part = open && partOf(change.changeId) && decodeProposal(open.envelope)
+  const systemOps =
+    open && change.kind !== 'config' ? (decodeProposal(open.envelope)?.ops ?? []) : []
+  const warnings = [
+    ...(change.warnings ?? []),
+    ...(part ? yield* warnOfPart(now, port, part) : []),
+    ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
+    ...(open && port.firstValues
+      ? yield* port.firstValues.warningsAbout(open.envelope, change)
+      : []),
+    ...(ahead ? yield* warnOfOlderReaders(now, port, ahead.envelope, rules) : []),
+    ...(open ? warnOfHidingRevision(now(), change) : []),
+    ...(yield* warnOfLevel(now, systemOps)),
+    ...warnOfOwnVeto(now(), systemOps, rules),
+  ]
+  const tried = open && port.trials ? yield* port.trials.withRunners(change) : change
+  const { document } = change.standingApproval ?? {}
+  const chosen = document?.choices && document.stages === 'none' ? pathsOfStanding(document) : []
+  const arrival = yield* arrivalAt(port, chosen.filter(maySee))
+  return { ...tried, ...arrival, ...(warnings.length > 0 && { warnings }) }
+}
+
+export function* warnedPreview(
+  now: () => ConfigReads,
+  port: Fleet,
+  preview: PreviewView,
+  envelope: Envelope,
+): Steps<PreviewView> {
+  const { result, diff, rules } = preview
+  if (result.kind !== 'accepted') return preview
+  const { stages = [], ops = [], standing } = decodeProposal(envelope) ?? {}
+  const warnings = [
+    ...(preview.warnings ?? []),
+    ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
+    ...(yield* warnOfOlderReaders(now, port, envelope, rules)),
+    ...(yield* warnOfLevel(now, ops)),
+    ...warnOfOwnVeto(now(), ops, rules),
+    ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
+  ]
+  const chosen = standing !== undefined && stages.length === 0 ? ops.map(({ path }) => path) : []
+  return {
+    ...preview,
+    ...(yield* arrivalAt(port, chosen, { isPreview: true })),
+    ...(warnings.length > 0 && { warnings }),
+  }
+}
+
+/** Call it only once the caller was allowed to see the change, or its preview was accepted. */
+export async function withServiceWarnings<View extends Pick<ChangeView, 'warnings'>>(
+  { review }: Fleet,
+  view: View,
+  of: string | Command,
+): Promise<View> {
+  const found = (await review?.warnings(of)) ?? []
+  return found.length === 0 ? view : { ...view, warnings: [...found, ...(view.warnings ?? [])] }
+}
+
+/** The author has to choose before people approve, because a replacement is signed with other old values. */
+function warnOfRollout({ explanation }: PreviewView): readonly string[] {
+  return (explanation?.blocked ?? []).flatMap(({ details }) => {
+    const changeId = details?.['replaceable']
+    if (typeof changeId !== 'string') return []
+    const id = shortId(changeId)
+    return `This change will wait for the rollout of change ${id}, and goes stale if that is rolled back. To take its place instead, propose it with --replace ${id}`
+  })
+}
+
+function* warnOfOlderReaders(
+  now: () => ConfigReads,
+  port: Fleet,
+  envelope: Envelope,
+  rules: readonly EffectiveRule[],
+): Steps<readonly string[]> {
+  const nodes = port.olderReadersAt()
+  const recent = port.readerBeforeStanding()
+  const body = nodes.length === 0 && recent === undefined ? null : decodeProposal(envelope)
+  if (body === null) return []
+  const reader = (port.olderReaders && (yield* port.olderReaders.endangeredBy(body))) ?? recent
+  const warning = reader && warnOfRoutineChange(body, readerName(reader))
+  if (warning !== undefined) return [warning]
+  if (nodes.length === 0) return []
+  const why = whyOlderReadersStop(body, envelope.body.length, rules, now().status())
+  return why === null ? [] : [`${olderReadersText(nodes)} ${why}`]
+}
+
+interface Planned {
+  readonly stages: readonly Stage[]
+  readonly paths: readonly Path[]
+  readonly rules: readonly EffectiveRule[]
+  readonly isActive?: boolean
+}
+
+function* warnOfStages(
+  now: () => ConfigReads,
+  port: UnitsPort,
+  { stages, paths, rules, isActive = false }: Planned,
+): Steps<readonly string[]> {
+  if (stages.length < 2 || !port.isComplete()) return []
+  const { reports } = combineReports(rules)
+  const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
+  const present = yield* filterInSteps(yield* port.units(), (unit) => {
+    const isGone =
+      unit.presence === 'left' || unit.isReplaced === true || unit.problem?.kind === 'silent'
+    return !isGone && reach.isReadBy(unit)
+  })
+  const isWatched = rules.some(({ rule }) => (rule.bake?.watch ?? []).length > 0)
+  const evidence = reports !== undefined ? 'reports' : isWatched ? 'signals' : 'none'
+  const reporting = present.filter(({ presence }) => presence !== 'unreporting')
+  const reporters = yield* distinctReporters(reporting)
+  const isHeard = reports === undefined || reporters.some(countingReporters(now(), reports))
+  // A stage that has begun gives this as the reason for its wait.
+  if (isActive && !isHeard) return []
+  return yield* findStageWarnings({ stages, evidence }, isHeard ? present : [])
+}

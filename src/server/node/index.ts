@@ -1,0 +1,55 @@
+/**
+ * The parts from which server/start/ assembles a running node. Importing this file loads the whole node, so other code
+ * uses the smaller entry points: ports/ (types), config/, tracing/ and engine/watch-hub.ts.
+ */
+export { AnalysisThread } from './analysis/analysis-thread.js'
+export { Diverged } from './certification/divergence.js'
+export { configuredWitnesses, type WitnessLink } from './certification/witness-link.js'
+export { inRounds, systemClock } from './clock.js'
+export { ClusterNode } from './cluster-node.js'
+export { startOwnClock, type ClockAnchorStore } from './engine/jump-guarded-clock.js'
+export { Healer } from './incidents/healer.js'
+export { readServiceKey } from './incidents/own-service.js'
+export { Responder } from './incidents/responder.js'
+export { RecordKeeper } from './replicas/record-keeper.js'
+export { UnitResponder } from './replicas/unit-responder.js'
+export {
+  findSelf,
+  knownMembers,
+  OwnCertificates,
+  readAuditKeys,
+  readGenesis,
+  readNodeKey,
+  readTls,
+  requireKnownKeys,
+  type AuditKeyFiles,
+  type Self,
+} from './membership/identity.js'
+export {
+  callerIdentityOf,
+  transferBy,
+  type TransferResult,
+} from './membership/leadership-transfer.js'
+export { HistoryOverwritten, setBackStory } from './membership/other-history.js'
+export { Replaced, ReplacedNodes } from './membership/replaced.js'
+export { Notifier } from './notifications/notifier.js'
+export {
+  configuredWebhooks,
+  shownConfiguration,
+  type ConfiguredWebhook,
+} from './notifications/configured-webhooks.js'
+export type { NoticeSources } from './notifications/change-facts.js'
+export { storedEntries } from './recovery/peer-answers.js'
+export {
+  genesisSnapshotOf,
+  readSurvivor,
+  recoverNode,
+  restoredStart,
+  type RecoveredNode,
+  type Survivor,
+} from './recovery/recover-node.js'
+export { RepairMode, type RepairStorage } from './recovery/repair-mode.js'
+export { Scrub } from './recovery/scrub.js'
+export { configuredSources, type ConfiguredSources } from './signals/configured-sources.js'
+export { Signals } from './signals/signals.js'
+export { askForTransfer, createPeers, showRestore } from './transport/index.js'

@@ -1,0 +1,91 @@
+import { unitReportsTrigger } from '../../../../core/approval/index.js'
+import {
+  endingText,
+  rollbackHarmText,
+  keepsRunningText,
+  triggerText,
+} from '../../../../domain/wording/documents/index.js'
+import { shortId } from '../../../../base/short-id.js'
+import { readEvidence } from '../../../../domain/incidents/index.js'
+import type { IncidentSummary, IncidentView } from '../../../../domain/queries/index.js'
+import { detachedIn, type ChangeFacts } from '../change-facts.js'
+import { noticeLifeMs, patienceMs } from '../limits.js'
+import { changeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
+import { say, type Phrase } from '../phrase.js'
+import { someUnits } from './units.js'
+
+export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonly Notice[] {
+  const { reads, nowMs } = scan
+  const { changeId, state, trigger, beganIndex, detectedAt, endedAt } = incident
+  const cause = trigger === undefined ? undefined : triggerText(trigger)
+  const because = cause === undefined ? '' : ` because of ${cause}`
+  const problem = cause === undefined ? 'a problem' : `the problem with ${cause}`
+  const look = `Run "countersign incident show ${shortId(changeId)}".`
+  const noticeFor = (
+    type: NoticeType,
+    { index, at }: { readonly index: number; readonly at: number },
+    sentence: (name: Phrase, facts: ChangeFacts) => Phrase,
+  ) =>
+    changeNotice(scan, { type, index, at, changeId, key: changeId }, (name, subject) => ({
+      sentence: sentence(name, subject.facts),
+      data: { state, signal: trigger ?? null },
+      to: type === 'incident.recovered' ? [] : subject.authors,
+    }))
+  if (state === 'rolled-back') {
+    const { recoveredAt } = incident
+    const recovered =
+      recoveredAt === undefined
+        ? []
+        : noticeFor('incident.recovered', { index: beganIndex, at: recoveredAt }, (name) =>
+            recoverySentence(name, incident),
+          )
+    if (endedAt === undefined || endedAt < nowMs - noticeLifeMs) return recovered
+    const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
+    const back = timeline.find((step) => step.what === 'rolled-back')
+    if (back === undefined) return recovered
+    const rolledBack = noticeFor('incident.rolled-back', back, (name, { isRestricted, paths }) => {
+      const running = keepsRunningText(paths)
+      const units = isRestricted ? [] : failedUnits(detections)
+      const hasLapsed =
+        reads.change(changeId, undefined, 'latest')?.closed?.reason?.code === 'UNRATIFIED'
+      const how = hasLapsed
+        ? ' because it was not ratified in time'
+        : `${because} by ${back.by.join(', ')}`
+      const sentence = say`${name} was rolled back${how}.${units}`
+      return running === undefined ? sentence : say`${sentence} ${running}`
+    })
+    return [...rolledBack, ...recovered]
+  }
+  if (state === 'frozen') {
+    const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
+    const isBlamed = detections.some(({ scorePpm }) => scorePpm > 0)
+    const why = isBlamed
+      ? `probably causes ${problem} and could not be rolled back`
+      : `is one of several that may cause ${problem}`
+    const sentence = (name: Phrase): Phrase => say`${name} ${why}. Its paths are frozen. ${look}`
+    return timeline
+      .filter((step) => step.what === 'frozen')
+      .flatMap((step) => noticeFor('incident.frozen', step, sentence))
+  }
+  if (nowMs < detectedAt + patienceMs) return []
+  return noticeFor(
+    'incident.open',
+    { index: beganIndex, at: detectedAt },
+    (name) => say`${name} probably causes ${problem} and was not rolled back. ${look}`,
+  )
+}
+
+function recoverySentence(name: Phrase, incident: IncidentSummary): Phrase {
+  const { firstBadAt, timeToRecoverMs = 0 } = incident
+  const seconds = (timeToRecoverMs / 1000).toFixed(1)
+  const from = firstBadAt === undefined ? ', counted from the activation' : ''
+  const ending = endingText(incident) ?? 'its units are healthy without it'
+  const harm = rollbackHarmText(incident)
+  const remark = harm === undefined ? '' : ` Note that ${harm}.`
+  return say`${name} is undone. Its incident ended after ${seconds} s${from}: ${ending}.${remark}`
+}
+
+function failedUnits(detections: IncidentView['detections']): Phrase {
+  const detection = detections.find(({ trigger }) => trigger === unitReportsTrigger)
+  return detection === undefined ? [] : someUnits(readEvidence(detachedIn(detection)).stragglers)
+}

@@ -1,0 +1,314 @@
+/** What this node concludes about one change from the reports of its units. */
+import {
+  durationMs,
+  type Hex16,
+  type Id,
+  type Ms,
+  type TallyBody,
+} from '../../../core/approval/index.js'
+import { filterInSteps } from '../../../base/lists-in-steps.js'
+import type { Steps } from '../../../base/steps.js'
+import {
+  allOf,
+  countingReporters,
+  countsAgainst,
+  countsOf,
+  failureOf,
+  filterEach,
+  firstHarmOf,
+  lackOf,
+  lacksUnit,
+  recoveryOf,
+  reportersOf,
+  selectionOf,
+  selectionOfPending,
+  standingsOf,
+  runningSince,
+  hasUnheardPlaces,
+  settled,
+  survivorsOf,
+  type Criteria,
+  type Failure,
+  type Doubt,
+  curedAfterMs,
+  isCure,
+  isCured,
+  isEvidence,
+  isOutweighed,
+  namesForServices,
+  type KnownUnit,
+  type Reporters,
+  type Standing,
+} from '../../../domain/incidents/index.js'
+import type { MachineReads } from '../../../domain/queries/index.js'
+import { callersHarmedBy, Doubts, isDelayedBy, type Circumstances } from './doubts.js'
+import type { RecentChange } from './recent-changes.js'
+
+export type Tally = Pick<
+  TallyBody,
+  'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt' | 'cured'
+>
+
+export type Conclusion =
+  | { readonly kind: 'failure'; readonly failure: Failure }
+  | { readonly kind: 'tally'; readonly tally: Tally }
+
+export interface Situation extends Circumstances {
+  readonly listensSince: Ms
+  readonly units: readonly KnownUnit[]
+  /** The units that have a problem, or have been stopped more than once. */
+  readonly troubled: readonly KnownUnit[]
+  readonly reads: Pick<MachineReads, 'get' | 'services'>
+  readonly isSignalGood: (name: Id) => boolean
+  readonly hasOlderEdge?: boolean | undefined
+  /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
+  readonly hasHarmed?: (changeId: Hex16) => boolean
+}
+
+/** After this time, a rollback has recovered if as many units as the rule asks for have the old values. */
+const waitForAllMs = 60_000
+/** The recovery from an older rollback is not followed. */
+const followRecoveryMs = 60 * 60 * 1000
+/** The longest time for which a node doubts that silence is the fault of a change. */
+const silenceWaitMsMax = 30_000
+/** The selected units may only seem gone: after a network failure, a restarted node hears them one by one. */
+const selectAgainAfterMs = 5000
+/** The step of a delivery that has been undone. */
+const afterRollback = -1
+const anyReporter = { from: [], applied: 100 }
+
+interface Evidence {
+  readonly step: number
+  readonly sinceMs: Ms
+  readonly passesAtMs?: Ms
+}
+
+export class Conclusions {
+  /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
+  readonly #good = new Map<Hex16, Evidence>()
+  /** Since when the current stage of each change has lacked a unit. */
+  readonly #emptySince = new Map<Hex16, Ms>()
+  readonly #harmedAt = new Map<Hex16, Ms>()
+  /** From when silence counts against each change. Infinity while it is no failure. */
+  readonly #silenceCountsAt = new Map<Hex16, Ms>()
+  readonly #doubts = new Map<Hex16, Doubts>()
+  /** The doubts of each change's last finished check. People may ask between two steps of the next. */
+  readonly #shown = new Map<Hex16, readonly Doubt[]>()
+
+  doubtsAbout(changeId: Hex16): readonly Doubt[] {
+    return this.#shown.get(changeId) ?? []
+  }
+
+  /** Returns when this node will pass the current stage. Undefined unless only time has to pass. */
+  passesAt(changeId: Hex16): Ms | undefined {
+    return this.#good.get(changeId)?.passesAtMs
+  }
+
+  /** Forgets all other changes. */
+  keep(changes: readonly RecentChange[]): void {
+    const ids = new Set(changes.map(({ changeId }) => changeId))
+    for (const memory of [
+      this.#good,
+      this.#emptySince,
+      this.#harmedAt,
+      this.#silenceCountsAt,
+      this.#doubts,
+      this.#shown,
+    ]) {
+      for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
+    }
+  }
+
+  /** The time of a stage counts only while this node has been able to watch it. */
+  interrupt(): void {
+    this.#good.clear()
+    this.#emptySince.clear()
+  }
+
+  *about(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
+    const conclusion = yield* this.#conclude(change, situation)
+    this.#shown.set(change.changeId, this.#doubts.get(change.changeId)?.current ?? [])
+    return conclusion
+  }
+
+  *#conclude(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
+    const { changeId, reach, delivery, reports, rollback } = change
+    const { nowMs, history } = situation
+    const isRecovering = rollback !== undefined && change.wants.includes('recovered')
+    const followMs = situation.hasHarmed?.(changeId) === true ? Infinity : followRecoveryMs
+    if (rollback !== undefined && (!isRecovering || nowMs > rollback.at + followMs)) {
+      return null
+    }
+    const terms = reports ?? anyReporter
+    const criteria = { delivery, applied: terms.applied, history }
+    const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
+    const isWatched = isRecovering || (reports !== undefined && isRollingOut)
+    const counts = countingReporters(situation.reads, terms)
+    // Most changes only bake, and need no look at the healthy units.
+    const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)
+    let reporters = yield* reportersOf(some, counts, criteria)
+    const blamed = yield* filterInSteps(allOf(reporters), (one) => countsAgainst(one, history))
+    if (blamed.length > 0) {
+      this.#harmedAt.set(
+        changeId,
+        Math.min(this.#harmedAt.get(changeId) ?? nowMs, firstHarmOf(blamed)),
+      )
+    } else if (!isRecovering) this.#harmedAt.delete(changeId)
+    const isAnySilent = blamed.some(({ state }) => state === 'silent')
+    if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
+    const doubts = this.#doubts.get(changeId) ?? new Doubts()
+    this.#doubts.set(changeId, doubts)
+    const callers = callersHarmedBy(reach, situation).filter(
+      ({ failed: [one] }) => one && counts(one),
+    )
+    if (!isWatched) {
+      if (reports === undefined || blamed.length + callers.length === 0) {
+        doubts.current = []
+        return null
+      }
+      reporters = yield* reportersOf(yield* standingsOf(reach, situation.units), counts, criteria)
+    }
+    if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
+    const suspected = yield* failureOf(reporters, criteria)
+    const failure = yield* doubts.weigh(change, suspected, reporters, situation)
+    if (failure !== null) {
+      this.#good.delete(changeId)
+      if (!(yield* isOutweighed(failure.failed, reach, reporters, situation.reads)))
+        return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
+      // The stage cannot pass, but it still selects units of the other services, which may fail too.
+      doubts.add('outweighed')
+    }
+    if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
+    if (yield* isDelayedBy(callers, reach, reporters, situation)) {
+      doubts.add('callers')
+      this.#good.delete(changeId)
+      return null
+    }
+    // A unit that an accident has ended, and that has been replaced, will never come back.
+    if (failure === null && doubts.current.length > 0)
+      reporters = yield* filterEach(reporters, ({ unit }) => !unit.isReplaced)
+    if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
+    return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
+  }
+
+  /**
+   * When a network fails or returns, units do not fall silent or come back at the same moment. So silence must last half
+   * as long again if it was no failure at first, or if a relay reports it and hides when the others were last heard.
+   */
+  #isCertain(changeId: Hex16, { failed, restsOnSilence }: Failure, nowMs: Ms): boolean {
+    const known = this.#silenceCountsAt.get(changeId)
+    const isRelayed = failed.some(({ unit }) => unit.signer !== unit.person)
+    if (!restsOnSilence || (known === undefined && !isRelayed)) return true
+    if (known !== undefined && known !== Infinity) return nowMs >= known
+    const waitMs = Math.min(silenceWaitMsMax, (nowMs - firstHarmOf(failed)) / 2)
+    this.#silenceCountsAt.set(changeId, nowMs + waitMs)
+    return false
+  }
+
+  *#recovery(
+    { changeId, reports, rollback }: RecentChange,
+    reporters: Reporters,
+    criteria: Criteria,
+    nowMs: Ms,
+  ): Steps<Conclusion | null> {
+    const harmedAt = this.#harmedAt.get(changeId)
+    const survivors: (readonly Standing[])[] = []
+    for (const own of reporters) survivors.push(yield* survivorsOf(own, rollback?.index))
+    const isAnyLeft = survivors.some(({ length }) => length > 0)
+    const isEnough = {
+      all: true,
+      most: nowMs >= (rollback?.at ?? 0) + waitForAllMs,
+      few: false,
+      'nobody had it': reports !== undefined && (isAnyLeft || harmedAt === undefined),
+    }
+    if (!isEnough[yield* recoveryOf(survivors, criteria)]) {
+      this.#good.delete(changeId)
+      return null
+    }
+    // The recovery is dated from when the units ran again, and signed once they have lasted.
+    const sinceMs = this.#goodSince(changeId, afterRollback, nowMs)
+    if (!isEnough[yield* recoveryOf(yield* settled(survivors), criteria)]) return null
+    const harm = harmedAt === undefined ? {} : { harmedAt: Math.floor(harmedAt) }
+    return { kind: 'tally', tally: { ...tallyOf('recovered', survivors, sinceMs), ...harm } }
+  }
+
+  #goodSince(changeId: Hex16, step: number, nowMs: Ms): Ms {
+    const known = this.#good.get(changeId)
+    if (known?.step === step) return known.sinceMs
+    this.#good.set(changeId, { step, sinceMs: nowMs })
+    return nowMs
+  }
+
+  #expectPass(changeId: Hex16, atMs: Ms): void {
+    const known = this.#good.get(changeId)
+    if (known === undefined) return
+    this.#good.set(changeId, { ...known, passesAtMs: Math.max(atMs, known.passesAtMs ?? 0) })
+  }
+
+  *#stage(
+    { changeId, reach, delivery, wants, watch, mayPassEarly }: RecentChange,
+    reporters: Reporters,
+    criteria: Criteria,
+    { nowMs, isSignalGood, reads, hasOlderEdge = false }: Situation,
+  ): Steps<Conclusion | null> {
+    const { moves, stages = [], selections = [] } = delivery
+    const [stage, next] = stages.slice(moves.length - 1)
+    if (stage === undefined) return null
+    // An older edge ignores the seed, so it would serve a cut to other units than those that the stage waits for.
+    const isByName = hasOlderEdge && delivery.seed !== undefined
+    const untried = wants.includes('select')
+      ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true })
+      : []
+    const isEmpty = untried.length > 0 || (yield* lacksUnit(reporters, delivery))
+    const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
+    if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
+    else this.#emptySince.delete(changeId)
+    const isGood = (yield* lackOf(reporters, criteria)) === null && watch.every(isSignalGood)
+    if (!isGood) this.#good.delete(changeId)
+    if (!isGood || untried.length > 0) {
+      if (!(isEmpty || isByName) || !wants.includes('select') || !('share' in stage)) return null
+      const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
+      if (isEmpty && hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
+      const selection = yield* isEmpty
+        ? selectionOf(reach, reporters, stage.share, isByName)
+        : selectionOfPending(reach, reporters)
+      return (
+        selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
+      )
+    }
+    const evidence = yield* filterInSteps(allOf(reporters), isEvidence)
+    if (yield* isOutweighed(evidence, reach, reporters, reads)) {
+      this.#good.delete(changeId)
+      this.#doubts.get(changeId)?.add('untried')
+      return null
+    }
+    const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
+    const isEarly = mayPassEarly === true && nowMs < sinceMs + durationMs(stage.bake)
+    const cured =
+      isEarly &&
+      nowMs >= sinceMs + curedAfterMs &&
+      (yield* isCure(reporters, criteria.applied)) &&
+      !(yield* isOutweighed(allOf(reporters).filter(isCured), reach, reporters, reads))
+    const bakeMs = cured ? curedAfterMs : durationMs(stage.bake)
+    const dueMs = sinceMs + bakeMs
+    const lastedMs = (yield* runningSince(reporters, delivery)) + bakeMs
+    // A stage that something else holds, such as a pause, cannot pass before that ends.
+    this.#expectPass(changeId, Math.max(dueMs, lastedMs, wants.includes('pass') ? 0 : nowMs))
+    // Units must be heard after the stage's time, so that one that has just died cannot pass it.
+    if (nowMs < dueMs || !wants.includes('pass')) return null
+    if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
+    if (nowMs < lastedMs) return null
+    const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
+    const selection = selects ? yield* selectionOf(reach, reporters, next.share, isByName) : null
+    const tally = {
+      ...tallyOf('pass', reporters, sinceMs),
+      ...(selection && { selection }),
+      ...(cured && { cured }),
+    }
+    return { kind: 'tally', tally }
+  }
+}
+
+function tallyOf(verdict: Tally['verdict'], reporters: Reporters, sinceMs: Ms): Tally {
+  return { verdict, counts: countsOf(allOf(reporters)), since: Math.floor(sinceMs) }
+}

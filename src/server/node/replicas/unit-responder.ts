@@ -1,0 +1,338 @@
+/**
+ * Signs what this node concludes from the reports of units: the tallies that select and pass stages and end incidents,
+ * and the detections that ask for a rollback. The state machine counts them.
+ */
+import { randomBytes } from 'node:crypto'
+import {
+  features,
+  hasFeature,
+  unitReportsTrigger,
+  type Hex16,
+} from '../../../core/approval/index.js'
+import { filterInSteps } from '../../../base/lists-in-steps.js'
+import type { Steps } from '../../../base/steps.js'
+import type { TimeSlices } from '../../../base/time-slices.js'
+import {
+  findOutsideCauses,
+  isFailing,
+  type Doubt,
+  firstHarmOf,
+  firstOf,
+  stragglerOf,
+  type Failure,
+} from '../../../domain/incidents/index.js'
+import { encodeDetached, messageDigest, type JsonObject } from '../../../core/signing/index.js'
+import type { MachineEvent } from '../../../core/state-machine/index.js'
+import { inRounds } from '../clock.js'
+import { logTimeBehindMaxMs } from '../incidents/limits.js'
+import { OwnService, type DetectorOptions } from '../incidents/own-service.js'
+import type { Statement, Subscription, UnitsPort } from '../ports/index.js'
+import { Conclusions, type Situation, type Tally } from './conclusions.js'
+import { HarmRecords } from './harm-records.js'
+import { RecentChanges, type RecentChange } from './recent-changes.js'
+
+const checkEveryMs = 500
+/** A check looks at every unit, so with more than these it runs in every second round. */
+const manyUnits = 2000
+const resendAfterMs = 2000
+/** This stays below what the leader takes from one node, and leaves room for detections. */
+const talliesInRoundMax = 2
+/**
+ * After a `select`, a node waits this part of the agreement window before the next, and twice as long each time, up to
+ * the longest. So a view that keeps changing stays within `selectsPerWindowMax`.
+ */
+const selectGap = { first: 1 / 64, longest: 1 / 4 }
+const certainPpm = 1_000_000
+
+/** Tallies are signed in `watch` mode too, or no stage could pass. */
+interface UnitResponderOptions extends DetectorOptions {
+  readonly units: UnitsPort
+  /** False while this node knows no leader. Silence may then be its own. */
+  readonly isInTouch: () => boolean
+  /** True if the signal has data, and this node sees no problem in it. */
+  readonly isSignalGood: (name: string) => boolean
+  readonly timeSlices: Pick<TimeSlices, 'run'>
+}
+
+/** A statement that is resent for as long as the node would sign it again. */
+interface Said {
+  /** Equal for conclusions that the statement still expresses. */
+  readonly gist: string
+  readonly statement: Statement
+  readonly signedMs: number
+  sentMs: number
+}
+
+const isTally = ({ gist }: Said): boolean => gist !== 'rollback' && gist !== 'freeze'
+
+export class UnitResponder {
+  readonly #options: UnitResponderOptions
+  readonly #service: OwnService
+  readonly #recent: RecentChanges
+  readonly #conclusions = new Conclusions()
+  readonly #harms = new HarmRecords()
+  #said = new Map<Hex16, Said>()
+  /** For each change, until when this node's detection counts. */
+  readonly #quietUntil = new Map<Hex16, number>()
+  /** For each change, this node's latest `select` in the log, and how long it waits after it. */
+  readonly #selected = new Map<Hex16, { readonly atMs: number; readonly gapMs: number }>()
+  /** Changes that cannot be rolled back, because their paths were written since. */
+  readonly #closed = new Set<Hex16>()
+  #heardIndex = 0
+  #isChecking = false
+  #skipsRound = false
+  #subscription: Subscription | null = null
+  #cancel: () => void = () => undefined
+
+  constructor(options: UnitResponderOptions) {
+    this.#options = options
+    this.#service = new OwnService(options, features.unitReports)
+    this.#recent = new RecentChanges(options.machine.reads)
+  }
+
+  start(): void {
+    const { node, clock, timeSlices } = this.#options
+    this.#subscription = node.onApplied(({ events, index }) => {
+      this.#heardIndex = index
+      this.#recent.applied(events, index, clock.wallMs())
+      for (const event of events) this.#applied(event)
+    })
+    this.#cancel = inRounds(clock, checkEveryMs, () => {
+      const isSkipped = this.#isChecking || this.#skipsRound
+      this.#skipsRound = false
+      if (isSkipped) return
+      this.#isChecking = true
+      void timeSlices.run(this.#untilStopped(this.#check())).finally(() => {
+        this.#isChecking = false
+      })
+    })
+  }
+
+  stop(): void {
+    this.#cancel()
+    this.#subscription?.close()
+    this.#subscription = null
+  }
+
+  doubtsAbout(changeId: Hex16): readonly Doubt[] {
+    return this.#conclusions.doubtsAbout(changeId)
+  }
+
+  passesAt(changeId: Hex16): number | undefined {
+    return this.#conclusions.passesAt(changeId)
+  }
+
+  *#untilStopped(steps: Steps<void>): Steps<void> {
+    while (this.#subscription !== null && steps.next().done !== true) yield 0
+  }
+
+  *#check(): Steps<void> {
+    const { units, machine, isInTouch, isSignalGood, clock } = this.#options
+    // Completeness is asked before the list begins, and the changes are read after it, so that no unit is ahead of them.
+    const isComplete = units.isComplete()
+    const known = yield* units.units()
+    this.#skipsRound = known.length > manyUnits
+    const troubled = yield* filterInSteps(
+      known,
+      (unit) => unit.problem !== undefined || (unit.stops?.length ?? 0) > 1 || isFailing(unit),
+    )
+    const isWatching = known.length > 0 && isComplete && isInTouch()
+    const person = isWatching ? this.#service.person() : null
+    if (person === null || this.#service.isPending()) {
+      this.#conclusions.interrupt()
+      return
+    }
+    if (machine.status().appliedIndex !== this.#heardIndex) this.#recent.outdate()
+    const changes = yield* this.#recent.read()
+    this.#keep(changes)
+    const history = {
+      changes: changes.map(({ reach }) => reach),
+      revisionAt: this.#recent.revisionAt,
+    }
+    const nowMs = clock.wallMs()
+    const outsideCauses = yield* findOutsideCauses(
+      { units: known, troubled, nowMs },
+      history,
+      machine.reads,
+    )
+    const situation: Situation = {
+      nowMs,
+      listensSince: units.listensSince(),
+      units: known,
+      troubled,
+      history,
+      outsideCauses,
+      reads: machine.reads,
+      isSignalGood,
+      hasOlderEdge: units.hasOlderEdge?.(),
+      hasHarmed: (changeId) => this.#harms.of(changeId) !== undefined,
+    }
+    yield* this.#harms.observe(changes, situation)
+    const wanted = new Map<Hex16, Said>()
+    for (const change of changes) {
+      const conclusion = yield* this.#conclusions.about(change, situation)
+      if (conclusion === null) continue
+      const said =
+        conclusion.kind === 'tally'
+          ? this.#tally(person, change, conclusion.tally)
+          : this.#detection(person, change, conclusion.failure)
+      if (said !== null) wanted.set(change.changeId, said)
+      yield 0
+    }
+    this.#said = wanted
+    this.#send()
+  }
+
+  #keep(changes: readonly RecentChange[]): void {
+    this.#conclusions.keep(changes)
+    for (const memory of [this.#quietUntil, this.#selected, this.#closed]) {
+      for (const id of memory.keys()) {
+        if (!changes.some(({ changeId }) => changeId === id)) memory.delete(id)
+      }
+    }
+  }
+
+  #send(): void {
+    const { clock, node } = this.#options
+    const nowMs = clock.monotonicMs()
+    const due = [...this.#said.values()]
+      .filter(({ sentMs }) => nowMs >= sentMs + resendAfterMs)
+      .sort((a, b) => a.sentMs - b.sentMs)
+    const tallies = due.filter(isTally).slice(0, talliesInRoundMax)
+    for (const said of [...due.filter((one) => !isTally(one)), ...tallies]) {
+      said.sentMs = nowMs
+      node.pass(said.statement)
+    }
+  }
+
+  /** Returns the earlier statement if it says the same and is recent. New bytes are needed once the old have aged. */
+  #once(changeId: Hex16, gist: string, sign: () => Statement): Said {
+    const { clock, agreementMs } = this.#options
+    const nowMs = clock.monotonicMs()
+    const before = this.#said.get(changeId)
+    if (before?.gist === gist && nowMs < before.signedMs + agreementMs) return before
+    return { gist, statement: sign(), signedMs: nowMs, sentMs: -resendAfterMs }
+  }
+
+  #tally(person: string, change: RecentChange, tally: Tally): Said | null {
+    const { changeId, contentDigest, delivery, tallies } = change
+    const { verdict, selection, counts, ...times } = tally
+    const stage = delivery.moves.length - 1
+    const textOf = (one: Pick<Tally, 'selection'>): string =>
+      JSON.stringify([one.selection?.cutPpm, one.selection?.units])
+    const own = tallies.find((one) => one.node === this.#options.nodeId && one.verdict === verdict)
+    if (own !== undefined && (verdict !== 'select' || textOf(own) === textOf(tally))) return null
+    if (verdict === 'select' && this.#isBackingOff(changeId)) return null
+    const gist = `${verdict} ${stage} ${verdict === 'select' ? textOf(tally) : times.since}`
+    return this.#once(changeId, verdict === 'recovered' ? verdict : gist, () =>
+      this.#service.sign('tally', person, {
+        changeId,
+        contentDigest,
+        stage,
+        verdict,
+        counts: { ...counts },
+        ...times,
+        ...(selection && { selection: { ...selection } }),
+        ...(verdict === 'recovered' && this.#harmOf(changeId)),
+      }),
+    )
+  }
+
+  #harmOf(changeId: Hex16): JsonObject {
+    const found = this.#harms.of(changeId)
+    if (found === undefined) return {}
+    const { harmedAt, ending } = found
+    const isKnown = hasFeature(this.#options.machine.status(), 'incidentEndings')
+    return isKnown ? { harmedAt, ending: { ...ending } } : { harmedAt }
+  }
+
+  #isBackingOff(changeId: Hex16): boolean {
+    const last = this.#selected.get(changeId)
+    return last !== undefined && this.#options.clock.monotonicMs() < last.atMs + last.gapMs
+  }
+
+  #backOff(changeId: Hex16): void {
+    const { clock, agreementMs } = this.#options
+    const before = this.#selected.get(changeId)?.gapMs
+    const gapMs = Math.min(
+      before === undefined ? agreementMs * selectGap.first : 2 * before,
+      agreementMs * selectGap.longest,
+    )
+    this.#selected.set(changeId, { atMs: clock.monotonicMs(), gapMs })
+  }
+
+  #detection(person: string, change: RecentChange, failure: Failure): Said | null {
+    const { clock, mode, log, nodeId } = this.#options
+    const { changeId, contentDigest, triggers, until = Infinity, mayFreeze } = change
+    const nowMs = clock.wallMs()
+    if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
+    if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
+    const why = `${failure.failed.length} of ${failure.reached} units with the change failed`
+    const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
+    if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {
+      log.warn({ changeId, why, mode }, 'units have failed, and this node cannot act on it')
+      this.#keepQuiet(changeId)
+      return null
+    }
+    return this.#once(changeId, action, () => {
+      log.warn({ changeId, why, action }, 'a change is blamed')
+      const times = {
+        from: Math.floor(Math.min(nowMs, firstHarmOf(failure.failed))),
+        to: Math.ceil(nowMs),
+      }
+      const stragglers = firstOf(failure.failed.flatMap((one) => stragglerOf(one) ?? []))
+      // Only those who may read all this get the units' reasons.
+      const named = failure.failed.filter(({ unit }) =>
+        stragglers.some((one) => one.unit === unit.unit),
+      )
+      const reads = [...new Set(named.flatMap(({ unit }) => unit.reads))]
+      const found = { node: nodeId, signal: unitReportsTrigger, ...times, why, reads }
+      const evidence = encodeDetached(
+        { format: 1, ...found, stragglers: stragglers.map((one) => ({ ...one })) },
+        randomBytes(16).toString('hex'),
+      )
+      const body = {
+        changeId,
+        contentDigest,
+        trigger: unitReportsTrigger,
+        action,
+        sources: ['units'],
+        ...times,
+        scorePpm: certainPpm,
+        leadPpm: certainPpm,
+        evidenceDigest: evidence.digest,
+      }
+      return this.#service.sign('detect', person, body, [evidence.bytes])
+    })
+  }
+
+  #applied(event: MachineEvent): void {
+    if (event.kind === 'detected') {
+      const isOwn = event.node === this.#options.nodeId && event.trigger === unitReportsTrigger
+      if (isOwn) this.#keepQuiet(event.changeId)
+    } else if (event.kind === 'tallied') {
+      const isOwn = event.node === this.#options.nodeId
+      if (isOwn && event.verdict === 'select') this.#backOff(event.changeId)
+    } else if (event.kind === 'staged') {
+      this.#selected.delete(event.changeId)
+    } else if (event.kind === 'refused' && event.changeId !== undefined) {
+      const { changeId, refusal } = event
+      const said = this.#said.get(changeId)
+      if (said === undefined) return
+      const { type, body } = said.statement.envelope
+      if (messageDigest(type, body) !== event.messageDigest) return
+      this.#options.log.info({ changeId, code: refusal.code }, 'the report on units was refused')
+      // A tally that came too late must not keep this node from reporting a failure.
+      if (isTally(said)) return
+      if (refusal.code === 'ROLLBACK_CONFLICT' && !this.#closed.has(changeId)) {
+        this.#closed.add(changeId)
+      } else this.#keepQuiet(changeId)
+    }
+  }
+
+  /** A detection that is repeated while the first one counts would be refused. */
+  #keepQuiet(changeId: Hex16): void {
+    const { clock, agreementMs } = this.#options
+    this.#quietUntil.set(changeId, clock.monotonicMs() + agreementMs + logTimeBehindMaxMs)
+  }
+}

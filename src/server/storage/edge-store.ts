@@ -1,0 +1,123 @@
+/**
+ * The persistent store of an edge cache: records by key in LevelDB. Related records are written in one synced batch.
+ * Each has a checksum over key and content, or corrupt data would be served as verified.
+ */
+import { CountersignError } from '../../base/errors.js'
+import { crc32c } from './crc32c.js'
+import { systemDisk, type BinaryLevel, type Disk } from './disk.js'
+import { openFailure, writeFailure } from './failure.js'
+
+const formatKey = 'format'
+const format = 'countersign-edge/v1'
+
+export interface EdgeRecord {
+  readonly key: string
+  /** Null deletes the record. */
+  readonly content: Uint8Array | null
+}
+
+export class EdgeStore {
+  readonly #directory: string
+  readonly #db: BinaryLevel
+
+  private constructor(directory: string, db: BinaryLevel) {
+    this.#directory = directory
+    this.#db = db
+  }
+
+  /**
+   * Opens the store, and creates it if needed. Throws STORE_LOCKED if another process has it open, IDENTITY_MISMATCH if
+   * it belongs to another cluster, VERSION_UNKNOWN or STORE_DAMAGED.
+   */
+  static async open(
+    directory: string,
+    clusterId: string,
+    disk: Disk = systemDisk,
+  ): Promise<EdgeStore> {
+    let db: BinaryLevel | undefined
+    try {
+      await disk.files.makeDirectory(directory)
+      db = await disk.openLevel(directory, { createIfMissing: true })
+      const store = new EdgeStore(directory, db)
+      await store.#claim(clusterId)
+      return store
+    } catch (thrown) {
+      await db?.close()
+      throw openFailure(directory, thrown, 'Delete the folder. The edge will fetch the data again.')
+    }
+  }
+
+  async get(key: string): Promise<Uint8Array | null> {
+    const stored = (await this.#db.get(Buffer.from(key))) as Buffer | undefined
+    return stored === undefined ? null : this.#contentOf(key, stored)
+  }
+
+  /** Yields the records with this prefix, sorted by key. */
+  async *below(prefix: string): AsyncGenerator<readonly [key: string, content: Uint8Array]> {
+    const range = { gte: Buffer.from(prefix), lt: Buffer.from(`${prefix}\uffff`) }
+    for await (const [name, stored] of this.#db.iterator(range)) {
+      const key = name.toString()
+      yield [key, this.#contentOf(key, stored)]
+    }
+  }
+
+  /** Writes atomically and durably. Throws STORE_FAILED or DISK_FULL. */
+  async write(records: readonly EdgeRecord[]): Promise<void> {
+    const operations = records.map(({ key: name, content }) => {
+      const key = Buffer.from(name)
+      return content === null
+        ? { type: 'del' as const, key }
+        : { type: 'put' as const, key, value: sealed(name, content) }
+    })
+    try {
+      await this.#db.batch(operations, { sync: true })
+    } catch (thrown) {
+      throw writeFailure(this.#directory, thrown)
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#db.close()
+  }
+
+  async #claim(clusterId: string): Promise<void> {
+    const mark = `${format} ${clusterId}`
+    const found = await this.get(formatKey)
+    if (found === null) {
+      await this.write([{ key: formatKey, content: new TextEncoder().encode(mark) }])
+      return
+    }
+    const text = new TextDecoder().decode(found)
+    if (text === mark) return
+    if (!text.startsWith(`${format} `)) {
+      const message = `${this.#directory} was written by another version of Countersign.`
+      throw new CountersignError('VERSION_UNKNOWN', message)
+    }
+    const message = `${this.#directory} holds the configuration of another cluster.`
+    throw new CountersignError('IDENTITY_MISMATCH', message, { details: { found: text } })
+  }
+
+  #contentOf(key: string, stored: Buffer): Uint8Array {
+    const content = stored.subarray(checksumBytes)
+    if (stored.length >= checksumBytes && stored.readUInt32BE(0) === checksum(key, content)) {
+      return content
+    }
+    const message = `${this.#directory}: the record ${key} is damaged. Delete the folder. The edge will fetch the data again.`
+    throw new CountersignError('STORE_DAMAGED', message, {
+      details: { file: this.#directory, key },
+    })
+  }
+}
+
+const checksumBytes = 4
+
+function sealed(key: string, content: Uint8Array): Buffer {
+  const value = Buffer.alloc(checksumBytes + content.length)
+  value.writeUInt32BE(checksum(key, content))
+  value.set(content, checksumBytes)
+  return value
+}
+
+function checksum(key: string, content: Uint8Array): number {
+  return crc32c(Buffer.concat([Buffer.from(`${key}\n`), content]))
+}

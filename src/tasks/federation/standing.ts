@@ -1,0 +1,87 @@
+/**
+ * Finds how long a change has stood in the followed cluster. As in a promotion, a value stands only while it is in force
+ * for all readers, and one that a rollback brings back begins again. A proof of origin does not show later changes.
+ */
+import {
+  combineReports,
+  durationMs,
+  type FederatedCluster,
+  type Ms,
+} from '../../core/approval/index.js'
+import { maxOf } from '../../base/lists.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
+import { shortId } from '../../base/short-id.js'
+import type { ChangeSummary, HistoryView } from '../../domain/queries/index.js'
+import { isSame } from '../../core/state-machine/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+
+export interface Standing {
+  /** The latest writes at the paths that still have its values. */
+  readonly kept: readonly HistoryView[]
+  /** When its time began and ended. Absent while it must not be proposed. */
+  readonly time?: { readonly from: Ms; readonly until: Ms }
+  /** Waiting does not help, so an open proposal is withdrawn. */
+  readonly isReplaced?: true
+  readonly note?: string
+}
+
+/**
+ * `change` lists only carried paths. `successor` is the first later change to one of them that is still active, apart
+ * from the uses and temporary changes in `routine`, which never follow it here.
+ */
+export async function findStanding(
+  client: CountersignClient,
+  { after }: FederatedCluster,
+  { changeId, paths, activatedIndex = 0 }: ChangeSummary,
+  successor: ChangeSummary | undefined,
+  routine: ReadonlyMap<string, ChangeSummary>,
+): Promise<Standing> {
+  const covering: ChangeSummary[] = []
+  const writes = await mapInGroups(paths, async (path) => {
+    const [last] = (await client.history(path, { limit: 1 })).value
+    if (last?.modRevision === activatedIndex) return last
+    const [own] = (await client.history(path, { before: activatedIndex + 1, limit: 1 })).value
+    if (isSameValue(own, last)) return last
+    const writer = routine.get(last?.changeId ?? '')
+    if (writer?.state === 'ACTIVE') covering.push(writer)
+    return undefined
+  })
+  const kept = writes.filter((write) => write !== undefined)
+  const [cover] = covering
+  // It comes again by itself, so nobody is asked to set the rest by hand.
+  if (cover !== undefined && covering.every(({ end }) => end?.state === 'running'))
+    return { ...replacedBy(cover), note: `${replacedBy(cover).note} until that ends` }
+  if (kept.length === 0) return replacedBy(successor ?? cover)
+  const { rules, rollout } = (await client.getChange(changeId)).value
+  if (kept.some((write) => write.rollout))
+    return { kept, note: 'not all readers there have it yet' }
+  const { reports } = combineReports(rules)
+  if (reports !== undefined) {
+    const [units] = (await client.adoption({ changeIds: [changeId] })).value
+    const { failed = 0, reached = 0 } = units ?? {}
+    if ((reached - failed) * 100 < reached * reports.applied) {
+      return { kept, note: `unhealthy on ${failed} of ${reached} units there` }
+    }
+  }
+  const from = maxOf([rollout?.moves.at(-1)?.at ?? 0, ...kept.map(({ at }) => at)])
+  if (kept.length === paths.length) return { kept, time: { from, until: Infinity } }
+
+  // A part of a change was never approved alone. The whole comes if it stood long enough, and its successor will follow.
+  const note = `partly ${replacedBy(cover ?? successor).note}`
+  if (cover === undefined && successor?.kind === 'config') {
+    const until = (await client.getChange(successor.changeId)).value.activation?.at ?? 0
+    if (until - from >= durationMs(after)) return { kept, note, time: { from, until } }
+  }
+  return { kept, note, isReplaced: true }
+}
+
+export function replacedBy(successor: ChangeSummary | undefined): Standing & { note: string } {
+  const by = successor === undefined ? 'a later change' : shortId(successor.changeId)
+  return { kept: [], isReplaced: true, note: `replaced there by ${by}` }
+}
+
+export function isSameValue(a: HistoryView | undefined, b: HistoryView | undefined): boolean {
+  const contentOf = (one?: HistoryView) =>
+    one?.content.kind === 'deleted' ? undefined : one?.content
+  return isSame(contentOf(a), contentOf(b))
+}

@@ -1,0 +1,72 @@
+/** Says where the files and the cluster differ, in values or in layout. `drift` reports this, and `import` answers for it. */
+import { placeOf, type Layouts } from '../../../core/approval/index.js'
+import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
+import { spellingAt } from '../../../domain/formats/index.js'
+import type { DiffView } from '../../../domain/queries/index.js'
+import { readLevel, type CountersignClient } from '../../../client/api/index.js'
+import { readPolicies } from '../../../client/api/internal.js'
+import { readReadership } from '../../../client/changes/index.js'
+import { iniSigns } from '../pull/choose-spelling.js'
+import type { FileComparison } from './compare-files.js'
+import { readInheritedLayout } from '../layouts/inherited-layout.js'
+import { planLayouts, type Comparing, type OrderChoice } from '../layouts/plan-layouts.js'
+import type { Setting } from '../read/read-settings.js'
+import { asSealed, maskSealed } from '../secrets/secrets.js'
+import { isDrift } from './verdicts.js'
+
+type LayoutRules = Required<
+  Pick<Comparing, 'order' | 'governed' | 'level' | 'readership' | 'inherited'>
+>
+
+export async function readLayoutRules(
+  client: CountersignClient,
+  below: string,
+  order: OrderChoice,
+): Promise<LayoutRules> {
+  const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
+  const readership = await readReadership(client)
+  return { order, governed, level, readership, inherited: await readInheritedLayout(client, below) }
+}
+
+export interface Drift {
+  /** The values that an import would seal are masked. */
+  readonly values: readonly DiffView[]
+  readonly layouts: readonly DiffView[]
+  /** Secrets that may differ. */
+  readonly notCompared: readonly string[]
+  readonly remarks: readonly string[]
+}
+
+export function findDrift(
+  { settings, entries, divergences, base }: FileComparison,
+  rules: LayoutRules,
+): Drift {
+  const values = maskSealed(
+    divergences.filter(isDrift).map(({ item }) => item),
+    base.secrets,
+  )
+  const returning = new Set(
+    divergences.flatMap(({ item, verdict }) => (verdict === 'returning' ? item.path : [])),
+  )
+  const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))
+  const layouts = new Map([...rules.inherited, ...layoutsIn(active)])
+  const allSettings = settings.map((setting) => withoutNeededQuotes(setting, layouts))
+  const { differences, blocked, remarks } = planLayouts({
+    ...rules,
+    settings: allSettings.filter(({ path }) => !returning.has(path)),
+    allSettings,
+    entries,
+    differences: asSealed(values, base.secrets),
+  })
+  const notCompared = divergences.flatMap(({ item, isUncertain }) => (isUncertain ? item.path : []))
+  return { values, layouts: [...differences, ...blocked], notCompared, remarks }
+}
+
+/** The quotes that `pull` must give a value in INI are no drift, although no layout has them. */
+function withoutNeededQuotes(setting: Setting, layouts: Layouts): Setting {
+  const { path, value, spellings } = setting
+  const areNeeded =
+    spellings.at(-1)?.quote !== undefined && typeof value === 'string' && iniSigns.test(value)
+  if (!areNeeded || spellingAt(placeOf(path, layouts), '')?.quote !== undefined) return setting
+  return { ...setting, spellings: spellings.with(-1, undefined) }
+}

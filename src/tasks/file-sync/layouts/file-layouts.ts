@@ -1,0 +1,101 @@
+/** One file of an import, and what readers get of it from a set of layouts. */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  pathOfName,
+  placeIn,
+  placeOf,
+  stepsTo,
+  type Layouts,
+  type NameStep,
+  type Path,
+} from '../../../core/approval/index.js'
+import {
+  laidOut,
+  spellingAt,
+  spellingOf,
+  type Placed,
+  type RawMap,
+  type Spelling,
+} from '../../../domain/formats/index.js'
+import { isReordered } from '../../../client/api/internal.js'
+
+export interface FileValue extends Placed {
+  readonly path: Path
+  /** `kept`: the cluster's value stays, although the file has another. */
+  readonly fate: 'added' | 'changed' | 'same' | 'kept'
+}
+
+/** A mapping whose members have paths of their own. */
+export interface Folder {
+  /** Its place in the file's layout. */
+  readonly place: string
+  /** How many names lead to it. */
+  readonly depth: number
+  /** The values at or under each name, in the order of the file. */
+  readonly members: Map<string, FileValue[]>
+}
+
+export interface ImportedFile {
+  /** The file's prefix, without the final "/". */
+  readonly top: string
+  readonly values: readonly FileValue[]
+  /** By their paths. */
+  readonly folders: ReadonlyMap<string, Folder>
+}
+
+export function fileOf(top: string, values: readonly FileValue[]): ImportedFile {
+  const folders = new Map<string, Folder>()
+  for (const value of values) {
+    let [path, place] = [top, '']
+    for (const [depth, name] of value.names.entries()) {
+      const folder: Folder = folders.get(path) ?? { place, depth, members: new Map() }
+      folders.set(path, folder)
+      if (!folder.members.has(name)) folder.members.set(name, [])
+      folder.members.get(name)?.push(value)
+      if (depth === value.names.length - 1) break
+      path = pathOfName(path, name)
+      place = placeIn(place, name)
+    }
+  }
+  return { top, values, folders }
+}
+
+export const wayTo = (path: Path, top: string, layouts: Layouts): readonly NameStep[] =>
+  stepsTo(path, top, placeOf(top, layouts), layouts)
+
+export const spellingsOn = (way: readonly NameStep[]): readonly (Spelling | undefined)[] =>
+  way.map(({ place, name }) => spellingAt(place.ofName(name), name))
+
+/** Returns a text that is the same for the same marks and order inside the value. */
+export function innerText({ path, value = null }: FileValue, layouts: Layouts): string {
+  return JSON.stringify(laidOut(value, placeOf(path, layouts)), (_, item: unknown) =>
+    item instanceof Map ? { map: spelledMembers(item as RawMap) } : item,
+  )
+}
+
+const spelledMembers = (mapping: RawMap): readonly unknown[] =>
+  [...mapping].map(([name, item]) => [name, item, spellingOf(mapping, name)])
+
+/** Like `innerText`, with the names that lead to the value. */
+export function spelledText(value: FileValue, top: string, layouts: Layouts): string {
+  const way = wayTo(value.path, top, layouts)
+  return JSON.stringify([way.map(({ name }) => name), spellingsOn(way)]) + innerText(value, layouts)
+}
+
+/** Reports whether readers get the file's own settings alike from both. */
+export function deliversAlike(
+  { top, values, folders }: ImportedFile,
+  one: Layouts,
+  other: Layouts,
+): boolean {
+  if (isDeepStrictEqual(one, other)) return true
+  return (
+    [...folders].every(
+      ([path, { members }]) =>
+        !isReordered(
+          placeOf(path, one).sort(members.keys()),
+          placeOf(path, other).sort(members.keys()),
+        ),
+    ) && values.every((value) => spelledText(value, top, one) === spelledText(value, top, other))
+  )
+}

@@ -1,0 +1,147 @@
+/** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
+import { hasFeature, limits } from '../../../core/approval/index.js'
+import {
+  refusalOfSecrets,
+  onBaseOf,
+  type AuthorAccess,
+  type Warn,
+} from '../../../client/changes/index.js'
+import { errorTable } from '../../../base/error-table.js'
+import { CountersignError } from '../../../base/errors.js'
+import { readLevel, type CountersignClient } from '../../../client/api/index.js'
+import { olderReadersLevel, olderReadersText } from '../../../domain/wording/documents/index.js'
+import { escapeLine } from '../../../domain/wording/review/index.js'
+import { withoutPlainSecrets, type PlainWrite } from '../../../domain/risk/index.js'
+import type { DiffView } from '../../../domain/queries/index.js'
+import { planImport, type ImportPlan } from '../plan/plan-import.js'
+import { pathsWithSecrets, reportedSecrets } from '../secrets/secrets.js'
+import { splitByReaders, splitImport } from '../plan/split-import.js'
+import { quotaUsedUp, readQuota, type Quota } from './quota.js'
+import { refuseRolledBack } from './retry.js'
+import { prepareChanges, type PreparedChange } from './prepare-changes.js'
+import type { ImportTask, ImportReporter } from './task.js'
+
+export interface PreparedImport {
+  readonly plan: ImportPlan
+  readonly prepared: readonly PreparedChange[]
+  readonly differences: readonly DiffView[]
+  /** The number of changes in the whole import. Those beyond the quota are not prepared. */
+  readonly needed: number
+  /** The warning that these changes are independent. Empty if there is only one. */
+  readonly separate: readonly string[]
+  readonly quota: Quota
+  /** Paths whose secrets would be stored in plain text. */
+  readonly secrets: ReadonlySet<string>
+  /** True if a rule refuses some of those secrets. Only a dry run gets this far then. */
+  readonly isRefused: boolean
+}
+
+export async function prepareImport(
+  access: AuthorAccess,
+  reporter: ImportReporter,
+  task: ImportTask,
+  alsoSecret: ReadonlySet<string> = new Set(),
+): Promise<PreparedImport> {
+  const client = await access.client()
+  const { request, terms, single } = task
+  const { origin, sealFor } = request
+  const inForce = await readLevel(client)
+  const mayAdapt = inForce > olderReadersLevel && terms.perChange === undefined
+  // Without an answer the import stays whole, and its preview still warns.
+  const older = mayAdapt ? (await client.status().catch(() => null))?.olderReadersAt : undefined
+  const level = older ? olderReadersLevel : inForce
+  const order = { ...request.order, suitsOlderReaders: older !== undefined }
+  const plan = await planImport(client, { ...request, alsoSecret, order })
+  const { entries, overtaken, rolledBack } = plan
+  refuseRolledBack(rolledBack, request.retry)
+  // A pull request has one change. Where the nodes still accept a mixed one, its review warns.
+  const { batches, why } =
+    single !== undefined && !hasFeature(inForce, 'sameReaders')
+      ? splitImport(plan.differences, level, terms.perChange)
+      : splitByReaders(plan.differences, plan.readership, level, terms.perChange)
+  const needed = batches.length
+  if (single !== undefined && needed > 1) {
+    const next = 'Split the pull request, or import these files once without --pull-request.'
+    throw new CountersignError(
+      'TOO_LARGE',
+      `The differences at ${plan.differences.length} paths need ${needed} changes, and a pull request has one. ${why}`,
+      { details: { next } },
+    )
+  }
+  const separate =
+    needed <= 1
+      ? []
+      : [
+          `This import is ${needed} separate changes. Each is approved, activated and rolled back on its own, so services may run with only a part of it.`,
+          older
+            ? `  ${escapeLine(olderReadersText(older))} They would stop at a larger change. To make one anyway, add --per-change ${limits.largeOpsMax}.`
+            : `  ${why}`,
+        ]
+  const freed = single?.replaces === true ? 1 : overtaken.length
+  const quota = await readQuota(access, client, freed)
+  if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
+  const most = terms.isDryRun === true ? needed : quota.room
+  const base = onBaseOf(entries, origin.below, client)
+  const refuse = (writes: readonly PlainWrite[]) =>
+    refuseSecrets(reporter.warn, base, writes, terms.isDryRun === true)
+  const isScanned = ({ path }: DiffView): boolean => request.notSecret?.has(path) !== true
+  // A dry run goes on with placeholders, so that no refused secret is sent for a preview.
+  const plain = writesOf(plan.differences.filter(isScanned))
+  let isRefused = await refuse(plain)
+  const sent = isRefused
+    ? batches.map((batch) => batch.map((item) => (isScanned(item) ? withPlaceholders(item) : item)))
+    : batches
+  const prepared = await prepareChanges(access, reporter, base, sent, {
+    ...terms,
+    ...(plan.caveats.length > 0 && {
+      reason: [terms.reason ?? [], plan.caveats].flat().join('\n'),
+    }),
+    most,
+    rolledBack,
+    origin,
+    plan,
+    single,
+    freesQuota: freed > 0,
+    masked: isRefused ? plain : [],
+  })
+  const differences = batches.slice(0, most).flat()
+  const reports = prepared.map(({ risk }) => risk)
+  const scanned = differences.filter(isScanned)
+  const secrets = pathsWithSecrets(scanned, reports)
+  // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
+  const isSealable =
+    [...secrets].some((path) => !alsoSecret.has(path)) && (await sealFor()).length > 0
+  if (isSealable) return prepareImport(access, reporter, task, secrets)
+  if (!isRefused) {
+    const reported = reportedSecrets(reports)
+    const writes = writesOf(scanned).filter(({ path }) => reported.has(path))
+    isRefused = await refuse(writes.map((write) => ({ ...write, isReported: true })))
+  }
+  return { plan, prepared, differences, secrets, isRefused, quota, needed, separate }
+}
+
+/** Throws if a rule wants one of the values sealed. A dry run only warns, and returns true. */
+async function refuseSecrets(
+  warn: Warn,
+  client: CountersignClient,
+  writes: readonly PlainWrite[],
+  isDryRun: boolean,
+): Promise<boolean> {
+  const refusal = await refusalOfSecrets(client, writes)
+  if (refusal === null) return false
+  if (!isDryRun) throw CountersignError.fromRefusal(refusal)
+  warn(`The import would be refused. ${refusal.message} ${errorTable[refusal.code].sentence}`)
+  return true
+}
+
+function writesOf(differences: readonly DiffView[]): readonly PlainWrite[] {
+  return differences.flatMap(({ path, after }) =>
+    after?.kind === 'value' ? { path, value: after.value } : [],
+  )
+}
+
+function withPlaceholders(item: DiffView): DiffView {
+  const { path, after } = item
+  if (after?.kind !== 'value') return item
+  return { ...item, after: { ...after, value: withoutPlainSecrets(path, after.value) } }
+}

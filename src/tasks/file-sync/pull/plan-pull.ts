@@ -1,0 +1,215 @@
+/** Works out which of the cluster's changes go into which file. The author's own edits stay. */
+import { groupedBy } from '../../../base/grouped-by.js'
+import { listOfPart } from '../../../domain/formats/index.js'
+import type { Json } from '../../../core/signing/index.js'
+import type { CountersignClient } from '../../../client/api/index.js'
+import { isSameWritten } from '../../../domain/wording/review/index.js'
+import { chooseSides, type Choosing, type Side } from '../compare/choose-sides.js'
+import { spellerOf } from './choose-spelling.js'
+import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
+import { foldersOver, withDoubts } from './find-doubts.js'
+import { findLostSecrets } from './lost-secrets.js'
+import { writesLayouts, type OrderChoice } from '../layouts/plan-layouts.js'
+import { mayHold, type LeftOut } from '../read/read-folder.js'
+import type { Setting } from '../read/read-settings.js'
+import { traceWrites, type Traced } from '../compare/trace-writes.js'
+import type { Divergence } from '../compare/verdicts.js'
+import {
+  originReader,
+  readPathsOfSiblings,
+  type Source,
+  type WriteOrigin,
+} from '../compare/write-origins.js'
+
+export interface Pulling extends Source {
+  readonly choosing: Choosing
+  readonly leftOut: readonly LeftOut[]
+  readonly order: OrderChoice
+}
+
+export interface Pulled extends Traced {
+  readonly file: string
+  /** A secret is open here. Undefined removes the setting. */
+  readonly value: Json | undefined
+  /** Where the value came from. */
+  readonly setBy: WriteOrigin | undefined
+}
+
+export interface PullPlan {
+  readonly pulled: readonly Pulled[]
+  /** The paths at which the files keep their own value. */
+  readonly edited: readonly string[]
+  /** Secrets that may have changed, and that no identity opens. */
+  readonly closed: readonly string[]
+  /** Active paths that belong in none of the files. */
+  readonly unplaced: readonly string[]
+}
+
+export async function planPull(
+  client: CountersignClient,
+  pulling: Pulling,
+  comparison: FileComparison,
+): Promise<PullPlan> {
+  const { copy, choosing } = pulling
+  const { settings, base } = comparison
+  const inFiles = new Set(settings.map(({ path }) => path))
+  const elsewhere = new Set(await base.readPathsOfOthers(inFiles))
+  const mayBeIn = placer(settings, elsewhere, pulling)
+  const wholeOf = (path: string): string => listOfPart(path) ?? path
+  // In a file, a temporary value would outlive its end, and the next import would bring it back.
+  const temporary = new Set([...comparison.temporary.keys()].map(wholeOf))
+  const all = [...comparison.divergences, ...(await addedSecrets(comparison, copy))].filter(
+    ({ item }) => !temporary.has(wholeOf(item.path)),
+  )
+  const placed = all.filter(({ item }) => mayBeIn(item.path) !== undefined)
+  const traced = await traceWrites(client, copy, placed)
+  const additions = traced.flatMap(({ item, writes }) => (item.after === undefined ? writes : []))
+  for (const path of await readPathsOfSiblings(pulling, additions, inFiles)) elsewhere.add(path)
+  const fileOf = placer(settings, elsewhere, pulling)
+  const byFile = groupedBy(traced, ({ item }) => fileOf(item.path))
+  const { examined, setBy } = await examine(client, pulling, comparison, { byFile, elsewhere })
+  const lost = await findLostSecrets(examined, base.secrets, (one) => openValue(one, copy))
+  const choices = await chooseSides(comparison, examined, choosing, (one) => {
+    const side = usualSide(one)
+    return side === 'cluster' && lost.has(one.item.path) ? undefined : side
+  })
+  const pulled: Pulled[] = []
+  const closed: Traced[] = []
+  for (const choice of choices.filter(({ side }) => side === 'cluster')) {
+    const { path, before } = choice.item
+    const value = await openValue(choice, copy)
+    if (before !== undefined && value === undefined) closed.push(choice)
+    else pulled.push({ ...choice, value, file: fileOf(path) ?? '', setBy: setBy.get(path) })
+  }
+  // A list stays as it is, or its items could get the secrets of others.
+  const closedLists = new Set(closed.map(({ item }) => listOfPart(item.path)))
+  return {
+    pulled: pulled.filter(({ item: { path } }) => !closedLists.has(listOfPart(path) ?? path)),
+    edited: choices.flatMap(({ item, side }) => (side === 'file' ? item.path : [])),
+    closed: closed.map(({ item }) => item.path),
+    unplaced: all.flatMap(({ item }) => (fileOf(item.path) === undefined ? item.path : [])),
+  }
+}
+
+async function openValue(
+  { item }: Divergence,
+  { secrets }: WorkingCopy,
+): Promise<Json | undefined> {
+  const { path, before } = item
+  return before?.kind === 'sealed' ? secrets.open(path, before) : before?.value
+}
+
+interface Placed {
+  readonly byFile: ReadonlyMap<string | undefined, readonly Traced[]>
+  readonly elsewhere: ReadonlySet<string>
+}
+
+/** Reads where the cluster's side of each difference came from, and notes the doubts that remain. */
+async function examine(
+  client: CountersignClient,
+  pulling: Pulling,
+  { settings, entries, divergences, base }: FileComparison,
+  { byFile, elsewhere }: Placed,
+): Promise<{
+  readonly examined: readonly Traced[]
+  readonly setBy: ReadonlyMap<string, WriteOrigin>
+}> {
+  const active = new Map(entries.map((entry) => [entry.path, entry]))
+  const agreeing = new Set(active.keys())
+  for (const { item } of divergences) agreeing.delete(item.path)
+  const based = new Set(base.shapes.map(({ path }) => path))
+  const keepsQuotes = writesLayouts(pulling.order, entries)
+  const examined: Traced[] = []
+  const setBy = new Map<string, WriteOrigin>()
+  for (const [file, own] of groupedBy(settings, (setting) => setting.file)) {
+    const traced = byFile.get(file)
+    if (traced === undefined || own[0] === undefined) continue
+    const originOf = originReader(client, pulling, own[0])
+    const origins = new Map<string, WriteOrigin['from']>()
+    for (const {
+      item: { path, before, after },
+      writes,
+    } of traced) {
+      // A rollback or an end only brings back what an author had written.
+      const authored = writes.filter(({ author }) => author !== '')
+      const setting = authored.filter(({ content }) => content.kind !== 'deleted')
+      const last = setting.find(
+        ({ content }) => content.kind !== 'deleted' && isSameWritten(content, before),
+      )
+      if (last !== undefined) setBy.set(path, await originOf(last))
+      for (const write of !before ? authored.slice(0, 1) : !after ? setting : []) {
+        origins.set(path, (await originOf(write)).from)
+        if (origins.get(path) !== 'no file') break
+      }
+    }
+    const speller = spellerOf(own, keepsQuotes)
+    for (const one of withDoubts({ own, traced, origins, active, agreeing, based, elsewhere })) {
+      const { path } = one.item
+      const value = listOfPart(path) === undefined ? await openValue(one, pulling.copy) : undefined
+      const { doubt } = typeof value === 'string' ? speller(path, value, setBy.get(path)) : {}
+      examined.push({ ...one, spellingDoubt: doubt })
+    }
+  }
+  return { examined, setBy }
+}
+
+/** Without a base, a value is replaced unasked only if the history still has it. */
+function usualSide({
+  item,
+  verdict,
+  isUncertain,
+  isEarlier,
+  writes,
+  doubt,
+  spellingDoubt,
+}: Traced): Side | undefined {
+  if (verdict === 'file' || writes.length === 0) return 'file'
+  if (verdict === 'both' || doubt !== undefined || spellingDoubt !== undefined) return undefined
+  const isSafe = verdict === 'cluster' || item.after === undefined || isEarlier || isUncertain
+  return isSafe ? 'cluster' : undefined
+}
+
+/** Returns the sealed values that the user's identity opens, unless they were taken out of these files. */
+async function addedSecrets(
+  { entries, otherSecrets, base }: FileComparison,
+  { secrets }: WorkingCopy,
+): Promise<readonly Divergence[]> {
+  const paths = new Set(otherSecrets)
+  for (const { path } of base.shapes) paths.delete(path)
+  const added: Divergence[] = []
+  for (const { path, modRevision, content: before } of entries) {
+    if (!paths.has(path) || before.kind !== 'sealed') continue
+    if ((await secrets.open(path, before)) === undefined) continue
+    added.push({ item: { path, modRevision, before }, verdict: 'cluster', isUncertain: false })
+  }
+  return added
+}
+
+/** Returns a function that finds a path's file: the one that has it, or else the one with the nearest prefix. */
+function placer(
+  settings: readonly Setting[],
+  elsewhere: ReadonlySet<string>,
+  { leftOut, placing: { levels } }: Pulling,
+): (path: string) => string | undefined {
+  const byPath = new Map(settings.map(({ path, file }) => [path, file]))
+  const files = [...new Map(settings.map((setting) => [setting.file, setting])).values()]
+  const nearestFirst = files
+    .filter(({ names }) => names.length > 0)
+    .sort((a, b) => b.prefix.length - a.prefix.length)
+  // A mapping in which only other files have settings is theirs.
+  const theirs = new Set([...elsewhere].flatMap(foldersOver))
+  for (const folder of [...byPath.keys()].flatMap(foldersOver)) theirs.delete(folder)
+  return (given) => {
+    const path = listOfPart(given) ?? given
+    if (
+      byPath.has(path) ||
+      foldersOver(path).some((one) => theirs.has(one)) ||
+      leftOut.some((each) => mayHold(each, path))
+    )
+      return byPath.get(path)
+    const nearest = nearestFirst.find(({ prefix }) => path.startsWith(prefix))
+    // The prefix of a folder's `.env` is also that of the other files in it.
+    const most = files.length > 1 && nearest?.format === 'env' ? 1 : levels
+    return path.slice(nearest?.prefix.length).split('/').length > most ? undefined : nearest?.file
+  }
+}

@@ -1,0 +1,49 @@
+/** Shapes settings, and asks the cluster whether their lists may get sealed parts. */
+import { hasFeature, ruleMatches } from '../../../core/approval/index.js'
+import { readLevel, type CountersignClient, type SealTarget } from '../../../client/api/index.js'
+import { readPolicies } from '../../../client/api/internal.js'
+import { readReadership } from '../../../client/changes/index.js'
+import type { Setting } from './read-settings.js'
+import { shapeSettings, type Shaping, type Stored } from './shape-settings.js'
+import { fieldPathOf } from '../../../domain/formats/index.js'
+
+export interface ClusterShaping extends Omit<Shaping, 'maySplit'> {
+  /** The feature level of the genesis. Readers that cannot join parts refuse a cluster that was founded with them. */
+  readonly foundedAt: number
+  readonly sealFor: () => Promise<readonly SealTarget[]>
+}
+
+export async function shapeForCluster(
+  client: CountersignClient,
+  settings: readonly Setting[],
+  entries: readonly Stored[],
+  options: ClusterShaping,
+): Promise<readonly Setting[]> {
+  const lists: string[] = []
+  const wanted = shapeSettings(settings, entries, {
+    ...options,
+    maySplit: (list) => lists.push(list) > 0,
+  })
+  if (lists.length === 0) return wanted
+  const [level, governed, readership, services] = await Promise.all([
+    readLevel(client),
+    readPolicies(client),
+    readReadership(client),
+    options.sealFor(),
+  ])
+  const rules = governed.policies().flatMap(({ document }) => document.rules)
+  // A rule or a restriction that names only the list gives nobody the right to write or read beneath it.
+  const goesWith = (list: string, part: string): boolean =>
+    readership.of(part).key === readership.of(list).key &&
+    rules.every((rule) => !ruleMatches(rule, list) || ruleMatches(rule, part))
+  // Any proposer can learn whether a path exists, so a digest in it would confirm a guess at a restricted item.
+  const hidesItem = (part: string): boolean =>
+    fieldPathOf(part) === part || readership.of(part).lists.length === 0
+  return shapeSettings(settings, entries, {
+    ...options,
+    maySplit: (list, parts, isAsked) =>
+      hasFeature(isAsked ? level : options.foundedAt, 'sealedParts') &&
+      (isAsked || services.length > 0) &&
+      parts.every((part) => goesWith(list, part) && hidesItem(part)),
+  })
+}

@@ -1,0 +1,70 @@
+/** A value that was approved as no secret stays readable while it is the same, or its new lines cannot hold one. */
+import { hintsAtSecret } from '../../../base/secret-names.js'
+import { falseAlarmsIn } from '../../../domain/risk/index.js'
+import { entriesAt, Reasons } from '../../../client/api/internal.js'
+import type { CountersignClient } from '../../../client/api/index.js'
+import { plainOf, type Setting } from '../read/read-settings.js'
+import { pathsWithSecrets } from './secrets.js'
+import { writtenBy } from '../plan/change-ids.js'
+import type { EarlierChange } from '../plan/earlier-imports.js'
+import { canonicalText, type Json } from '../../../core/signing/index.js'
+
+/** Much wider than the scanner, because nobody looks at a marked value for secrets again. */
+const mayBeSecret = (line: string): boolean => hintsAtSecret(line) || /@|[\w+/=-]{20}/.test(line)
+
+export async function findCarriedMarks(
+  client: CountersignClient,
+  clusterId: string,
+  settings: readonly Setting[],
+): Promise<readonly string[]> {
+  const suspects = pathsWithSecrets(
+    settings.map(({ path, value }) => ({ path, modRevision: 0, after: { kind: 'value', value } })),
+  )
+  const values = new Map(
+    settings.flatMap(({ path, value }) =>
+      suspects.has(path) || isText(value) ? [[path, value] as const] : [],
+    ),
+  )
+  const reasons = new Reasons(client, clusterId)
+  const carried: string[] = []
+  for (const [path, { content, changeId }] of await entriesAt(client, [...values.keys()])) {
+    const [before = null, after = null] = [plainOf(content), values.get(path)]
+    const isSafeEdit =
+      typeof before === 'string' && isText(after) && !mayAddSecret(path, before, after)
+    if (canonicalText(before) === canonicalText(after) ? !suspects.has(path) : !isSafeEdit) continue
+    const { reason } = await reasons.ofChange(changeId)
+    if (falseAlarmsIn(reason).has(path)) carried.push(path)
+  }
+  return carried
+}
+
+/** A false alarm that waits for approval stays one while its value is the same, also if its change is replaced. */
+export function findWaitingMarks(
+  open: readonly EarlierChange[],
+  settings: readonly Setting[],
+): readonly string[] {
+  const values = new Map(settings.map(({ path, value }) => [path, value]))
+  return open.flatMap(({ isOwn, opened, written }) =>
+    [...falseAlarmsIn(isOwn ? opened.rationale : '')].filter((path) => {
+      const value = values.get(path)
+      return (
+        value !== undefined && written.get(path) === writtenBy({ after: { kind: 'value', value } })
+      )
+    }),
+  )
+}
+
+const isText = (value: Json): value is string => typeof value === 'string' && value.includes('\n')
+
+function mayAddSecret(path: string, before: string, after: string): boolean {
+  const known = new Set(before.split('\n'))
+  const added = after.split('\n').filter((line) => !known.has(line))
+  // A line without a name of its own may continue the secret of a line above it.
+  const lacksName = (line: string): boolean =>
+    /^\s*value\b/.test(line) || !/^\s*$|\w\s*[:=]/.test(line)
+  if (added.some((line) => mayBeSecret(line) || lacksName(line))) return true
+  return (
+    pathsWithSecrets([{ path, modRevision: 0, after: { kind: 'value', value: added.join('\n') } }])
+      .size > 0
+  )
+}

@@ -1,0 +1,76 @@
+/** Plans the removal of a person: their record, their keys and their groups. */
+import type { Genesis, Person } from '../../core/approval/index.js'
+import { putPerson, revokeKey, type Governance } from '../../client/changes/governed-documents.js'
+import {
+  activeKeysOf,
+  withoutMember,
+  delayOf,
+  documentsOf,
+  type IdentityChange,
+} from './identity-change.js'
+import { agentsOf } from './plan-handover.js'
+
+export function planRemoval(
+  found: Governance,
+  genesis: Genesis,
+  person: Person,
+  readers: readonly string[],
+  sponsor: string | undefined,
+): IdentityChange & { readonly json: object } {
+  const { id } = person
+  const keys = activeKeysOf(found, person)
+  const groups = found.groups.filter(({ members }) => members.includes(id))
+  const leaving = [putPerson({ ...person, status: 'removed' }), ...keys.map(revokeKey)]
+  const whole = [...leaving, ...groups.map((group) => withoutMember(group, id))]
+  // Removing a member from a group with a veto loosens the rules, and such changes are delayed. A removed person cannot
+  // use the veto, so they can stay listed.
+  const isAtOnce = delayOf(found, documentsOf(whole), genesis) === undefined
+  const kept = isAtOnce
+    ? []
+    : groups.filter(
+        (group) => delayOf(found, documentsOf([withoutMember(group, id)]), genesis) !== undefined,
+      )
+  const ops = [
+    ...leaving,
+    ...groups.filter((group) => !kept.includes(group)).map((group) => withoutMember(group, id)),
+  ]
+  const agents = agentsOf(found, id)
+  return {
+    ops,
+    title: `Remove ${id}`,
+    remarks: [
+      ...agents.map((agent) =>
+        sponsor !== undefined
+          ? `${id} is the sponsor of ${agent.id}. A second change hands it over to ${sponsor}. --sponsor chooses who takes over.`
+          : `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
+      ),
+      ...kept.map(
+        ({ name }) =>
+          `${id} stays listed in ${name}. That group has a veto, so leaving it would delay this change. A removed person cannot use the veto.`,
+      ),
+      ...policiesCheckedBy(found, id).map(
+        (name) =>
+          `The policy ${name} still names ${id} under \`checks\`. Changes that need its result will wait until you take it out there.`,
+      ),
+      ...readers.map(
+        (name) =>
+          `/sys/readers/${name} still lists ${id}. Remove the name there in a separate change.`,
+      ),
+    ],
+    json: {
+      person: id,
+      revokedKeys: keys.map(({ keyId }) => keyId),
+      leftGroups: groups.filter((group) => !kept.includes(group)).map(({ name }) => name),
+      agents: agents.map((agent) => agent.id),
+      readers,
+    },
+  }
+}
+
+function policiesCheckedBy({ governed }: Governance, id: string): readonly string[] {
+  return [...governed.policies()]
+    .filter(({ document }) =>
+      document.rules.some(({ checks }) => checks?.some(({ by }) => by.includes(id))),
+    )
+    .map(({ name }) => name)
+}

@@ -1,0 +1,102 @@
+/** What the rules of a new cluster say about bake time, rollback and stages (docs/guides/rollouts.md#set-up-stages). */
+import { hasFeature, reportersGroup, type PersonKey, type Rule } from '../../core/approval/index.js'
+import { detectorsGroup, withPeople, type GenesisPlan } from './genesis.js'
+
+/** The service with whose key units and edges report. */
+export const reporterId = 'reporter'
+
+export interface RolloutChoices {
+  readonly featureLevel: number
+  /** The number of nodes. Each has a detector. */
+  readonly nodes: number
+  readonly stages: boolean
+}
+
+/** Below the level that has `bake.overlap`, a bake time would delay every second change to a path. */
+export function hasDefaultRollouts(featureLevel: number): boolean {
+  return hasFeature(featureLevel, 'unitReports')
+}
+
+/** Returns the fields for the rule that covers the configuration. */
+export function rolloutFields({
+  featureLevel,
+  nodes,
+  stages,
+}: RolloutChoices): Pick<Rule, 'bake' | 'rollback' | 'stages'> {
+  if (!hasDefaultRollouts(featureLevel)) return {}
+  return {
+    ...(stages && {
+      stages: [
+        { share: 10, bake: '5m' },
+        { share: 100, bake: '15m' },
+      ],
+    }),
+    bake: { for: '15m', overlap: 'allow', ...(stages && { reports }) },
+    rollback: rollbackFor(nodes),
+  }
+}
+
+/** Nodes sign for the units that report over plain HTTP. */
+const reports = { from: [reportersGroup], relays: [detectorsGroup] }
+
+function rollbackFor(nodes: number): NonNullable<Rule['rollback']> {
+  const by = [
+    { count: 1, group: 'operators' },
+    // No policy lets one service act alone, so the detector of a single node cannot.
+    { count: Math.max(2, Math.floor(nodes / 2) + 1), group: detectorsGroup },
+  ]
+  return { plan: 'inverse', by }
+}
+
+/** All releases of a target write one path. Neither the next one nor a revocation may wait for the bake time. */
+export function deploymentFields({
+  featureLevel,
+  nodes,
+}: Omit<RolloutChoices, 'stages'>): Partial<Rule> {
+  if (!hasDefaultRollouts(featureLevel)) return {}
+  return { bake: { for: '1h', overlap: 'allow' }, rollback: rollbackFor(nodes) }
+}
+
+/** Returns the field for a rule whose paths one person must not roll back, even if another rule would allow it. */
+export function noRollbackFields(featureLevel: number): Pick<Rule, 'rollback'> {
+  return hasDefaultRollouts(featureLevel) ? { rollback: { plan: 'none' } } : {}
+}
+
+/** Returns the field that keeps secrets in plain text out of the log. */
+export function secretsFields(featureLevel: number): Pick<Rule, 'secrets'> {
+  return hasFeature(featureLevel, 'sealedSecrets') ? { secrets: 'sealed' } : {}
+}
+
+export function withExampleRollouts(founding: GenesisPlan, choices: RolloutChoices): GenesisPlan {
+  const fields: Readonly<Record<string, Partial<Rule>>> = {
+    'prod-default': { ...rolloutFields(choices), ...secretsFields(choices.featureLevel) },
+    deployments: { ...deploymentFields(choices), ...secretsFields(choices.featureLevel) },
+    // One change can write under both /prod/ and /admission/.
+    admission: noRollbackFields(choices.featureLevel),
+  }
+  const policies = founding.policies.map(({ name, document }) => ({
+    name,
+    document: { ...document, rules: document.rules.map((one) => ({ ...one, ...fields[one.id] })) },
+  }))
+  return { ...founding, policies }
+}
+
+/** Reports whether a rule takes reports from the group `reporters`, and the founders have left that group to `init`. */
+export function lacksReporter({ policies, groups, people }: GenesisPlan): boolean {
+  // The policies of a genesis file are not validated yet, so they are searched as text.
+  return (
+    new RegExp(`"from":\\[[^\\]]*"${reportersGroup}"`).test(JSON.stringify(policies)) &&
+    !groups.some(({ name }) => name === reportersGroup) &&
+    !people.some(({ id }) => id === reporterId)
+  )
+}
+
+export function withReporter(founding: GenesisPlan, key: PersonKey): GenesisPlan {
+  return withPeople(founding, {
+    people: [{ id: reporterId, kind: 'service', displayName: 'Units and edges', status: 'active' }],
+    keys: [key],
+    groups: [
+      { name: reportersGroup, purpose: 'Report what units have applied', members: [reporterId] },
+    ],
+  })
+}

@@ -1,0 +1,162 @@
+/** Creates and maintains a cluster's files: its CA, genesis, node folders, backups and restores. */
+export { readAccounts, spellAccount, withAccounts } from './accounts.js'
+export {
+  addedNode,
+  analyserOf,
+  enrolledNode,
+  joiningNodeFile,
+  serviceRequests,
+  serviceSteps,
+  type AddedNodeRequest,
+} from './added-node.js'
+export {
+  authorityOf,
+  authorityPem,
+  certifyNodeKey,
+  defaultCaKeyFile,
+  issueNodeCertificate,
+  issueServerCertificate,
+  makeAuthority,
+  newCaKeyName,
+  readAuthority,
+  type Authority,
+  type Validity,
+} from './authority.js'
+export {
+  createCluster,
+  genesisKey,
+  jsonText,
+  nodeDocument,
+  type CreatedCluster,
+} from './cluster-folder.js'
+export {
+  certifiedFor,
+  decodeEnrolment,
+  enrolmentFileOf,
+  readEnrolment,
+  type Enrolment,
+} from './enrolment.js'
+export type { Answer } from './founding/answer.js'
+export { decodeArrival, type Arrival, type HandedIn } from './founding/arrival.js'
+export { reportDone, waitForCluster } from './founding/caller.js'
+export { foundingLimits } from './founding/limits.js'
+export {
+  listenForArrivals,
+  newListenerIdentity,
+  pinOf,
+  type Listener,
+  type ListenerIdentity,
+} from './founding/listener.js'
+export {
+  checkPublicFiles,
+  isInGenesis,
+  writePublicFiles,
+  type Founded,
+} from './founding/public-files.js'
+export { genesisPlanIn, readGenesisPlan, readPublicKeyFile } from './genesis-file.js'
+export {
+  analyserId,
+  deploymentsRule,
+  detectorOf,
+  detectorsGroup,
+  exampleGenesisPlan,
+  examplePeople,
+  makeGenesis,
+  pipelineId,
+  warningsOf,
+  withAnalyser,
+  withDeployments,
+  withDetectors,
+  withExampleAccounts,
+  type GenesisPlan,
+} from './genesis.js'
+export {
+  decodeKeyRequest,
+  keyDocument,
+  makeKeyRequest,
+  noCluster,
+  refuseOtherCluster,
+  usesArgument,
+  type KeyRequest,
+} from './key-request.js'
+export {
+  checkNodeEndpoints,
+  endpointsText,
+  hostPort,
+  isHost,
+  loopbackNodes,
+  nodeFile,
+  parseBasePort,
+  parseNodeEndpoints,
+  type NodeEndpoints,
+} from './node-addresses.js'
+export { certificateAt, type NodeAt } from './node-certificate.js'
+export {
+  decodeNodeRequest,
+  eachNodeKey,
+  isRequestFile,
+  nodeKeyNames,
+  nodeRequestSuffix,
+  planNodes,
+  readNodeRequest,
+  requestCode,
+  requestLine,
+  signNodeRequest,
+  type NodeRequest,
+  type PlannedNode,
+} from './node-request.js'
+export {
+  askEveryMs,
+  certificateFilesIn,
+  hostOf,
+  issuerUsedBy,
+  loadedWithinMs,
+  namesIn,
+  nodeCertificateFiles,
+  presentedCertificate,
+  replaceKeepingOld,
+  subjectAltNames,
+  trusts,
+  useOf,
+  type CertificateFiles,
+  type NodeCertificates,
+  type Use,
+} from './replace-certificates.js'
+export { lockBackup, logFolder, writeClusterFiles } from '../backups/backup-folder.js'
+export { copyLog, type CopiedLog } from '../backups/copy-log.js'
+export {
+  checkBackup,
+  createRestoredNodes,
+  endedCluster,
+  livingNodes,
+  oldClusterAnswers,
+  type EndedCluster,
+  type SourceOptions,
+} from '../backups/ended-cluster.js'
+export {
+  readRestoreFile,
+  restoreFileOf,
+  restoreJson,
+  restoreLines,
+  unsigned,
+  writeRestoreFile,
+} from '../backups/restore-file.js'
+export { notedSource, noteSource } from '../backups/restore-source.js'
+export { refuseUnnamed } from '../backups/verify-source.js'
+export {
+  deploymentFields,
+  hasDefaultRollouts,
+  noRollbackFields,
+  reporterId,
+  rolloutFields,
+  secretsFields,
+  withExampleRollouts,
+  withReporter,
+} from './default-rollouts.js'
+export {
+  emergencyPolicy,
+  hotfixPolicy,
+  hotfixPolicyName,
+  withExampleEmergencies,
+} from './default-emergencies.js'
+export { standingAtRestore, type StandingAtRestore } from '../backups/standing-at-restore.js'

@@ -1,0 +1,153 @@
+/**
+ * Tells from the history who has seen a secret (docs/reference/sealed-values.md#who-has-seen-a-secret). A new ciphertext may hold the old
+ * secret, and only its length can show that it does not. So nobody drops out of the answer: they only become less certain.
+ */
+import {
+  isSealedJson,
+  listOfPart,
+  partsName,
+  readSealedFor,
+  type Hex32,
+  type Id,
+  type Ms,
+  type Path,
+} from '../../core/approval/index.js'
+import { ignoreFailure } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
+import type { SealedContent } from '../../client/api/index.js'
+import { sealedBytes } from '../file-sync/index.js'
+import {
+  pathsAtOnce,
+  SecretVersions,
+  type HistoryClient,
+  type Version,
+  type Versions,
+} from './secret-versions.js'
+
+export interface Exposure {
+  readonly sealedBy: Id | null
+  readonly sealedAt: Ms | null
+  /** They sealed this ciphertext, or it is sealed for them. */
+  readonly knownTo: readonly Id[]
+  /** They had another ciphertext that may hold the same secret. */
+  readonly maybeKnownTo: readonly Id[]
+  /** They only had a value of another length, which may still share a part with this one. */
+  readonly formerlyKnownTo: readonly Id[]
+  /** True if the history has a plain value that may be this secret. */
+  readonly wasPlain: boolean
+  /** False if some of the history is restricted or did not arrive, so that others may know it too. */
+  readonly isHistoryComplete: boolean
+}
+
+/** What is known of those in `maybeKnownTo`. An author's tag cannot tell more, because it takes the plain secret. */
+export const alikeSecretText =
+  'another secret that could be the same text, such as one of equal length in another environment or an earlier version'
+
+interface Secret {
+  readonly path: Path
+  readonly content: SealedContent
+}
+
+/** Returns an answer for each secret, in order. When the signal aborts, it answers with what it has read. */
+export async function whoHasSeen(
+  client: HistoryClient,
+  secrets: readonly Secret[],
+  { clusterId, signal }: { readonly clusterId: Hex32; readonly signal: AbortSignal },
+): Promise<readonly Exposure[]> {
+  if (secrets.length === 0) return []
+  const history = new SecretVersions(client, clusterId, signal)
+  // The secrets' own paths tell the most, so they come before the list of all changes, which can be long.
+  await mapInGroups(secrets, ({ path }) => history.at(path), pathsAtOnce)
+  const changes = await client.listChanges({ signal }).catch(ignoreFailure)
+  const namesakes = groupedBy([...new Set(changes?.value.flatMap(({ paths }) => paths))], nameOf)
+  const answer = async ({ path, content }: Secret): Promise<Exposure> => {
+    const { versions, isComplete } = await readRelated(history, path, namesakes)
+    const isHistoryComplete = isComplete && changes !== undefined
+    return { ...compareVersions(content, versions), isHistoryComplete }
+  }
+  return mapInGroups(secrets, answer, pathsAtOnce)
+}
+
+const nameOf = (path: Path): string => path.slice(path.lastIndexOf('/'))
+const withoutEnvironment = (path: Path): string => path.slice(path.indexOf('/', 1))
+
+/** A ciphertext is bound to its path, so a rename, a promotion and a move to a shared prefix all seal it again. */
+async function readRelated(
+  history: SecretVersions,
+  start: Path,
+  namesakes: ReadonlyMap<string, readonly Path[]>,
+): Promise<Versions> {
+  const related = new Set([start])
+  const versions: Version[] = []
+  let isComplete = true
+  for (const path of related) {
+    const own = await history.at(path)
+    isComplete &&= own.isComplete
+    for (const version of own.versions) {
+      versions.push(version)
+      for (const deleted of version.deleted) related.add(deleted)
+    }
+    related.add(listOfPart(path) ?? path)
+    const keys = new Set(own.versions.flatMap(keysOf))
+    for (const other of keys.size === 0 ? [] : (namesakes.get(nameOf(path)) ?? [])) {
+      const found = await history.at(other)
+      isComplete &&= found.isComplete
+      const sharesKey = found.versions.flatMap(keysOf).some((key) => keys.has(key))
+      if (sharesKey || withoutEnvironment(other) === withoutEnvironment(path)) related.add(other)
+    }
+  }
+  return { versions, isComplete }
+}
+
+/** A renamed service keeps its identity, and a service with a new identity keeps its name. */
+function keysOf({ content }: Version): readonly string[] {
+  if (content.kind !== 'sealed') return []
+  const { keyReference } = content
+  const services = readSealedFor(keyReference)
+  return services?.flatMap(({ service, mark }) => [service, mark]) ?? [keyReference]
+}
+
+const servicesOf = ({ keyReference }: SealedContent): readonly Id[] =>
+  readSealedFor(keyReference)?.map(({ service }) => service) ?? []
+
+function compareVersions(
+  secret: SealedContent,
+  versions: readonly Version[],
+): Omit<Exposure, 'isHistoryComplete'> {
+  const same = versions.filter(
+    ({ content }) => content.kind === 'sealed' && content.ciphertext === secret.ciphertext,
+  )
+  const alike = versions.filter(({ content }) => mayHold(content, secret))
+  const holdersOf = (some: readonly Version[]): readonly Id[] =>
+    some.flatMap(({ content, sealer }) =>
+      content.kind === 'sealed' ? [...(sealer ? [sealer.by] : []), ...servicesOf(content)] : [],
+    )
+  const known = new Set([...holdersOf(same), ...servicesOf(secret)])
+  const maybe = new Set([...known, ...holdersOf(alike)])
+  return {
+    sealedBy: same[0]?.sealer?.by ?? null,
+    sealedAt: same[0]?.sealer?.at ?? null,
+    knownTo: [...known],
+    maybeKnownTo: [...maybe].filter((id) => !known.has(id)),
+    formerlyKnownTo: [...new Set(holdersOf(versions))].filter((id) => !maybe.has(id)),
+    wasPlain: alike.some(({ content }) => content.kind !== 'sealed'),
+  }
+}
+
+/** A list or mapping can change its length around the same secret, so only that of a text counts. */
+const lengthOf = ({ ciphertext }: SealedContent): number | undefined =>
+  isSealedJson(ciphertext) ? undefined : sealedBytes(ciphertext)
+
+function mayHold(content: Version['content'], secret: SealedContent): boolean {
+  const length = lengthOf(secret)
+  const fits = (other: number | undefined): boolean =>
+    length === undefined || other === undefined || other === length
+  const holds = (value: unknown): boolean =>
+    typeof value === 'object' && value !== null
+      ? Object.values(value).some(holds)
+      : fits(Buffer.byteLength(String(value)))
+  if (content.kind === 'sealed') return fits(lengthOf(content))
+  // A list with sealed parts has only their names.
+  return !JSON.stringify(content.value).includes(`"${partsName}":`) && holds(content.value)
+}

@@ -1,0 +1,33 @@
+/** Fetches, mirrors, replays, exports and verifies an audit log and its proofs. */
+export {
+  checkNamedFile,
+  restoreNames,
+  trustInFolder,
+  trustInGenesis,
+  trustInPolicy,
+  withRestores,
+} from './check-receipt-file.js'
+export {
+  accepted,
+  checkpointIn,
+  cosignatureJson,
+  cosignatureLine,
+  findingLine,
+  reasonOf,
+} from './checkpoint.js'
+export { verifyEvidence, writeEvidence } from '../evidence/evidence-folder.js'
+export { altered, chainAt, checkExport, exportedLeaves, ExportFile } from './export-log.js'
+export { followOnce, type Round } from './follow-log.js'
+export { everySecondsMax, progressMs } from './limits.js'
+export { logAddress, LogClient, type LogAccess } from './log-client.js'
+export { mirroredLog, openLogSource, type LogSource } from './log-source.js'
+export { consistencyIn, inclusionIn, openMirror, rootAt, type Mirror } from './mirror.js'
+export { proveState, replayLog, type Resume } from './replay-log.js'
+export {
+  checkDivergence,
+  checkStateFile,
+  looksLikeDivergence,
+  looksLikeStateProof,
+  provenStateLine,
+} from './verify-file.js'
+export { tunnelledLog } from './tunnelled-log.js'

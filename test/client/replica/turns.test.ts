@@ -1,0 +1,130 @@
+/** When a unit takes new values, by what the nodes answer. */
+import t from 'tap'
+import { gapsIn, turnOf } from '../../../src/core/approval/index.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { Turn } from '../../../src/domain/incidents/index.js'
+import { good, testUnit, type batchOf } from './test-unit.js'
+
+/** A number is a stop that this delivery may pass. */
+type Answer = Turn['state'] | 'UNREACHABLE' | 'MALFORMED_REQUEST' | number
+
+/** The unit asks once a second, and the last answer repeats. Its program never finishes a restart. */
+async function unitThatHears(answers: readonly Answer[], spreadMs = 0) {
+  let asked = 0
+  const shop = testUnit(good, {
+    askTurn() {
+      const state = answers[asked++] ?? answers.at(-1) ?? 'go'
+      if (state === 'UNREACHABLE' || state === 'MALFORMED_REQUEST')
+        return Promise.reject(new CountersignError(state, 'No answer.'))
+      const turn =
+        typeof state === 'number' ? ({ state: 'stopped', passes: state } as const) : { state }
+      return Promise.resolve({ ...turn, askAgainMs: 1000 })
+    },
+  })
+  await shop.start()
+  shop.world.started = new Promise(() => undefined)
+  shop.world.delays.spreadMs = spreadMs
+  return {
+    ...shop,
+    announced: () =>
+      [...new Set(shop.reports.flatMap((one) => turnOf(one)?.state ?? []))].join(' '),
+    turn: () => turnOf(shop.reports.at(-1) ?? {}),
+    async become(state: 'healthy' | 'failing') {
+      shop.world.state = state
+      shop.unit.runsWith(shop.unit.record.running?.values.revision ?? 0)
+      await shop.clock.pass(0)
+    },
+    /** Returns the seconds until it has the value, or null after a minute. */
+    async secondsFor(...write: Parameters<typeof batchOf>): Promise<number | null> {
+      await shop.change(...write)
+      for (let seconds = 0; seconds < 60; seconds++) {
+        if (shop.valueAt(write[1]) === write[2]) return seconds
+        await shop.clock.pass(1000)
+      }
+      return null
+    },
+  }
+}
+
+const rollback = { isRollback: true } as const
+
+for (const [what, answers, seconds, reports] of [
+  [
+    'it says that it waits, and that it takes its turn',
+    ['wait', 'wait', 'go'],
+    2,
+    'waiting taking',
+  ],
+  ['it says nothing if it needs no turn', ['free'], 0, ''],
+  ['it keeps its place while the cluster is down', ['wait', 'UNREACHABLE'], null, 'waiting'],
+  ['a stop holds when its reports no longer arrive', ['stopped', 'unknown'], null, 'waiting'],
+  ['it goes on if nobody ever answers', ['UNREACHABLE'], 10, 'waiting taking'],
+  ['it does not wait for an older node', ['MALFORMED_REQUEST'], 0, ''],
+] as const) {
+  const unit = await unitThatHears(answers)
+  t.same([await unit.secondsFor(3, '/a', 'new'), unit.announced()], [seconds, reports], what)
+}
+
+await t.test('without a turn, only a rollback is not spread', async (t) => {
+  for (const [marks, seconds] of [
+    [{}, 3],
+    [{ ...rollback, isEnd: true }, 3],
+    [rollback, 0],
+  ] as const) {
+    const unit = await unitThatHears(['unknown'], 3000)
+    t.equal(await unit.secondsFor(3, '/a', 'other', marks), seconds)
+  }
+})
+
+await t.test(
+  'a unit stops waiting when it fails, unless the values are known to harm',
+  async (t) => {
+    for (const [answer, value] of [
+      ['wait', 'new'],
+      ['stopped', 'good'],
+    ] as const) {
+      const unit = await unitThatHears([answer])
+      t.equal(await unit.secondsFor(3, '/a', 'new'), null)
+      await unit.become('failing')
+      t.equal(unit.valueAt('/a'), value)
+    }
+  },
+)
+
+await t.test('only a rollback interrupts a turn before its verdict', async (t) => {
+  const unit = await unitThatHears(['go'])
+  await unit.secondsFor(3, '/a', 'new')
+  t.equal(await unit.secondsFor(4, '/b', 'new'), null)
+  t.equal(await unit.secondsFor(5, '/a', 'good', rollback), 0)
+  await unit.become('healthy')
+  t.equal(unit.turn(), undefined)
+})
+
+await t.test('a unit leaves the queue when there is nothing to take any more', async (t) => {
+  const unit = await unitThatHears(['stopped'])
+  await unit.secondsFor(3, '/a', 'new')
+  await unit.change(4, '/a', 'good', rollback)
+  t.equal(unit.turn(), undefined)
+})
+
+await t.test('a rollback passes the stop of another change alone, and in its turn', async (t) => {
+  const unit = await unitThatHears(['stopped', 3, 5])
+  await unit.change(3, '/b', 'harmful')
+  await unit.change(4, '/c', 'ordinary')
+  t.equal(await unit.secondsFor(5, '/a', 'old', rollback), 2)
+  t.same(unit.turn(), { state: 'taking', revision: 5, alone: [5] })
+  await unit.become('failing')
+  t.same([unit.valueAt('/b'), unit.valueAt('/c')], [undefined, undefined])
+  t.same([unit.said(), gapsIn(unit.reports.at(-1) ?? {}, 'ahead')], [[2], [5]])
+})
+
+await t.test(
+  'a rollback that waits for its turn is stored for a start without the cluster',
+  async (t) => {
+    const unit = await unitThatHears(['wait'])
+    await unit.change(3, '/a', 'old', rollback)
+    const restarted = testUnit(unit.kept())
+    await restarted.start(false)
+    t.same([unit.used, restarted.used], [['good'], ['old']])
+  },
+)

@@ -1,0 +1,95 @@
+import t from 'tap'
+import {
+  withReadMode,
+  withTurn,
+  type ReadMode,
+  type UnitReport,
+} from '../../../src/core/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
+import {
+  explainArrival,
+  Reach,
+  TurnTimes,
+  type KnownUnit,
+} from '../../../src/domain/incidents/index.js'
+import { roundsOf } from '../../../src/domain/rollouts/arrival.js'
+import { queueKeyOf, queueOf, turnAt } from '../../../src/domain/rollouts/queue.js'
+
+const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): UnitReport =>
+  withReadMode(
+    { unit, run: '0'.repeat(32), reads: ['/shop/'], revision: 5 },
+    { kind, service: 'shop', hasIdentity: false },
+  )
+
+function unitOf(name: string, kind?: ReadMode['kind']): KnownUnit {
+  const { unit, reads, revision, labels = [] } = reportOf(name, kind)
+  const times = { startedAt: 0, revisionSince: 0, heardAt: 0 }
+  return {
+    unit,
+    reads,
+    revision,
+    labels,
+    signer: 'shop',
+    person: 'shop',
+    presence: 'reporting',
+    ...times,
+  }
+}
+
+const said = (units: readonly KnownUnit[], times = new TurnTimes()): string =>
+  atOnce(explainArrival(units, times.msOf)).join(' ')
+
+await t.test('the time follows from the slowest healthy turn with the last change', async (t) => {
+  const times = new TurnTimes()
+  const units = ['a', 'b', 'c'].map((name) => unitOf(name))
+  const after = (
+    revision: number,
+    seconds: number,
+    end: Partial<UnitReport> = {},
+    signer = 'shop',
+  ): string => {
+    const report = { ...reportOf('earlier'), person: 'shop' }
+    for (const at of [0, 500])
+      times.hear(signer, withTurn(report, { state: 'taking', revision }), at)
+    times.hear(signer, { ...report, ...end }, seconds * 1000)
+    return said(units, times)
+  }
+  t.match(said(units), /3 units of shop .* in turns, in up to 3 rounds. .* not known/)
+  t.match(after(6, 1, {}, 'stranger'), 'not known')
+  t.match(after(6, 1, { presence: 'left' }), 'not known')
+  t.match(after(6, 1, { problem: { kind: 'failing', revision: 6 } }), 'not known')
+  t.match(after(6, 15), /about 45 ?s, because a turn took 15 ?s/)
+  t.match(after(6, 2), /about 45 ?s/)
+  t.match(after(7, 2), /about 6 ?s/)
+})
+
+await t.test('only the library is promised a change within seconds', async (t) => {
+  const library = unitOf('a', 'library')
+  t.match(said([library]), '1 unit within seconds')
+  t.match(said([]), 'not known')
+  for (const fields of [
+    { labels: [] },
+    { labels: [{ name: 'countersign/written', value: 'yes' }] },
+    { presence: 'unreporting' },
+    { problem: { kind: 'silent', revision: 5, since: 0 } },
+  ] as const)
+    t.match(said([{ ...library, ...fields }]), /^For 1 unit the time is not known/)
+})
+
+await t.test('the number of rounds is that of the real queue', async (t) => {
+  const reach = new Reach({
+    delivery: { changeId: 'c', moves: [{ index: 9, at: 0 }] },
+    paths: ['/shop/a'],
+  })
+  for (const size of [1, 3, 7, 8, 20, 250]) {
+    let units = Array.from({ length: size }, (_, n) => unitOf(`unit-${n}`))
+    let rounds = 0
+    for (; rounds <= size && units.some(({ revision }) => revision < 9); rounds++) {
+      const queue = atOnce(queueOf(units, [{ reach, applied: 90 }]))
+      units = units.map((unit) =>
+        turnAt(queue, queueKeyOf(unit), 0).state === 'go' ? { ...unit, revision: 9 } : unit,
+      )
+    }
+    t.equal(roundsOf(size), rounds, `${size} units`)
+  }
+})

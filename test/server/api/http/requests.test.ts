@@ -1,0 +1,43 @@
+// @integration
+/** A read over HTTP knows when its caller has gone, also if it was pipelined behind another. */
+import { once } from 'node:events'
+import net from 'node:net'
+import Fastify from 'fastify'
+import t, { type Test } from 'tap'
+import { readFor } from '../../../../src/server/api/http/index.js'
+import type { Caller } from '../../../../src/server/api/reading/index.js'
+
+/** Two requests on one connection, of which none is answered. */
+async function pipelined(t: Test) {
+  const server = Fastify({ forceCloseConnections: true })
+  t.teardown(() => server.close())
+  const callers: Caller[] = []
+  const arrived = new Promise<net.Socket>((resolve) => {
+    server.get('/', (request, reply) => {
+      if (callers.push(readFor(reply).caller) === 2) resolve(request.socket)
+    })
+  })
+  const { port } = new URL(await server.listen({ host: '127.0.0.1', port: 0 }))
+  const client = net.connect(Number(port), '127.0.0.1').on('error', () => undefined)
+  t.teardown(() => client.destroy())
+  client.write('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(2))
+  return { client, accepted: await arrived, callers }
+}
+
+await t.test('each request of a closed connection is over, and is told so once', async (t) => {
+  const { client, accepted, callers } = await pipelined(t)
+  const told: number[] = []
+  for (const [at, caller] of callers.entries()) caller.whenOver(() => told.push(at))
+  const areOver = (): boolean[] => callers.map((caller) => caller.isOver())
+  t.strictSame(areOver(), [false, false])
+  client.end()
+  await once(accepted, 'close')
+  t.strictSame(areOver(), [true, true])
+  t.strictSame(told.toSorted(), [0, 1])
+})
+
+await t.test('a request that waits behind another can be disconnected', async (t) => {
+  const { accepted, callers } = await pipelined(t)
+  callers[1]?.disconnect()
+  t.ok(accepted.destroyed)
+})

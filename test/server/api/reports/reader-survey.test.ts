@@ -1,0 +1,232 @@
+/** Which readers the verdict names, on a clock that the test moves. */
+import t from 'tap'
+import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
+import { describeReaders } from '../../../../src/domain/wording/review/reader-verdict.js'
+import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import { noUnits, Sightings } from '../../../../src/server/api/reports/index.js'
+import {
+  behindMsMax,
+  sightingMs,
+  sightingsPerSourceMax,
+} from '../../../../src/server/api/reports/limits.js'
+import { ReaderSurvey } from '../../../../src/server/api/reports/reader-survey.js'
+import { FakeCluster } from '../../../support/fake-cluster.js'
+import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
+
+const harness = new AuditHarness({}, 8)
+harness.tickTo(Date.now())
+const closed = { paths: ['/prod/bank/**'], people: ['alice'], groups: [] }
+harness.carry({ by: 'alice', set: { '/sys/readers/bank': closed }, kind: 'policy' }, [
+  'bob',
+  'carol',
+])
+harness.carry({ by: 'alice', set: { '/prod/shop/a': 1 } }, ['bob', 'carol'])
+const revision = harness.machine.reads.get('/prod/shop/a')?.modRevision ?? 0
+const { present } = new FakeCluster({ harness, size: 1 }).first
+
+const unit = (name: string, fields: Partial<KnownUnit> = {}): KnownUnit => ({
+  unit: name,
+  person: 'shop',
+  signer: 'shop',
+  reads: ['/prod/shop/'],
+  revision,
+  startedAt: 0,
+  revisionSince: 0,
+  heardAt: 0,
+  presence: 'reporting',
+  ...fields,
+})
+
+function setup() {
+  const state = { nowMs: 0, units: [] as KnownUnit[], changes: harness.machine.reads.deliveries() }
+  const fleet = {
+    ...noUnits,
+    units: () => mapInSteps(state.units, (one) => one),
+    deliveries: () => state.changes,
+  }
+  const survey = new ReaderSurvey(
+    fleet,
+    present,
+    () => 0,
+    () => state.nowMs,
+  )
+  const after = (ms: number): ReaderSurvey['all'] => {
+    state.nowMs += ms
+    atOnce(survey.update())
+    return survey.all
+  }
+  return { state, survey, after }
+}
+
+await t.test(
+  'units that hold back an old change are one finding, without anything restricted',
+  (t) => {
+    const { state, after } = setup()
+    const problem = { kind: 'refused', revision: 2, since: 0, why: 'quotes a value' } as const
+    state.units = Array.from({ length: 10_000 }, (_, n) => unit(`u${n}`, { problem }))
+    state.units.push(
+      unit('vault', { person: 'bank', signer: 'relay', reads: ['/prod/bank/'], problem }),
+    )
+    const common = { kind: 'refusing', revision: 2, isFault: true }
+    t.strictSame(after(0), [
+      { ...common, person: 'bank', through: 'relay', units: 1 },
+      { ...common, person: 'shop', name: 'u0', units: 10_000 },
+    ])
+    state.units = [
+      unit('cured'),
+      unit('ended', { heardAt: -61_000, problem }),
+      unit('gone', { presence: 'left', problem }),
+      unit('dead', { problem: { ...problem, kind: 'silent' } }),
+    ]
+    t.same(after(0), [])
+    t.end()
+  },
+)
+
+await t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
+  const { state, after } = setup()
+  state.units = ['a', 'b', 'c'].map((name) =>
+    unit(name, { revision: 1, labels: [{ name: 'countersign/reads', value: 'library' }] }),
+  )
+  t.same(after(0), [])
+  for (const [at, name] of ['a', 'b'].entries()) {
+    state.units[at] = unit(name)
+    t.same(after(behindMsMax), [])
+  }
+  t.same(after(behindMsMax - 1), [])
+  t.match(after(1), [{ kind: 'behind', name: 'c', revision: 1, units: 1, isFault: true }])
+  state.changes = []
+  t.equal(after(behindMsMax).length, 1, 'also when the change is no longer among the latest')
+  state.units[2] = unit('c')
+  t.same(after(0), [])
+  t.end()
+})
+
+await t.test('units behind stopped turns are named at once, in a note', async (t) => {
+  const { state, after } = setup()
+  const labels = ['restart-due', 'stopped'].map((name) => ({
+    name: `countersign/${name}`,
+    value: 'yes',
+  }))
+  state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, labels }))
+  t.match(after(0), [{ kind: 'stopped', revision: 1, units: 2, isFault: false }])
+  t.match(describeReaders(after(behindMsMax), 8).suspicion, [{ text: 'have harmed another unit' }])
+})
+
+await t.test('a unit that restarts late on purpose fails no check', async (t) => {
+  const { state, after } = setup()
+  state.units = [
+    ...['restart-due', 'on-change'].map((name) =>
+      unit(name, { revision: 1, labels: [{ name: `countersign/${name}`, value: 'yes' }] }),
+    ),
+    unit('older', { revision: 1 }),
+  ]
+  after(0)
+  t.match(after(behindMsMax), [{ name: 'older', units: 1, isFault: false }])
+})
+
+await t.test(
+  'anonymous callers neither fill the verdict nor hide a service, and are forgotten',
+  (t) => {
+    const { survey, after } = setup()
+    survey.sightings.note({ kind: 'stuck', person: 'shop', isFault: true })
+    for (let n = 0; n < 5000; n++) {
+      survey.sightings.note({
+        kind: n % 2 ? 'stuck' : 'older',
+        host: `127.0.${n % 250}.1`,
+        name: `a${n}`,
+      })
+      survey.sightings.note({ kind: 'stuck', person: 'busy', name: `a${n}`, isFault: true })
+    }
+    const { fault, suspicion, older } = describeReaders(after(sightingMs - 1), 15)
+    t.same([fault.length, suspicion.length, older.length], [sightingsPerSourceMax + 1, 6, 4])
+    t.match([fault.at(-1)?.text, suspicion.at(-1)?.text], ['The reader shop', 'More readers'])
+    t.same(after(1), [])
+    t.end()
+  },
+)
+
+await t.test('the word of an anonymous edge is no fault, and carries no text of its own', (t) => {
+  const sightings = new Sightings(() => 0)
+  const stuck = { kind: 'stuck', person: 'shop', host: '127.0.0.2', isFault: true }
+  const bad = [
+    { kind: 'run this' },
+    { name: 'run this' },
+    { person: 'run this' },
+    { name: 'a', host: '::1%run-this' },
+  ]
+  sightings.passedOn({ host: '127.0.0.3' }, [
+    { ...stuck, through: 'run this' },
+    ...bad.map((one) => ({ ...stuck, ...one })),
+  ])
+  t.same(sightings.current(), [{ ...stuck, isFault: false, through: '127.0.0.3' }])
+  sightings.passedOn({ person: 'edge' }, [stuck])
+  t.same(sightings.current()[0], { ...stuck, through: 'edge' })
+  t.end()
+})
+
+await t.test('only attempts that follow each other soon are repeats', (t) => {
+  let nowMs = 0
+  const sightings = new Sightings(() => nowMs++)
+  const begin = (): (() => number) => sightings.attempt({}, 'same')
+  t.same(
+    [begin(), begin(), begin()].map((end) => end()),
+    [1, 1, 1],
+  )
+  t.equal(begin()(), 2)
+  nowMs += sightingMs
+  t.equal(begin()(), 1)
+  t.end()
+})
+
+await t.test(
+  'an older edge is noticed among many older readers, and remembered while it restarts',
+  async (t) => {
+    const { survey, after } = setup()
+    const noteReaders = (): void => {
+      for (let n = 0; n <= sightingsPerSourceMax; n++)
+        survey.sightings.note({ kind: 'older', level: 15, host: `127.0.0.${n}` })
+      after(1)
+    }
+    noteReaders()
+    t.equal(survey.hasOlderEdge, false)
+    survey.sightings.note({ kind: 'older', level: 15, host: '127.9.0.1', isEdge: true })
+    noteReaders()
+    after(2 * sightingMs)
+    t.equal(survey.hasOlderEdge, true)
+    after(10 * 60_000)
+    t.equal(survey.hasOlderEdge, false)
+  },
+)
+
+await t.test('all older readers are kept with their prefixes, until they are gone', async (t) => {
+  const { survey, after } = setup()
+  const older = { kind: 'older', level: 15, host: '127.0.0.1' }
+  const services = Array.from({ length: 50 }, (_, at) => ({
+    ...older,
+    person: `shop-${at}`,
+    prefix: `/prod/shop-${at}/`,
+  }))
+  survey.sightings.passedOn({ person: 'west' }, services)
+  for (let at = 0; at < 2000; at++) survey.sightings.note({ ...older, prefix: `/prod/${at}/` })
+  t.notMatch(JSON.stringify(after(1)), '/prod/', 'the verdict names no path')
+  t.equal(survey.olderReaders.filter(({ through }) => through === 'west').length, 50)
+  after(sightingMs)
+  t.same(survey.olderReaders, [])
+})
+
+await t.test(
+  'an older reader of another node is remembered for the reviews of ten minutes',
+  async (t) => {
+    const { survey, after } = setup()
+    survey.heard('node-2', [
+      { kind: 'locked-out', person: 'current' },
+      { kind: 'older', level: 15, person: 'job' },
+    ])
+    after(1)
+    after(9 * 60_000)
+    t.equal(survey.readerBeforeStanding?.person, 'job')
+    after(60_000)
+    t.equal(survey.readerBeforeStanding, undefined)
+  },
+)

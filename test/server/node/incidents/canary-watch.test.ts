@@ -1,0 +1,275 @@
+/** What a node concludes from its own samples while a change goes out, of fleets and changes that are made up. */
+import t from 'tap'
+import { makeDeliveryCheck, type Reader, type Stage } from '../../../../src/core/approval/index.js'
+import { isReached } from '../../../../src/core/approval/delivery.js'
+import type { LiveChange } from '../../../../src/domain/queries/incidents/suspects.js'
+import type { SelectionView, StageMove } from '../../../../src/domain/queries/views.js'
+import type { SignalFacts } from '../../../../src/server/node/ports/index.js'
+import { CanaryWatch } from '../../../../src/server/node/incidents/signal-watches.js'
+import type { Round } from '../../../../src/domain/incidents/index.js'
+import { noise } from '../../../domain/incidents/signals.js'
+
+const second = 1000
+const start = 1_700_000_000_000
+const changeId = '5c1f09aa'.repeat(4)
+const stages: readonly Stage[] = [
+  { share: 10, bake: '5m' },
+  { share: 50, bake: '5m' },
+  { share: 100, bake: '5m' },
+]
+const units = Array.from({ length: 40 }, (_, n) => `unit-${n}`)
+const has = (unit: string, upTo: number): boolean => isReached(stages, upTo, changeId, { unit })
+
+const signal: SignalFacts = {
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: true,
+  intervalMs: second,
+  state: 'fresh',
+  failing: false,
+  sources: [
+    {
+      id: 'prom',
+      kind: 'prometheus',
+      state: 'fresh',
+      problem: null,
+      last: null,
+      ageMs: 0,
+      units: units.length,
+    },
+  ],
+}
+
+/** A look every second, after a sample of every unit; `null`: the unit is silent. */
+class Fleet {
+  readonly watch: CanaryWatch
+  /** What each unit has beside its noise. */
+  harm: (unit: string) => number | null = () => 0
+  now = start
+  readonly moves: StageMove[] = []
+  selections?: SelectionView[]
+  readonly #rounds: Round[] = []
+  readonly #draw = noise(7)
+
+  constructor() {
+    this.watch = new CanaryWatch({
+      roundsOf: (_signal, _source, after) =>
+        this.#rounds.filter(({ at }) => at > after).slice(-120),
+      readerOf: (_signal, _source, unit) => ({ unit }),
+    })
+    this.pass(60)
+  }
+
+  begin(stage: number): void {
+    this.moves.push({ stage, at: this.now, index: this.moves.length + 1 })
+  }
+
+  /** Seconds until the change is called bad; undefined: it is not. */
+  pass(
+    seconds: number,
+  ): { readonly after: number; readonly why: string; readonly isBlamed: boolean } | undefined {
+    for (let after = 1; after <= seconds; after += 1) {
+      this.now += second
+      const values = new Map<string, number>()
+      for (const unit of units) {
+        const harm = this.harm(unit)
+        const noisy = 10 + this.#draw()
+        if (harm !== null) values.set(unit, noisy + harm)
+      }
+      this.#rounds.push({ at: this.now, values })
+      const [bad] = this.watch.check(this.#changes(), [signal], this.now)
+      if (bad !== undefined) {
+        return { after, why: bad.alert.why, isBlamed: (bad.byUnits?.culprit.score ?? 0) > 0 }
+      }
+    }
+    return undefined
+  }
+
+  #changes(): readonly LiveChange[] {
+    const [first] = this.moves
+    if (first === undefined) return []
+    return [
+      {
+        changeId,
+        contentDigest: '',
+        title: 'Raise the limit',
+        paths: ['/prod/a'],
+        at: first.at,
+        triggers: ['errors'],
+        mayFreeze: true,
+        rollout: {
+          stages,
+          moves: this.moves,
+          ...(this.selections && { selections: this.selections }),
+        },
+      },
+    ]
+  }
+}
+
+await t.test('harm where the change is, and nowhere else', async (t) => {
+  const fleet = new Fleet()
+  fleet.harm = (unit) => (has(unit, 0) && fleet.moves.length > 0 ? 30 : 0)
+  fleet.begin(0)
+  const found = fleet.pass(30)
+  t.equal(found?.after, 3)
+  t.match(found?.why, /^prom: the \d units with the change measure (29|3\d)(\.\d)? 1\/s more/)
+  t.match(fleet.watch.facts(), [{ changeId, signal: 'errors', stage: 0, verdict: 'worse' }])
+  t.notOk(fleet.watch.isInnocent(changeId, 'errors', fleet.now - 3 * second))
+})
+
+await t.test('the units that the nodes have selected are compared, not the share', async (t) => {
+  const fleet = new Fleet()
+  const selected = units.filter((unit) => !has(unit, 0)).slice(0, 4)
+  fleet.selections = []
+  fleet.begin(0)
+  t.equal(fleet.pass(100), undefined, 'nobody has it yet')
+  fleet.selections.push({ cutPpm: 0, units: selected, index: 2, at: fleet.now })
+  fleet.harm = (unit) => (selected.includes(unit) ? 30 : 0)
+  t.match(fleet.pass(30), { why: /^prom: the 4 units with the change/, isBlamed: true })
+})
+
+await t.test('a later stage is held against what was before the first one', async (t) => {
+  const fleet = new Fleet()
+  fleet.begin(0)
+  t.equal(fleet.pass(200), undefined)
+  fleet.begin(1)
+  fleet.harm = (unit) => (has(unit, 1) ? 30 : 0)
+  t.ok((fleet.pass(30)?.after ?? Infinity) <= 4)
+})
+
+await t.test('when all suffer alike it is not the change', async (t) => {
+  const fleet = new Fleet()
+  fleet.begin(0)
+  t.equal(fleet.pass(20), undefined)
+  const since = fleet.now
+  fleet.harm = () => 30
+  t.equal(fleet.pass(20), undefined)
+  t.ok(fleet.watch.isInnocent(changeId, 'errors', since))
+  t.notOk(fleet.watch.isInnocent(changeId, 'latency', since), 'nothing is known by another signal')
+})
+
+await t.test('silence of those that have it', async (t) => {
+  const fleet = new Fleet()
+  fleet.begin(0)
+  t.equal(fleet.pass(5), undefined)
+  fleet.harm = (unit) => (has(unit, 0) ? null : 0)
+  t.match(fleet.pass(5), { after: 3, why: /stopped reporting/, isBlamed: true })
+})
+
+await t.test('the last stage leaves nobody to compare with', async (t) => {
+  const fleet = new Fleet()
+  fleet.begin(0)
+  fleet.begin(2)
+  fleet.harm = (unit) => (has(unit, 0) ? 30 : 0)
+  t.equal(fleet.pass(20), undefined)
+  t.same(fleet.watch.facts(), [])
+})
+
+await t.test('who has it, when a stage chooses by labels', async (t) => {
+  const region = (value: string) => [{ name: 'region', value }]
+  const byRegion: readonly Stage[] = [
+    { labels: region('eu'), bake: '5m' },
+    { share: 100, bake: '5m' },
+  ]
+  const readers: Readonly<Record<string, Reader>> = {
+    eu: { unit: 'eu', labels: region('eu') },
+    us: { unit: 'us', labels: region('us') },
+    mute: { unit: 'mute' },
+  }
+  const having = makeDeliveryCheck(
+    { changeId, stages: byRegion, moves: [{ index: 1 }] },
+    (unit) => readers[unit],
+  )
+  t.same(['eu', 'us', 'mute', 'new'].map(having), [true, false, undefined, undefined])
+})
+
+await t.test('of two changes that share units, the one that did it', async (t) => {
+  const half: readonly Stage[] = [
+    { share: 50, bake: '5m' },
+    { share: 100, bake: '5m' },
+  ]
+  const hasOf = (id: string) => (unit: string) => isReached(half, 0, id, { unit })
+  const ids = Array.from({ length: 200 }, (_, n) => n.toString(16).padStart(32, '0'))
+  const guilty = ids.find((id) => units.filter(hasOf(id)).length === units.length / 2) ?? ''
+  const problems = hasOf(guilty)
+  // Most of its units have the guilty one too, and most of the others have not.
+  const shared = ids.find((id) => {
+    const [having, lacking] = [units.filter(hasOf(id)), units.filter((unit) => !hasOf(id)(unit))]
+    const unhealthyShare = (side: readonly string[]): number =>
+      side.filter(problems).length / side.length
+    return (
+      unhealthyShare(having) > 0.5 && unhealthyShare(having) < 0.8 && unhealthyShare(lacking) < 0.5
+    )
+  })
+  t.ok(shared)
+  const draw = noise(5)
+  const rounds = Array.from({ length: 64 }, (_, n): Round => {
+    const harm = (unit: string): number => (n >= 60 && problems(unit) ? 30 : 0)
+    return {
+      at: start + n * second,
+      values: new Map(units.map((unit) => [unit, 10 + draw() + harm(unit)])),
+    }
+  })
+  const begun = start + 59 * second
+  const change = (id: string): LiveChange => ({
+    changeId: id,
+    contentDigest: '',
+    title: id,
+    paths: [`/prod/${id}`],
+    at: begun,
+    triggers: ['errors'],
+    mayFreeze: true,
+    rollout: { stages: half, moves: [{ stage: 0, index: 1, at: begun }] },
+  })
+  for (const order of [
+    [guilty, shared ?? ''],
+    [shared ?? '', guilty],
+  ]) {
+    const watch = new CanaryWatch({
+      roundsOf: (_signal, _source, after) => rounds.filter(({ at }) => at > after),
+      readerOf: (_signal, _source, unit) => ({ unit }),
+    })
+    const bad = watch.check(order.map(change), [signal], start + 64 * second)
+    t.same(
+      watch.facts().map(({ verdict }) => verdict),
+      ['worse', 'worse'],
+    )
+    t.same(
+      bad.map(({ byUnits }) => byUnits?.culprit.changeId),
+      [guilty],
+    )
+  }
+})
+
+await t.test('of large fleets one signal after the other is begun, and none is left out', (t) => {
+  const many = Array.from({ length: 1000 }, (_, n) => `unit-${n}`)
+  const rounds = Array.from({ length: 100 }, (_, n) => ({
+    at: start + n * second,
+    values: new Map(many.map((unit) => [unit, n % 7])),
+  }))
+  const now = start + rounds.length * second
+  const watch = new CanaryWatch({
+    roundsOf: (_signal, _source, after) => rounds.filter(({ at }) => at > after),
+    readerOf: (_signal, _source, unit) => ({ unit }),
+  })
+  const names = ['errors', 'latency', 'timeouts']
+  const change: LiveChange = {
+    changeId,
+    contentDigest: '',
+    title: '',
+    paths: [],
+    at: now,
+    triggers: names,
+    mayFreeze: false,
+    rollout: { stages, moves: [{ stage: 0, at: now, index: 1 }] },
+  }
+  const signals = names.map((name) => ({ ...signal, name }))
+  const begun = [1, 2, 3, 4].map((check) => {
+    watch.check([change], signals, now + check * second)
+    return watch.facts().length
+  })
+  t.same(begun, [1, 2, 3, 3])
+  t.end()
+})

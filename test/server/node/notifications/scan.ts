@@ -1,0 +1,38 @@
+/** Builds notices from a state machine, without a notifier. */
+import { atOnce, type Steps } from '../../../../src/base/steps.js'
+import { Conversations } from '../../../../src/server/node/notifications/events/conversation.js'
+import type { Notice, NoticeType } from '../../../../src/server/node/notifications/notice.js'
+import { noticesIn } from '../../../../src/server/node/notifications/notices.js'
+import type { PeerNotices } from '../../../../src/server/node/ports/index.js'
+import { noticeSources } from '../../../../src/server/start/notice-sources.js'
+import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
+
+export function noticesOf(...what: Parameters<typeof scanOf>): readonly Notice[] {
+  return atOnce(scanOf(...what))
+}
+
+export function scanOf(
+  { machine }: Pick<StateMachineHarness, 'machine'>,
+  wanted: NoticeType,
+  nowMs = machine.logTime + 10_000,
+  awaitsTrial = (): boolean => false,
+): Steps<readonly Notice[]> {
+  // Like the notifier, this takes each notice only once.
+  const taken = new Set<string>()
+  return noticesIn({
+    reads: machine.reads,
+    sources: noticeSources,
+    nowMs,
+    awaitsTrial,
+    others: new Set<string>(),
+    conversations: new Conversations(),
+    mayRead: () => true,
+    isNew: (id, type) => {
+      const isNew = type === wanted && !taken.has(id)
+      taken.add(id)
+      return isNew
+    },
+  })
+}
+
+export const noPeers: PeerNotices = { ids: () => [], send: () => false, listen: () => undefined }

@@ -1,0 +1,84 @@
+/** The notices of uses, suspensions and ends. */
+import t from 'tap'
+import type { NoticeType } from '../../../../src/server/node/notifications/notice.js'
+import { plainText } from '../../../../src/server/node/notifications/phrase.js'
+import { day, hour } from '../../../support/state-machine/harness.js'
+import {
+  asPipeline,
+  RoutineScene,
+  routineHarness,
+} from '../../../support/state-machine/routine-scene.js'
+import { noticesOf } from './scan.js'
+
+function begin() {
+  const harness = routineHarness()
+  const scene = new RoutineScene(harness, 'shop')
+  scene.allow()
+  const told = (type: NoticeType, laterMs = 10_000) =>
+    noticesOf(harness, type, harness.now + laterMs).map((one) => ({
+      ...one,
+      text: plainText(one.sentence),
+    }))
+  return { harness, scene, told }
+}
+
+await t.test('a choice and its end are told, ask nobody, and are no incident', (t) => {
+  const { scene, told } = begin()
+  scene.use({ a: 2 }, { lasts: '1h' })
+  t.match(told('change.active')[0], {
+    text: /is active for 1h\. dev used the standing approval shop\./,
+    data: { standing: 'shop' },
+  })
+  t.match(told('change.approved')[0]?.text, /needs no further approval/)
+  t.strictSame(told('approval.wanted'), [])
+  scene.after(hour)
+  t.match(told('change.ended'), [{ text: /has ended as planned/, to: { length: 0 } }])
+  t.strictSame([told('incident.rolled-back'), told('standing.suspended')], [[], []])
+  t.end()
+})
+
+await t.test('an end that had to keep a value calls its author', (t) => {
+  const { scene, told } = begin()
+  scene.use({ a: 2 }, { lasts: '1h' })
+  scene.document('schemas', { paths: ['/shop/a'], schema: { minimum: 2 } }, { kind: 'schema' })
+  scene.after(hour)
+  t.match(told('change.ended'), [{ text: /had to stay/, to: ['dev'], data: { keptValues: 1 } }])
+  t.end()
+})
+
+await t.test('the coming expiry and each suspension are told', (t) => {
+  const { harness, scene, told } = begin()
+  const approval = scene.last
+  t.strictSame(
+    [22, 23].map((days) => told('standing.expiring', days * day).length),
+    [0, 1],
+  )
+  scene.rollBack(scene.set({ a: 2 }))
+  const [first] = told('standing.suspended')
+  t.match(first, { text: /because change \w+ was rolled back/, to: ['alice', 'bob', 'carol'] })
+  harness.reject('bob', approval)
+  const [second] = told('standing.suspended')
+  t.match(second, { text: /suspended by bob/, quote: 'because' })
+  t.not(second?.id, first?.id)
+  t.end()
+})
+
+await t.test('a use of a form asks for one approval', (t) => {
+  const { scene, told } = begin()
+  scene.allowImages()
+  scene.use({ 'staging/image': 'shop/web:2' }, asPipeline)
+  t.hasStrict(told('approval.wanted'), [
+    { change: { needed: { count: 1 } }, data: { people: ['bob', 'carol', 'dave'] } },
+  ])
+  t.end()
+})
+
+await t.test('a restricted use does not name its standing approval', (t) => {
+  const { scene, told } = begin()
+  scene.readers('**', 'alice', 'bob', 'carol', 'dev')
+  scene.use({ a: 2 })
+  const [notice] = told('change.active')
+  t.match(notice?.text, /dev used a standing approval/)
+  t.notMatch(JSON.stringify(notice), 'shop')
+  t.end()
+})

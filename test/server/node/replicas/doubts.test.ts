@@ -1,0 +1,200 @@
+/** Which failures count against a change. Unless a row says otherwise, units fail in second 50. */
+import t from 'tap'
+import { atOnce } from '../../../../src/base/steps.js'
+import {
+  failureOf,
+  findOutsideCauses,
+  type KnownUnit,
+  type Reach,
+  type Trouble,
+} from '../../../../src/domain/incidents/index.js'
+import { Doubts } from '../../../../src/server/node/replicas/doubts.js'
+import {
+  evaluated,
+  naming,
+  plainChange,
+  problem,
+  rollout,
+  trouble,
+  unit,
+} from '../../../domain/rollouts/fleet.js'
+
+const cache = { person: 'cache', reads: ['/cache/'] }
+const sharing = { reads: ['/prod/', '/shared/'] }
+const neverRan = { hasTakenChange: false, wellRevision: 0, earliestRevision: 0 }
+const altered = (known: ReturnType<typeof trouble>, fields: Partial<Trouble>) => ({
+  ...known,
+  trouble: { ...known.trouble, ...fields },
+})
+const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
+  well: { revision: 11 },
+  'fails-at-once': trouble('failing', 11, 0),
+  'fails-late': trouble('failing', 11, 20_000),
+  'dies-early': trouble('silent', 11, 2000),
+  crashes: trouble('died', 11, 20_000),
+  'keeps-crashing': altered(trouble('died', 11, 20_000), { isRepeated: true, lastAt: 110_000 }),
+  'just-well': { revision: 11, revisionSince: 49_000 },
+  'starts-badly': altered(trouble('failing', 11, 0), { hasTakenChange: false }),
+  'fails-with-first-values': altered(trouble('failing', 11, 20_000), {
+    hasTakenChange: false,
+    earliestRevision: 11,
+  }),
+  refuses: problem('refused', 11),
+  'starts-refusing': { ...problem('refused', 11, 50_000), revision: 0, startedAt: 50_000 },
+  lost: trouble('silent', 11, 20_000),
+  without: {},
+  'cart-is-well': { revision: 11, person: 'cart' },
+  'fails-without': trouble('failing', 5, 20_000),
+  'long-broken': trouble('failing', 5, 20_000, 6000),
+  'never-starts': { ...altered(trouble('failing', 11, 0), neverRan), revision: 0 },
+  'joins-and-fails': altered(trouble('failing', 11, 2000), { ...neverRan, earliestRevision: 11 }),
+  'joins-and-holds-back': { ...problem('refused', 11, 50_000), revision: 10, startedAt: 50_000 },
+  'shares-and-never-starts': { ...altered(trouble('failing', 11, 0), neverRan), ...sharing },
+  'shares-and-fails': { ...trouble('failing', 11, 0), ...sharing },
+  cache,
+  'cache-fails': { ...trouble('failing', 5, 20_000), ...cache },
+}
+
+interface Setting {
+  readonly others?: readonly Reach[]
+  /** The service that the shop's document says it calls. */
+  readonly calls?: string
+  readonly nowMs?: number
+  readonly doubts?: Doubts
+  readonly isUrgent?: boolean
+}
+
+function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
+  const { others = [], calls, nowMs = 60_000, doubts = new Doubts(), isUrgent = false } = setting
+  const units = fleet
+    .split(' ')
+    .map((kind, at) => unit(`shop-${at}`, { ...kinds[kind], heardAt: nowMs }))
+  const { reporters, criteria, history } = evaluated(reach, units, ...others)
+  const get = (path: string) => {
+    const name = path.split('/')[3] ?? ''
+    const value = {
+      name,
+      reads: [],
+      scope: [`/${name}/**`],
+      calls: name === 'shop' && calls ? [{ service: calls }] : [],
+    }
+    return { content: { kind: path.endsWith('password') ? 'sealed' : 'value', value } }
+  }
+  const outsideCauses = atOnce(
+    findOutsideCauses({ units, troubled: units, nowMs }, history, { get }),
+  )
+  const circumstances = { nowMs, history, outsideCauses, reads: { get } }
+  const failure = atOnce(
+    doubts.weigh(
+      { reach, isUrgent },
+      atOnce(failureOf(reporters, criteria)),
+      reporters,
+      circumstances,
+    ),
+  )
+  return failure === null ? (doubts.current[0]?.kind ?? 'undecided') : 'blamed'
+}
+
+const staged = rollout(naming('shop-0'))
+const everywhere = plainChange(11)
+const justBefore = [plainChange(45, '/cache/port')]
+const secret = plainChange(11, '/prod/password')
+const later = { nowMs: 111_000 }
+
+const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
+  [staged, 'fails-late without without', 'blamed'],
+  [staged, 'lost without without', 'blamed'],
+  [staged, 'fails-late fails-without without', 'alike'],
+  [staged, 'fails-late fails-without without without', 'alike'],
+  [staged, 'fails-late long-broken without', 'blamed'],
+  [staged, 'fails-late without', 'undecided', { nowMs: 52_000 }],
+  [staged, 'fails-at-once without', 'blamed', { nowMs: 50_000 }],
+  [staged, 'fails-late without cache', 'blamed', { others: justBefore }],
+  [staged, 'refuses fails-without', 'blamed'],
+  [everywhere, 'fails-at-once', 'blamed', { nowMs: 50_000 }],
+  [everywhere, 'fails-at-once well well well', 'blamed'],
+  [everywhere, 'fails-at-once well well well', 'undecided', { nowMs: 52_000 }],
+  [everywhere, 'fails-at-once fails-late fails-late', 'brief'],
+  [everywhere, 'fails-at-once cache', 'blamed', { others: justBefore }],
+  [everywhere, 'dies-early dies-early', 'blamed'],
+  [everywhere, 'starts-badly', 'blamed'],
+  [everywhere, 'refuses well', 'blamed'],
+
+  [everywhere, 'lost', 'few', later],
+  [everywhere, 'lost lost lost well', 'few', later],
+  [everywhere, 'dies-early dies-early well', 'few', later],
+  [everywhere, 'crashes crashes crashes well', 'few', later],
+  [everywhere, 'starts-badly starts-badly well', 'few', later],
+  [everywhere, 'starts-refusing well', 'few', later],
+  [everywhere, 'fails-late fails-late well well', 'few', later],
+  [everywhere, 'fails-late fails-late well', 'brief'],
+  [everywhere, 'fails-late fails-late well', 'blamed', later],
+  [everywhere, 'keeps-crashing keeps-crashing well', 'blamed', later],
+  [everywhere, 'fails-with-first-values', 'new', later],
+  [everywhere, 'fails-late cache', 'later-change', { ...later, others: justBefore }],
+  [
+    everywhere,
+    'fails-late cache',
+    'later-change',
+    { ...later, others: justBefore, calls: 'cache' },
+  ],
+  [everywhere, 'fails-late', 'blamed', { ...later, others: justBefore }],
+  [
+    everywhere,
+    'fails-late cache',
+    'blamed',
+    { ...later, others: [plainChange(15, '/cache/port')] },
+  ],
+  [everywhere, 'fails-late cache', 'blamed', { ...later, others: justBefore, calls: 'mail' }],
+  [everywhere, 'fails-late cache-fails', 'callee', { ...later, calls: 'cache' }],
+  [everywhere, 'fails-late cache-fails', 'blamed', later],
+
+  [everywhere, 'never-starts cart-is-well', 'new'],
+  [everywhere, 'joins-and-fails cart-is-well', 'new'],
+  [everywhere, 'joins-and-holds-back cart-is-well', 'new'],
+  [everywhere, 'starts-refusing cart-is-well', 'new'],
+  [everywhere, 'shares-and-never-starts', 'new'],
+  [staged, 'shares-and-never-starts', 'new'],
+  [everywhere, 'shares-and-fails cart-is-well cart-is-well cart-is-well', 'blamed'],
+  [everywhere, 'refuses cart-is-well cart-is-well cart-is-well', 'blamed'],
+
+  [secret, 'fails-at-once just-well', 'blamed'],
+  [everywhere, 'fails-late cart-is-well cart-is-well', 'few', later],
+  [secret, 'starts-badly cart-is-well', 'trusted'],
+  [secret, 'fails-at-once well', 'trusted'],
+  [secret, 'fails-late fails-late', 'trusted', later],
+  [secret, 'starts-badly well well well well', 'trusted', later],
+  [staged, 'fails-at-once without', 'blamed', { isUrgent: true }],
+  [staged, 'lost without', 'trusted', { isUrgent: true }],
+  [everywhere, 'fails-late fails-late', 'trusted', { ...later, isUrgent: true }],
+]
+for (const [reach, fleet, expected, setting] of rows) {
+  t.equal(
+    verdictOn(reach, fleet, setting),
+    expected,
+    `${reach === staged ? 'in a stage' : 'everywhere'}, ${fleet}: ${expected}`,
+  )
+}
+
+await t.test('a unit gets a minute longer than the others to recover', (t) => {
+  const doubts = new Doubts()
+  t.equal(verdictOn(staged, 'fails-late fails-without', { doubts }), 'alike')
+  t.equal(verdictOn(staged, 'fails-late without', { doubts, nowMs: 119_000 }), 'alike')
+  t.equal(verdictOn(staged, 'fails-late without', { doubts, nowMs: 121_000 }), 'blamed')
+  t.end()
+})
+
+await t.test('a unit that recovers last is no evidence, but failures that go on are', (t) => {
+  const doubts = new Doubts()
+  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { doubts }), 'brief')
+  t.equal(verdictOn(everywhere, 'fails-at-once just-well', { doubts }), 'brief')
+  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { doubts, ...later }), 'blamed')
+  t.end()
+})
+
+await t.test('a secret stays trusted when the unit that ran it well is gone', (t) => {
+  const doubts = new Doubts()
+  t.equal(verdictOn(secret, 'fails-at-once well', { doubts }), 'trusted')
+  t.equal(verdictOn(secret, 'fails-at-once', { doubts, nowMs: 300_000 }), 'trusted')
+  t.end()
+})

@@ -1,0 +1,45 @@
+import t from 'tap'
+import type { ChangeState } from '../../../src/core/approval/index.js'
+import { parseDuration } from '../../../src/core/approval/index.js'
+import { durationText } from '../../../src/core/approval/index.js'
+import { nextStep, type NextStep, type ChangeStates } from '../../../src/tasks/federation/survey.js'
+
+await t.test('what follows here from where a change stands there', (t) => {
+  const rows: readonly (readonly [there: ChangeState, here: string, back: string, NextStep])[] = [
+    ['ACTIVE', '', '', 'propose'],
+    ['ACTIVE', 'OPEN', '', 'none'],
+    ['ACTIVE', 'ACTIVE', '', 'none'],
+    ['ACTIVE', 'STALE', '', 'propose'],
+    ['ACTIVE', 'EXPIRED', '', 'propose'],
+    // People in this cluster have rejected the change, or undone it themselves.
+    ['ACTIVE', 'REJECTED', '', 'none'],
+    ['ACTIVE', 'WITHDRAWN', '', 'none'],
+    ['ACTIVE', 'ROLLED_BACK', '', 'none'],
+    ['ROLLED_BACK', '', '', 'none'],
+    ['ROLLED_BACK', 'OPEN', '', 'withdraw'],
+    ['ROLLED_BACK', 'APPROVED', '', 'withdraw'],
+    ['ROLLED_BACK', 'ACTIVE', '', 'take-back'],
+    ['ROLLED_BACK', 'ACTIVE', 'STALE', 'take-back'],
+    ['ROLLED_BACK', 'ACTIVE', 'OPEN', 'none'],
+    ['ROLLED_BACK', 'ACTIVE', 'REJECTED', 'none'],
+    ['ROLLED_BACK', 'ROLLED_BACK', '', 'none'],
+  ]
+  for (const [there, here, back, next] of rows) {
+    const standing = { there, ...(here && { here }), ...(back && { back }) } as ChangeStates
+    t.equal(nextStep(standing), next, `${there} ${here} ${back}`)
+  }
+  t.end()
+})
+
+await t.test('a duration says whole seconds, and never more than there were', (t) => {
+  for (const [ms, text] of [
+    [0, '0s'],
+    [999, '0s'],
+    [90_000, '1m30s'],
+    [90_061_999, '1d1h1m1s'],
+  ] as const) {
+    t.equal(durationText(ms), text)
+    t.equal(parseDuration(text), 1000 * Math.floor(ms / 1000))
+  }
+  t.end()
+})
