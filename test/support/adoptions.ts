@@ -1,5 +1,5 @@
 /** Answers to "is it live?", for tests of how they are shown. */
-import type { Adoption, KnownUnit, Straggler } from '../../src/domain/incidents/index.js'
+import type { Adoption, KnownUnit, Straggler } from '../../src/domain/rollouts/index.js'
 
 export const since = Date.UTC(2026, 2, 4, 9, 12)
 

@@ -1,7 +1,7 @@
 /** Two detectors and one node's survey on a real state machine. The test scripts what the units report. */
 import type { Rule, UnitProblemKind } from '../../src/core/approval/index.js'
 import { atOnce } from '../../src/base/steps.js'
-import type { KnownUnit } from '../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../src/domain/rollouts/index.js'
 import type { AppliedListener, Statement } from '../../src/server/node/ports/index.js'
 import { UnitResponder } from '../../src/server/node/replicas/unit-responder.js'
 import type { IncidentView } from '../../src/domain/queries/index.js'

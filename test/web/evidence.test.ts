@@ -1,7 +1,7 @@
 /** The page makes the same evidence as the terminal, and its report can be printed. */
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
-import { verifyEvidence } from '../../src/tasks/verify-log/index.js'
+import { verifyEvidence } from '../../src/tasks/evidence/evidence-folder.js'
 import { FakeNode } from '../support/fake-admin-node.js'
 import { auditedDays, hostileTitle, period, ticket } from '../support/state-machine/audited-days.js'
 import { downloaded, faultsOf, pageHarness, picture } from './browser.js'

@@ -17,7 +17,7 @@ import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../core/si
 import { resolveGenesis } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
-import { readRestoreFile } from '../../tasks/provisioning/index.js'
+import { readRestoreFile } from '../../tasks/backups/index.js'
 import { gather } from '../shared-options.js'
 
 interface Options {

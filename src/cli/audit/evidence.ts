@@ -12,9 +12,8 @@ import {
   progressMs,
   reasonOf,
   trustInFolder,
-  verifyEvidence,
-  writeEvidence,
 } from '../../tasks/verify-log/index.js'
+import { verifyEvidence, writeEvidence } from '../../tasks/evidence/evidence-folder.js'
 import {
   buildName,
   cautionsOf,

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { isDrillName } from '../../core/approval/index.js'
 import { toHex } from '../../core/signing/index.js'
 import { progressLine } from '../audit/progress.js'
-import { checkBackup, refuseUnnamed } from '../../tasks/provisioning/index.js'
+import { checkBackup, refuseUnnamed } from '../../tasks/backups/index.js'
 import type { OpenSession } from '../command-module.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 

@@ -11,7 +11,7 @@ import {
   logFolder,
   writeClusterFiles,
   type CopiedLog,
-} from '../../tasks/provisioning/index.js'
+} from '../../tasks/backups/index.js'
 import { backupAgeMsMax, type BackupReport } from '../../wire/index.js'
 import { reportBackup } from './backup-report.js'
 import { askNodes, dialNode, type BackupTarget } from './backup-target.js'

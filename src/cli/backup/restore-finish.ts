@@ -16,7 +16,7 @@ import {
   restoreJson,
   writeRestoreFile,
   type SourceOptions,
-} from '../../tasks/provisioning/index.js'
+} from '../../tasks/backups/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)

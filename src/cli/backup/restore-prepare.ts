@@ -13,11 +13,15 @@ import {
   addedNode,
   defaultCaKeyFile,
   enrolledNode,
+  planNodes,
+  requestLine,
+  type AddedNodeRequest,
+  type NodeAt,
+} from '../../tasks/provisioning/index.js'
+import {
   livingNodes,
   oldClusterAnswers,
   noteSource,
-  planNodes,
-  requestLine,
   restoreFileOf,
   restoreJson,
   restoreLines,
@@ -25,10 +29,8 @@ import {
   unsigned,
   writeClusterFiles,
   writeRestoreFile,
-  type AddedNodeRequest,
-  type NodeAt,
   type SourceOptions,
-} from '../../tasks/provisioning/index.js'
+} from '../../tasks/backups/index.js'
 import { restoreMachine } from '../../domain/queries/index.js'
 import { readClusterDirectory } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'

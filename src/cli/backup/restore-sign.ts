@@ -21,7 +21,7 @@ import {
   writeRestoreFile,
   type SourceOptions,
   type StandingAtRestore,
-} from '../../tasks/provisioning/index.js'
+} from '../../tasks/backups/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'

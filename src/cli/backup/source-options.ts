@@ -3,11 +3,7 @@ import { gather } from '../shared-options.js'
 import type { Session } from '../session.js'
 import { usage } from '../../base/failures.js'
 import { progressLine } from '../audit/progress.js'
-import {
-  endedCluster,
-  type EndedCluster,
-  type SourceOptions,
-} from '../../tasks/provisioning/index.js'
+import { endedCluster, type EndedCluster, type SourceOptions } from '../../tasks/backups/index.js'
 
 export function addSourceOptions(command: Command): Command {
   return command

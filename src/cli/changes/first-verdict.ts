@@ -1,7 +1,7 @@
 /** Stays with a person who has rolled back until the first unit has tried the old values, which may have stopped working. */
 import { pause } from '../../base/backoff.js'
 import { adoptionIfKnown } from '../../client/changes/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { Session } from '../session.js'
 
 const everyMs = 500

@@ -20,7 +20,7 @@ import {
   waitsForText,
   shownState,
 } from '../../domain/wording/review/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import { explain } from '../failure-text.js'
 import { createLog, type Output } from '../output.js'
 import { adoptionSentence } from '../present/adoption.js'

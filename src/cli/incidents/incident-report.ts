@@ -11,13 +11,8 @@ import {
   recoveredText,
   triggerText,
 } from '../../domain/wording/review/index.js'
-import {
-  sparkline,
-  type Adoption,
-  type Evidence,
-  type EvidenceSource,
-  type Straggler,
-} from '../../domain/incidents/index.js'
+import { sparkline, type Evidence, type EvidenceSource } from '../../domain/incidents/index.js'
+import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import { fact } from '../present/review.js'
 import { stragglerCells, stragglerLines } from '../present/stragglers.js'
 import { valueText } from './signals.js'

@@ -1,7 +1,7 @@
 /** Who runs a change, for the terminal. */
 import { timeText } from '../../base/time-text.js'
 import { adoptionText, livenessOf } from '../../domain/wording/review/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { Style } from '../terminal-text.js'
 
 /** Returns the sentence without colours. A time of today has no date. */

@@ -17,7 +17,7 @@ import {
   type Phrase,
 } from '../../domain/wording/review/index.js'
 import { isTrueCopyText, stageNumberText } from '../../domain/wording/documents/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type {
   ChangeView,
   EntryRollout,

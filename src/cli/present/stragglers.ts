@@ -1,6 +1,6 @@
 import { timeText } from '../../base/time-text.js'
 import { stragglerStateText } from '../../domain/wording/review/index.js'
-import type { Straggler } from '../../domain/incidents/index.js'
+import type { Straggler } from '../../domain/rollouts/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 

@@ -4,7 +4,7 @@
  */
 import type { Group, Hex16, Id, Ms, Person } from '../../core/approval/index.js'
 import { covers, withoutCovered } from '../../base/prefixes.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type {
   ChangeView,
   IncidentSummary,

@@ -8,7 +8,7 @@
  */
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import type { Adoption, Turn, TurnQuestion } from '../../domain/incidents/index.js'
+import type { Adoption, Turn, TurnQuestion } from '../../domain/rollouts/index.js'
 import type { AsyncSigner, Envelope, Json } from '../../core/signing/index.js'
 import type {
   ChangeListed,

@@ -1,4 +1,4 @@
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { CountersignClient } from '../api/index.js'
 
 /** An election must not hold up a command for what is only a remark. */

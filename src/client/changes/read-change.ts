@@ -24,7 +24,7 @@ import {
   type Objection,
   type RollbackWrites,
 } from '../../domain/wording/review/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import { readSourceUnits } from './read-units.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {

@@ -1,5 +1,5 @@
 import { definedFields } from '../../base/defined-fields.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { CountersignClient } from '../api/index.js'
 import { isWorthShowing, recoveredText, isRolledBack } from '../../domain/wording/review/index.js'

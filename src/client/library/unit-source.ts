@@ -7,7 +7,7 @@ import { rangeOf } from '../../base/prefixes.js'
 import type { OpenedClient } from '../api/client.js'
 import type { Freshness, Upstreams } from '../api/follow/index.js'
 import type { TrustOptions } from '../api/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import {
   contactOf,

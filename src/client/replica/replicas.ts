@@ -3,7 +3,7 @@
  * receipts, and a unit tries them itself as soon as its program can tell.
  */
 import type { CountersignClient } from '../api/index.js'
-import type { LeftOut } from '../../domain/incidents/index.js'
+import type { LeftOut } from '../../domain/rollouts/index.js'
 import type { PastWrite } from './decision/questions.js'
 import type { Ledger } from './ledger.js'
 import { heartbeatMsMin, refusalsKeptMax } from './limits.js'

@@ -2,7 +2,7 @@
 import type { ReportedTurn } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Turn, TurnQuestion } from '../../domain/incidents/index.js'
+import type { Turn, TurnQuestion } from '../../domain/rollouts/index.js'
 import type { Apply, AskForTurn, TurnState } from './decision/types.js'
 import { turnUnansweredMsMax } from './limits.js'
 import type { Clock } from './time.js'

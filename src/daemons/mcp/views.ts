@@ -45,7 +45,7 @@ import {
   writeFinding,
   type ShownDiff,
 } from '../../domain/wording/review/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import { readReport } from '../../domain/risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../core/signing/index.js'
 import type {

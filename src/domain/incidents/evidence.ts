@@ -5,7 +5,7 @@ import { upperMedianOf } from '../../base/numbers.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import type { Json } from '../../core/signing/index.js'
 import type { Sample } from './statistics.js'
-import type { Straggler } from '../rollouts/types.js'
+import type { Straggler } from '../rollouts/index.js'
 
 export interface Evidence {
   /** One sentence about what the detector saw. */

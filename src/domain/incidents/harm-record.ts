@@ -2,13 +2,20 @@
 import type { Ending, Ms, ReportTerms, Revision } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { isProblemOlder, type History } from '../rollouts/blame.js'
-import { firstHarmOf } from '../rollouts/accidents.js'
-import type { Reach } from '../rollouts/reach.js'
-import { countingReporters, type Documents } from '../rollouts/reporters.js'
-import { isReached, standingsOf, type Standing } from '../rollouts/standing.js'
-import type { KnownUnit } from '../rollouts/types.js'
-import { allOf, reportersOf } from '../rollouts/verdicts.js'
+import {
+  isProblemOlder,
+  type History,
+  firstHarmOf,
+  type Reach,
+  countingReporters,
+  type Documents,
+  isReached,
+  standingsOf,
+  type Standing,
+  type KnownUnit,
+  allOf,
+  reportersOf,
+} from '../rollouts/index.js'
 
 /** The units of a service recover for the same reason, so a sample finds it. */
 const followedMax = 32

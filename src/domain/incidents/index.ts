@@ -13,46 +13,6 @@ export {
   type SignalAlert,
   type SignalState,
 } from './signal-alert.js'
-export type * from '../rollouts/types.js'
-export { adoptionOf, firstOf } from '../rollouts/adoption.js'
-export { hasUnheardPlaces } from '../rollouts/places.js'
-export { lastStepOf, Reach } from '../rollouts/reach.js'
-export { selectionOf, selectionOfPending } from '../rollouts/selection.js'
-export type { StandsIn } from '../rollouts/entries.js'
-export {
-  countingReporters,
-  distinctReporters,
-  membersOf,
-  type Documents,
-} from '../rollouts/reporters.js'
-export {
-  silenceMsOf,
-  UnitRegistry,
-  type RegistryOptions,
-  type Taken,
-} from '../rollouts/registry.js'
-export { relayCycleMs, reportClockSkewMsMax, unitForgottenAfterMs } from '../rollouts/limits.js'
-export { countsAgainst, suspectsOf, type History } from '../rollouts/blame.js'
-export { recoveryOf, settled, survivorsOf } from '../rollouts/recovery.js'
-export type { SignalProblem } from '../rollouts/stage-wait.js'
-export { explainArrival } from '../rollouts/arrival.js'
-export { TurnTimes } from '../rollouts/turn-times.js'
-export { findStageWarnings } from '../rollouts/stage-warnings.js'
-export { isUnwell, standingsOf, stragglerOf, type Standing } from '../rollouts/standing.js'
-export {
-  allOf,
-  countsOf,
-  failureOf,
-  filterEach,
-  runningSince,
-  isEvidence,
-  lackOf,
-  lacksUnit,
-  reportersOf,
-  type Criteria,
-  type Failure,
-  type Reporters,
-} from '../rollouts/verdicts.js'
 export { HarmRecord } from './harm-record.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
@@ -90,32 +50,3 @@ export {
   type ClockSample,
   type OwnClocks,
 } from './clocks.js'
-export { firstHarmOf, isFailing, isLost, recoveredWithinMs } from '../rollouts/accidents.js'
-export { findingOf, hadRunWell, isHealthyWith, type Finding } from '../rollouts/evidence.js'
-export { namesForServices } from '../rollouts/coverage.js'
-export { curedAfterMs, isCure, isCured } from '../rollouts/cure.js'
-export {
-  findOutsideCauses,
-  reportedServiceOf,
-  type OutsideCause,
-} from '../rollouts/outside-causes.js'
-export { isOutweighed, type Register } from '../rollouts/weight.js'
-export {
-  announcedMs,
-  queueKeyOf,
-  queueOf,
-  turnAt,
-  type Queue,
-  type QueuedChange,
-} from '../rollouts/queue.js'
-export { leftOutBy } from '../rollouts/left-out.js'
-export {
-  declaredServiceOf,
-  driftedSince,
-  isOnlySignalled,
-  isOnlyWritten,
-  isRestartDue,
-  isWaiting,
-  serviceOf,
-  whyUnready,
-} from '../rollouts/own-labels.js'

@@ -1,5 +1,5 @@
 import { timeSlices } from '../../base/time-slices.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { NoticeSources } from '../node/index.js'
 import type { ConfigReads } from '../node/ports/index.js'
 import { isSuspect } from '../../domain/risk/index.js'

@@ -2,7 +2,7 @@ import { readersLevel } from '../../core/approval/index.js'
 import { durationMs } from '../../core/approval/index.js'
 import { caches } from '../../base/caches.js'
 import { timeSlices } from '../../base/time-slices.js'
-import type { SignalProblem } from '../../domain/incidents/index.js'
+import type { SignalProblem } from '../../domain/rollouts/index.js'
 import {
   Healer,
   inRounds,

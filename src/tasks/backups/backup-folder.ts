@@ -19,7 +19,7 @@ import { CountersignError } from '../../base/errors.js'
 import { badInput, failure } from '../../base/failures.js'
 import { maxOf } from '../../base/lists.js'
 import { lockFolder, systemDisk } from '../../server/storage/index.js'
-import { clusterFileText } from '../provisioning/cluster-folder.js'
+import { clusterFileText } from '../provisioning/index.js'
 import { replaceFile } from '../../base/replace-file.js'
 
 export const logFolder = (backup: string, epoch: number): string =>

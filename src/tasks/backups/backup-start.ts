@@ -34,7 +34,7 @@ import {
   type Mirror,
 } from '../verify-log/index.js'
 import { exists } from '../../base/durable-files.js'
-import { jsonText } from '../provisioning/cluster-folder.js'
+import { jsonText } from '../provisioning/index.js'
 import { replaceFile } from '../../base/replace-file.js'
 
 const names = { start: 'start.json', snapshots: 'snapshots', receipt: 'receipt.json' } as const

@@ -22,10 +22,8 @@ import {
   type ClusterNode,
 } from '../../client/api/index.js'
 import { badInput } from '../../base/failures.js'
-import { enrolledClusterNode } from '../provisioning/enrolment.js'
+import { enrolledClusterNode, jsonText, certificateAt, type NodeAt } from '../provisioning/index.js'
 import { exists } from '../../base/durable-files.js'
-import { jsonText } from '../provisioning/cluster-folder.js'
-import { certificateAt, type NodeAt } from '../provisioning/node-certificate.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { latestLog } from './backup-folder.js'
 import { entriesFromIn, verifyStart } from './backup-start.js'

@@ -23,7 +23,7 @@ import {
 } from '../../core/signing/index.js'
 import { readDocument } from '../../domain/formats/index.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
-import { jsonText } from '../provisioning/cluster-folder.js'
+import { jsonText } from '../provisioning/index.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { lengthText, timeText } from '../../base/time-text.js'
 import type { StandingAtRestore } from './standing-at-restore.js'

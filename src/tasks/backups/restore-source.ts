@@ -4,7 +4,7 @@ import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { membersOf } from '../../base/unknown-json.js'
-import { jsonText } from '../provisioning/cluster-folder.js'
+import { jsonText } from '../provisioning/index.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { SourceOptions } from './ended-cluster.js'
 

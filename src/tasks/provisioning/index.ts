@@ -1,4 +1,4 @@
-/** Creates and maintains a cluster's files: its CA, genesis, node folders, backups and restores. */
+/** Creates and maintains a cluster's files: its CA, genesis, and node folders. */
 export { readAccounts, spellAccount, withAccounts } from './accounts.js'
 export {
   addedNode,
@@ -122,27 +122,6 @@ export {
   type NodeCertificates,
   type Use,
 } from './replace-certificates.js'
-export { lockBackup, logFolder, writeClusterFiles } from '../backups/backup-folder.js'
-export { copyLog, type CopiedLog } from '../backups/copy-log.js'
-export {
-  checkBackup,
-  createRestoredNodes,
-  endedCluster,
-  livingNodes,
-  oldClusterAnswers,
-  type EndedCluster,
-  type SourceOptions,
-} from '../backups/ended-cluster.js'
-export {
-  readRestoreFile,
-  restoreFileOf,
-  restoreJson,
-  restoreLines,
-  unsigned,
-  writeRestoreFile,
-} from '../backups/restore-file.js'
-export { notedSource, noteSource } from '../backups/restore-source.js'
-export { refuseUnnamed } from '../backups/verify-source.js'
 export {
   deploymentFields,
   hasDefaultRollouts,
@@ -159,4 +138,5 @@ export {
   hotfixPolicyName,
   withExampleEmergencies,
 } from './default-emergencies.js'
-export { standingAtRestore, type StandingAtRestore } from '../backups/standing-at-restore.js'
+export { clusterFileText } from './cluster-folder.js'
+export { enrolledClusterNode } from './enrolment.js'

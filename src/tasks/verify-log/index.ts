@@ -15,7 +15,6 @@ export {
   findingLine,
   reasonOf,
 } from './checkpoint.js'
-export { verifyEvidence, writeEvidence } from '../evidence/evidence-folder.js'
 export { altered, chainAt, checkExport, exportedLeaves, ExportFile } from './export-log.js'
 export { followOnce, type Round } from './follow-log.js'
 export { everySecondsMax, progressMs } from './limits.js'

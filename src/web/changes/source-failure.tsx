@@ -1,6 +1,6 @@
 /** Warns that units fail with the values that a change promotes. */
 import { adoptionText, findSourceFailure } from '../../domain/wording/review/index.js'
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { fetchJson } from '../http.js'
 import { Notice } from '../parts/layout.js'

@@ -10,7 +10,7 @@ import {
   waitsForText,
   type Liveness,
 } from '../../domain/wording/review/index.js'
-import type { Adoption, Straggler } from '../../domain/incidents/index.js'
+import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { useAnswer } from '../http.js'
 import { ToService } from '../services/links.js'

@@ -1,4 +1,4 @@
-import type { Adoption } from '../../domain/incidents/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import { useAnswer } from '../http.js'
 import { useBeat } from '../parts/time.js'
 import { linkTo } from '../routes.js'

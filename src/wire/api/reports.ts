@@ -1,6 +1,6 @@
 /** The methods of `Config` about what units have applied. */
 import type { PlainReport } from '../../core/approval/index.js'
-import type { Adoption, Straggler } from '../../domain/incidents/index.js'
+import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import type { Envelope } from '../../core/signing/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import {

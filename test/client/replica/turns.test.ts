@@ -2,7 +2,7 @@
 import t from 'tap'
 import { gapsIn, turnOf } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { Turn } from '../../../src/domain/incidents/index.js'
+import type { Turn } from '../../../src/domain/rollouts/index.js'
 import { good, testUnit, type batchOf } from './test-unit.js'
 
 /** A number is a stop that this delivery may pass. */

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { expectsMoreValues } from '../../../src/daemons/exec/first-start.js'
-import type { Adoption } from '../../../src/domain/incidents/index.js'
+import type { Adoption } from '../../../src/domain/rollouts/index.js'
 import type { EntryView } from '../../../src/domain/queries/index.js'
 
 const changeId = 'c'.repeat(32)

@@ -11,7 +11,7 @@ import {
   Reach,
   TurnTimes,
   type KnownUnit,
-} from '../../../src/domain/incidents/index.js'
+} from '../../../src/domain/rollouts/index.js'
 import { roundsOf } from '../../../src/domain/rollouts/arrival.js'
 import { queueKeyOf, queueOf, turnAt } from '../../../src/domain/rollouts/queue.js'
 

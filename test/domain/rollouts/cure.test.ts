@@ -1,6 +1,6 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { isCure, selectionOf, type KnownUnit } from '../../../src/domain/incidents/index.js'
+import { isCure, selectionOf, type KnownUnit } from '../../../src/domain/rollouts/index.js'
 import { evaluated, fleet, naming, rollout, trouble, unit } from './fleet.js'
 
 const cured = unit('first', { revision: 11, cure: { failedWith: 5, revision: 11 } })

@@ -6,7 +6,7 @@ import {
   Reach,
   selectionOf,
   type KnownUnit,
-} from '../../../src/domain/incidents/index.js'
+} from '../../../src/domain/rollouts/index.js'
 import type { DeliveredChange } from '../../../src/domain/rollouts/reach.js'
 import { evaluated, fleet, naming, problem, rollout, unit } from './fleet.js'
 

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import type { UnitReport } from '../../../src/core/approval/index.js'
 import { atOnce, type Steps } from '../../../src/base/steps.js'
-import { UnitRegistry, type KnownUnit } from '../../../src/domain/incidents/index.js'
+import { UnitRegistry, type KnownUnit } from '../../../src/domain/rollouts/index.js'
 
 const size = 300
 

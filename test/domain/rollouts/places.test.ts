@@ -9,7 +9,7 @@ import {
   selectionOf,
   UnitRegistry,
   type Reach,
-} from '../../../src/domain/incidents/index.js'
+} from '../../../src/domain/rollouts/index.js'
 import { evaluated, naming, plainChange, rollout } from './fleet.js'
 
 type Fields = Partial<UnitReport>

@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { UnitReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { UnitRegistry, type RegistryOptions } from '../../../src/domain/incidents/index.js'
+import { UnitRegistry, type RegistryOptions } from '../../../src/domain/rollouts/index.js'
 
 const unit = (fields: Partial<UnitReport> = {}): UnitReport => ({
   unit: 'shop-1',

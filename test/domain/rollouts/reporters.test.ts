@@ -1,5 +1,5 @@
 import t from 'tap'
-import { countingReporters } from '../../../src/domain/incidents/index.js'
+import { countingReporters } from '../../../src/domain/rollouts/index.js'
 
 const values: Readonly<Record<string, unknown>> = {
   '/sys/groups/reporters': { members: ['shop', 'cart', 'gone'] },

@@ -10,7 +10,7 @@ import {
   selectionOfPending,
   type KnownUnit,
   type Reach,
-} from '../../../src/domain/incidents/index.js'
+} from '../../../src/domain/rollouts/index.js'
 import '../../support/property-seed.js'
 import {
   evaluated,

@@ -6,7 +6,7 @@ import {
   lackOf,
   selectionOf,
   type KnownUnit,
-} from '../../../src/domain/incidents/index.js'
+} from '../../../src/domain/rollouts/index.js'
 import { serviceOf } from '../../../src/domain/rollouts/own-labels.js'
 import { evaluated, fleet, naming, ofService, problem, rollout, selecting, unit } from './fleet.js'
 

@@ -7,7 +7,7 @@ import {
   findStageWarnings,
   UnitRegistry,
   type KnownUnit,
-} from '../../../src/domain/incidents/index.js'
+} from '../../../src/domain/rollouts/index.js'
 import { withProcesses } from '../../../src/domain/rollouts/own-labels.js'
 import type { Reporter } from '../../../src/domain/rollouts/reporters.js'
 import type { StageTerms } from '../../../src/domain/rollouts/stage-wait.js'

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import type { KnownUnit, Reach } from '../../../src/domain/incidents/index.js'
+import type { KnownUnit, Reach } from '../../../src/domain/rollouts/index.js'
 import { countsAgainst } from '../../../src/domain/rollouts/blame.js'
 import { recoveryOf } from '../../../src/domain/rollouts/recovery.js'
 import { failureOf, lackOf } from '../../../src/domain/rollouts/verdicts.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { ServiceRecord } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { isOutweighed, Reach, type KnownUnit } from '../../../src/domain/incidents/index.js'
+import { isOutweighed, Reach, type KnownUnit } from '../../../src/domain/rollouts/index.js'
 import { explainWait } from '../../../src/domain/rollouts/stage-wait.js'
 import { evaluated, fleet, naming, problem, rollout, unit } from './fleet.js'
 

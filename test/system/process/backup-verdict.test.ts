@@ -6,7 +6,7 @@ import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import type { ClusterVerdict } from '../../../src/domain/wording/review/index.js'
-import { lockBackup } from '../../../src/tasks/provisioning/index.js'
+import { lockBackup } from '../../../src/tasks/backups/index.js'
 
 const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())

@@ -6,7 +6,7 @@ import { deliveredAt, gapsIn, type Path, type Revision } from '../../../core/app
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
-import type { KnownUnit } from '../../incidents/index.js'
+import type { KnownUnit } from '../../rollouts/index.js'
 import { sha256OfText } from '../../../core/signing/index.js'
 import { contentAt } from '../../../core/state-machine/state/config-tree.js'
 import { comparableText } from './differences.js'

@@ -1,6 +1,6 @@
 /** Decides the state of a unit, and that of a service in one environment. */
 import { turnOf } from '../../../core/approval/index.js'
-import { driftedSince, isUnwell, whyUnready, type KnownUnit } from '../../incidents/index.js'
+import { driftedSince, isUnwell, whyUnready, type KnownUnit } from '../../rollouts/index.js'
 import type { ServiceCell, ServiceHealth, UnitState } from './types.js'
 
 /** The worst comes first. */

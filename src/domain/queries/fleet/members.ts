@@ -8,7 +8,7 @@ import {
 } from '../../../core/approval/index.js'
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { declaredServiceOf, isUnwell, type KnownUnit } from '../../incidents/index.js'
+import { declaredServiceOf, isUnwell, type KnownUnit } from '../../rollouts/index.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { listServices } from '../services.js'
 import type { Environments, Location } from '../../wording/documents/index.js'

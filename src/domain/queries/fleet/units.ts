@@ -8,7 +8,7 @@ import {
   isOnlyWritten,
   whyUnready,
   type KnownUnit,
-} from '../../incidents/index.js'
+} from '../../rollouts/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Configurations, UnitValues } from './configurations.js'
 import { unitStateOf } from './health.js'

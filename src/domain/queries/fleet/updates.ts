@@ -2,7 +2,7 @@
 import { eachInSteps, groupInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
-import type { KnownUnit } from '../../incidents/index.js'
+import type { KnownUnit } from '../../rollouts/index.js'
 import type { UnitValues } from './configurations.js'
 import type { Folder, Written } from './folders.js'
 import type { ServiceUpdate, UpdateProgress } from './types.js'

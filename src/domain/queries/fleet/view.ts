@@ -2,7 +2,7 @@
 import { deploymentsPrefix, type Ms } from '../../../core/approval/index.js'
 import { eachInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../../base/steps.js'
-import type { KnownUnit } from '../../incidents/index.js'
+import type { KnownUnit } from '../../rollouts/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { ReadFilter } from '../access/read-filter.js'

@@ -2,7 +2,7 @@
 import type { Refusal } from '../../../base/errors.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { maxOf } from '../../../base/lists.js'
-import type { Adoption, Straggler } from '../../incidents/index.js'
+import type { Adoption, Straggler } from '../../rollouts/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { quotedText, wordText } from './rollout-texts.js'

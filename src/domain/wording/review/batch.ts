@@ -2,7 +2,7 @@
 import { isSystemPath, partOf, type Id } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { shortId } from '../../../base/short-id.js'
-import type { Adoption } from '../../incidents/index.js'
+import type { Adoption } from '../../rollouts/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'

@@ -2,7 +2,7 @@
 import { isDeploymentPath } from '../../../core/approval/index.js'
 import { lengthText } from '../../../base/time-text.js'
 import { counted } from '../../../base/wording.js'
-import type { Adoption } from '../../incidents/index.js'
+import type { Adoption } from '../../rollouts/index.js'
 import type { ChangeView, SourceView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import type { TimeText } from './signed-terms.js'

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify'
-import type { Adoption } from '../../../domain/incidents/index.js'
+import type { Adoption } from '../../../domain/rollouts/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { admit, readFor } from '../http/index.js'

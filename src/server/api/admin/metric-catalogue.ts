@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks'
 import { maxOf } from '../../../base/lists.js'
 import { commit } from '../../../base/version.js'
 import { isBackupOverdue, weightOf, shownCounts } from '../../../domain/wording/review/index.js'
-import type { KnownUnit } from '../../../domain/incidents/index.js'
+import type { KnownUnit } from '../../../domain/rollouts/index.js'
 import type {
   LatencyListener,
   NodeStatus,

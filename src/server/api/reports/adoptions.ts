@@ -14,7 +14,7 @@ import {
   type KnownUnit,
   type SignalProblem,
   type TurnTimes,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange, ReaderFinding } from '../../../domain/queries/index.js'
 import type { TrialDispatcher } from '../trials/index.js'

@@ -2,7 +2,7 @@
 import { turnOf, type Path } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { explainArrival, Reach } from '../../../domain/incidents/index.js'
+import { explainArrival, Reach } from '../../../domain/rollouts/index.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
 import type { Fleet } from './adoptions.js'
 

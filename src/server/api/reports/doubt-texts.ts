@@ -1,7 +1,7 @@
 /** Tells people why the nodes do not roll a change back although units fail. */
 import type { Hex16 } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
-import type { Doubt } from '../../../domain/incidents/index.js'
+import type { Doubt } from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { howToUndo } from './suspects.js'
 

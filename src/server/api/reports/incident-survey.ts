@@ -3,7 +3,8 @@ import { unitReportsTrigger, type Hex16, type Ms } from '../../../core/approval/
 import { maxOf } from '../../../base/lists.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
-import { HarmRecord, Reach, type History, type KnownUnit } from '../../../domain/incidents/index.js'
+import { HarmRecord } from '../../../domain/incidents/index.js'
+import { Reach, type History, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
   nameEnding,

@@ -22,7 +22,7 @@ import {
   type Taken,
   type Turn,
   type TurnQuestion,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import {
   decodePersonKey,

@@ -1,4 +1,4 @@
-import { UnitRegistry, type RegistryOptions } from '../../../domain/incidents/index.js'
+import { UnitRegistry, type RegistryOptions } from '../../../domain/rollouts/index.js'
 
 /** The interval at which the owner of a relay or a registry calls its `tick`. */
 export const reportTickMs = 250

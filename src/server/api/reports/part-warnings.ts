@@ -12,7 +12,7 @@ import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Steps } from '../../../base/steps.js'
 import { counted } from '../../../base/wording.js'
-import { Reach, type KnownUnit } from '../../../domain/incidents/index.js'
+import { Reach, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 
 export function* warnOfPart(

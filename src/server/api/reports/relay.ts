@@ -12,7 +12,7 @@ import {
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { atOnce } from '../../../base/steps.js'
-import { relayCycleMs, type Taken, type TurnQuestion } from '../../../domain/incidents/index.js'
+import { relayCycleMs, type Taken, type TurnQuestion } from '../../../domain/rollouts/index.js'
 import {
   asJson,
   encodeCanonical,

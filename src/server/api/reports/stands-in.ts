@@ -1,6 +1,6 @@
 /** A unit that moves from one relay to another must not stay silent at the first. But no stranger may hide its silence. */
 import { documentsIn, type Id } from '../../../core/approval/index.js'
-import { membersOf, type StandsIn } from '../../../domain/incidents/index.js'
+import { membersOf, type StandsIn } from '../../../domain/rollouts/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 
 const keptMs = 1000

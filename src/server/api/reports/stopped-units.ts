@@ -2,7 +2,7 @@
 import { deploymentsPrefix, readModeTextIn, stoppedLabel } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { isRestartDue, type KnownUnit } from '../../../domain/incidents/index.js'
+import { isRestartDue, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import { behindMsMax, sightingsPerSourceMax } from './limits.js'
 

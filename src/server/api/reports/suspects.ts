@@ -5,7 +5,7 @@ import { maxOf } from '../../../base/lists.js'
 import { paced } from '../../../base/pacing.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Steps } from '../../../base/steps.js'
-import { Reach, suspectsOf, type History, type KnownUnit } from '../../../domain/incidents/index.js'
+import { Reach, suspectsOf, type History, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeView, DeliveredChange } from '../../../domain/queries/index.js'
 

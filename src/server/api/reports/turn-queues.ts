@@ -23,7 +23,7 @@ import {
   type QueuedChange,
   type Turn,
   type TurnQuestion,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import type { DeliveredChange, MachineReads } from '../../../domain/queries/index.js'
 import { reachOf, type Fleet } from './adoptions.js'

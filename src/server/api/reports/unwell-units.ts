@@ -8,7 +8,7 @@ import {
   type KnownUnit,
   type Problem,
   type Reach,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../../domain/queries/index.js'
 import { recentChangeMsMax } from './limits.js'

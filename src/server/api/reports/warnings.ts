@@ -21,7 +21,7 @@ import {
   distinctReporters,
   findStageWarnings,
   Reach,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 import {
   warnOfHidingRevision,

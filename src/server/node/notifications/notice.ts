@@ -2,7 +2,7 @@
 import type { Id } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { truncate } from '../../../base/wording.js'
-import type { Adoption } from '../../../domain/incidents/index.js'
+import type { Adoption } from '../../../domain/rollouts/index.js'
 import type { OngoingIncident } from '../../../domain/queries/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
 import type { Json } from '../../../core/signing/index.js'

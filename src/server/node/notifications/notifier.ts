@@ -7,7 +7,7 @@ import { trialName } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { pushAll } from '../../../base/lists.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
-import type { Adoption } from '../../../domain/incidents/index.js'
+import type { Adoption } from '../../../domain/rollouts/index.js'
 import type { OngoingIncident } from '../../../domain/queries/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
 import type {

@@ -3,12 +3,12 @@ import type { KnownCertificate } from '../../../base/certificates.js'
 import type { Steps } from '../../../base/steps.js'
 import type {
   CheckedClock,
-  KnownUnit,
   NodeHealth,
   Round,
   Sample,
   UnitsVerdict,
 } from '../../../domain/incidents/index.js'
+import type { KnownUnit } from '../../../domain/rollouts/index.js'
 import type { NodeId, RaftStatus } from '../../../core/raft/index.js'
 import type { Envelope } from '../../../core/signing/index.js'
 import type { MachineStatus } from '../../../domain/queries/index.js'

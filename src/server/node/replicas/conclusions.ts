@@ -39,7 +39,7 @@ import {
   type KnownUnit,
   type Reporters,
   type Standing,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { MachineReads } from '../../../domain/queries/index.js'
 import { callersHarmedBy, Doubts, isDelayedBy, type Circumstances } from './doubts.js'
 import type { RecentChange } from './recent-changes.js'

@@ -28,7 +28,7 @@ import {
   type Register,
   type Reporters,
   type Standing,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { RecentChange } from './recent-changes.js'
 
 /** How long the failure of one unrelated service holds a stage. */

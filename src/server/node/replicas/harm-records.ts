@@ -2,7 +2,8 @@
 import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { HarmRecord, Reach, type KnownUnit } from '../../../domain/incidents/index.js'
+import { HarmRecord } from '../../../domain/incidents/index.js'
+import { Reach, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { Situation } from './conclusions.js'
 import type { RecentChange } from './recent-changes.js'
 

@@ -3,7 +3,7 @@ import type { Hex16 } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
-import { Reach, type History } from '../../../domain/incidents/index.js'
+import { Reach, type History } from '../../../domain/rollouts/index.js'
 import type { DeliveredChange, MachineReads } from '../../../domain/queries/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
 

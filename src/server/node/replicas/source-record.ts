@@ -10,7 +10,7 @@ import {
   standingsOf,
   type KnownUnit,
   type Reach,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import type { MachineReads, RecordedSource } from '../../../domain/queries/index.js'
 
 export interface Sight {

@@ -20,7 +20,7 @@ import {
   firstOf,
   stragglerOf,
   type Failure,
-} from '../../../domain/incidents/index.js'
+} from '../../../domain/rollouts/index.js'
 import { encodeDetached, messageDigest, type JsonObject } from '../../../core/signing/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
 import { inRounds } from '../clock.js'

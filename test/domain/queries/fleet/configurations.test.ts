@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { FleetScene } from '../../../support/fleet-scene.js'
 import '../../../support/property-seed.js'
 import { hour } from '../../../support/state-machine/harness.js'

@@ -1,6 +1,6 @@
 /** Lets the real detector of a node hear the reports of units, and returns what it then asks for. */
 import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import type { Statement } from '../../../../src/server/node/ports/index.js'
 import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
 import { payloadWord } from '../../../../src/core/signing/index.js'

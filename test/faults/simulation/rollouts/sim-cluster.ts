@@ -10,7 +10,7 @@ import {
   Reach,
   type Turn,
   type TurnQuestion,
-} from '../../../../src/domain/incidents/index.js'
+} from '../../../../src/domain/rollouts/index.js'
 import { UnitRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/server/node/ports/index.js'
 import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'

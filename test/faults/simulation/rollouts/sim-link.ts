@@ -1,6 +1,6 @@
 /** What connects the units of a simulated fleet with the cluster: its changes, their reports and their turns. */
 import type { UnitReport } from '../../../../src/core/approval/index.js'
-import type { Reach, Turn, TurnQuestion } from '../../../../src/domain/incidents/index.js'
+import type { Reach, Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import { SimLog } from '../units/sim-log.js'
 import type { SimCluster } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'

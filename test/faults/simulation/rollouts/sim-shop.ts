@@ -1,6 +1,6 @@
 /** A shop with a cart on the same prefix and a cache that it calls, on which a story plays changes and accidents. */
 import type { Stage } from '../../../../src/core/approval/index.js'
-import type { Reach } from '../../../../src/domain/incidents/index.js'
+import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import type { ProposeFields } from '../../../support/state-machine/harness.js'
 import { SimCluster } from './sim-cluster.js'

@@ -1,5 +1,5 @@
 /** The units of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
-import type { Reach } from '../../../../src/domain/incidents/index.js'
+import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { type Reader, type UnitReport } from '../../../../src/core/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 

@@ -1,6 +1,6 @@
 /** Plays changes on a fleet that its seed describes, and returns which of the four properties of rollouts it broke. */
 import { turnOf, type Stage } from '../../../../src/core/approval/index.js'
-import type { Reach } from '../../../../src/domain/incidents/index.js'
+import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { symptoms } from '../units/sim-program.js'
 import { SimCluster, stepMs } from './sim-cluster.js'

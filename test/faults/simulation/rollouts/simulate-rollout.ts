@@ -1,6 +1,6 @@
 /** Runs one staged change under faults that its seed chooses, and returns the invariants that it broke. */
 import { durationMs, type Stage } from '../../../../src/core/approval/index.js'
-import { Reach } from '../../../../src/domain/incidents/index.js'
+import { Reach } from '../../../../src/domain/rollouts/index.js'
 import { silenceMsOf, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
 import type { DeliveredChange } from '../../../../src/domain/queries/changes/deliveries.js'
 import { SeededRandom } from '../../../support/random.js'

@@ -1,6 +1,6 @@
 /** The machine of one replica in a generated history: its disk, its network, its supervisor, and their faults. */
 import { stoppedLabel } from '../../../../src/core/approval/index.js'
-import type { Turn, TurnQuestion } from '../../../../src/domain/incidents/index.js'
+import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { AtRest } from './at-rest.js'
 import { canTake, has, prefix, refuses, sharedPrefix, textOf, twinOf } from './natures.js'

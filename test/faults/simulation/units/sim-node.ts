@@ -1,7 +1,7 @@
 /** The cluster of a generated history: the model of the log, with the real registry of units and the real queues of turns. */
 import type { Delivery, UnitReport } from '../../../../src/core/approval/index.js'
 import { atOnce, type Steps } from '../../../../src/base/steps.js'
-import type { Turn, TurnQuestion } from '../../../../src/domain/incidents/index.js'
+import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import { UnitRegistry } from '../../../../src/domain/rollouts/registry.js'
 import type { DeliveredChange } from '../../../../src/domain/queries/index.js'
 import { TurnQueues } from '../../../../src/server/api/reports/turn-queues.js'

@@ -2,7 +2,7 @@
 import type { UnitReport } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { rangeOf } from '../../../../src/base/prefixes.js'
-import type { Turn, TurnQuestion } from '../../../../src/domain/incidents/index.js'
+import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import type { Clock as Timers } from '../../../../src/server/node/ports/index.js'
 import {
   forCache,

@@ -1,5 +1,5 @@
 /** Checks what must hold at every moment. It sees what goes into one replica and what its program gets, but no record. */
-import type { Turn } from '../../../../src/domain/incidents/index.js'
+import type { Turn } from '../../../../src/domain/rollouts/index.js'
 import type { Step } from '../../../../src/client/replica/index.js'
 import { has, refuses, textOf } from './natures.js'
 import type { Scenario } from './scenario.js'

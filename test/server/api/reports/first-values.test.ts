@@ -2,7 +2,7 @@
 import t from 'tap'
 import { waitingLabel } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { FirstValuesCheck } from '../../../../src/server/api/reports/first-values.js'
 import { withChecks } from '../../../../src/server/api/reports/submit-checks.js'
 import type { Command } from '../../../../src/core/state-machine/index.js'

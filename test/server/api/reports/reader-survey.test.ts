@@ -2,7 +2,7 @@
 import t from 'tap'
 import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
 import { describeReaders } from '../../../../src/domain/wording/review/reader-verdict.js'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { noUnits, Sightings } from '../../../../src/server/api/reports/index.js'
 import {
   behindMsMax,

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { unwrittenEnd } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit, Turn, TurnQuestion } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit, Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import type { DeliveredChange } from '../../../../src/domain/queries/index.js'
 import { TurnQueues } from '../../../../src/server/api/reports/turn-queues.js'
 import { inTurn, listed, trouble, unit } from '../../../domain/rollouts/fleet.js'

@@ -7,7 +7,7 @@ import {
   type KnownUnit,
   type Reach,
   type Trouble,
-} from '../../../../src/domain/incidents/index.js'
+} from '../../../../src/domain/rollouts/index.js'
 import { Doubts } from '../../../../src/server/node/replicas/doubts.js'
 import {
   evaluated,

@@ -1,7 +1,7 @@
 /** No step of a conclusion does the costly work for a whole fleet: a hash of a name, or a search in the history. */
 import t from 'tap'
 import type { Delivery } from '../../../../src/core/approval/index.js'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { Conclusions, type Situation } from '../../../../src/server/node/replicas/conclusions.js'
 import type { RecentChange } from '../../../../src/server/node/replicas/recent-changes.js'
 import { fleet, problem, rollout } from '../../../domain/rollouts/fleet.js'

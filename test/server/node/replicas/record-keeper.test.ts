@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { Rule } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { RecordKeeper } from '../../../../src/server/node/replicas/record-keeper.js'
 import { listed } from '../../../domain/rollouts/fleet.js'
 import { ManualClock } from '../../../support/manual-clock.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { durationMs, limits, unitReportsTrigger } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/incidents/index.js'
+import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import type { AppliedListener, Statement } from '../../../../src/server/node/ports/index.js'
 import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
 import { withExpectedStages } from '../../../../src/server/api/reading/expected-stages.js'

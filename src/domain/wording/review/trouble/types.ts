@@ -8,7 +8,7 @@ import type {
   Path,
   Person,
 } from '../../../../core/approval/index.js'
-import type { Adoption } from '../../../incidents/index.js'
+import type { Adoption } from '../../../rollouts/index.js'
 import type {
   EntryView,
   IncidentSummary,

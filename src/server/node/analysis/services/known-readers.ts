@@ -10,7 +10,7 @@ import {
   type ReportBody,
 } from '../../../../core/approval/index.js'
 import { maxOf } from '../../../../base/lists.js'
-import { silenceMsOf } from '../../../../domain/incidents/index.js'
+import { silenceMsOf } from '../../../../domain/rollouts/index.js'
 import {
   readModeKeptMs,
   readModesMax,

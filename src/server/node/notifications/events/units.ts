@@ -1,7 +1,7 @@
 /** Notices about what units have not done in time: pass a stage, or recover. */
 import { unitReportsTrigger } from '../../../../core/approval/index.js'
 import { shortId } from '../../../../base/short-id.js'
-import type { Adoption, Straggler } from '../../../../domain/incidents/index.js'
+import type { Adoption, Straggler } from '../../../../domain/rollouts/index.js'
 import { ongoingText, stageNumberText } from '../../../../domain/wording/documents/index.js'
 import type {
   IncidentSummary,

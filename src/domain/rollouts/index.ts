@@ -1,0 +1,51 @@
+/** Decides from the replicas' reports when a stage passes or fails, and which replica restarts next. */
+export type * from './types.js'
+export { adoptionOf, firstOf } from './adoption.js'
+export { hasUnheardPlaces } from './places.js'
+export { lastStepOf, Reach } from './reach.js'
+export { selectionOf, selectionOfPending } from './selection.js'
+export type { StandsIn } from './entries.js'
+export { countingReporters, distinctReporters, membersOf, type Documents } from './reporters.js'
+export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './registry.js'
+export { relayCycleMs, reportClockSkewMsMax, unitForgottenAfterMs } from './limits.js'
+export { countsAgainst, suspectsOf, type History } from './blame.js'
+export { recoveryOf, settled, survivorsOf } from './recovery.js'
+export type { SignalProblem } from './stage-wait.js'
+export { explainArrival } from './arrival.js'
+export { TurnTimes } from './turn-times.js'
+export { findStageWarnings } from './stage-warnings.js'
+export { isUnwell, standingsOf, stragglerOf, type Standing } from './standing.js'
+export {
+  allOf,
+  countsOf,
+  failureOf,
+  filterEach,
+  runningSince,
+  isEvidence,
+  lackOf,
+  lacksUnit,
+  reportersOf,
+  type Criteria,
+  type Failure,
+  type Reporters,
+} from './verdicts.js'
+export { firstHarmOf, isFailing, isLost, recoveredWithinMs } from './accidents.js'
+export { findingOf, hadRunWell, isHealthyWith, type Finding } from './evidence.js'
+export { namesForServices } from './coverage.js'
+export { curedAfterMs, isCure, isCured } from './cure.js'
+export { findOutsideCauses, reportedServiceOf, type OutsideCause } from './outside-causes.js'
+export { isOutweighed, type Register } from './weight.js'
+export { announcedMs, queueKeyOf, queueOf, turnAt, type Queue, type QueuedChange } from './queue.js'
+export { leftOutBy } from './left-out.js'
+export {
+  declaredServiceOf,
+  driftedSince,
+  isOnlySignalled,
+  isOnlyWritten,
+  isRestartDue,
+  isWaiting,
+  serviceOf,
+  whyUnready,
+} from './own-labels.js'
+export { isProblemOlder } from './blame.js'
+export { isReached } from './standing.js'
