@@ -1,227 +1,156 @@
 /**
- * The import rules (docs/architecture.md). The table has one row for each folder of src/, lowest layer first. A folder
- * may import only from the rows before its own. The rules are generated from the rows:
+ * The import rules (docs/architecture.md#import-rules). scripts/test/wings.cjs has the order of the folders, and says
+ * which are pure. The table below says what else a folder may use. One without a row uses no package and no built-in.
  *
- * - `pure`: the folder reaches no clock, disk, network or process, even through other folders.
  * - `types`: earlier folders from which only `import type` is allowed.
  * - `npm`: the allowed packages. A new one in a pure folder also needs a record in docs/decisions/.
  * - `node`: the allowed built-in modules, or `'any'`.
  */
-const layers = {
-  base: {
-    npm: ['fastest-levenshtein', 'undici'],
-    node: [
-      'crypto',
-      'diagnostics_channel',
-      'fs',
-      'inspector',
-      'net',
-      'os',
-      'path',
-      'perf_hooks',
-      'timers',
-      'tls',
-      'v8',
-    ],
-  },
-  raft: { pure: true },
-  signing: {
-    npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
-    node: ['crypto', 'fs', 'net', 'path', 'worker_threads'],
-  },
-  approval: { pure: true },
-  audit: { pure: true },
-  'state-machine': { pure: true },
-  kubernetes: { pure: true, types: ['state-machine'] },
-  deployments: { pure: true, types: ['state-machine'] },
-  describe: { pure: true, types: ['state-machine'], npm: ['ajv'] },
-  risk: {
-    pure: true,
-    types: ['state-machine'],
-    npm: ['yaml', 'parse-duration', 'semver', 'croner', 'ipaddr.js', '@eslint-community/regexpp'],
-  },
-  incidents: { pure: true, types: ['state-machine'] },
-  queries: { pure: true },
-  wire: { types: ['raft', 'approval', 'audit', 'state-machine', 'queries'], npm: ['protobufjs'] },
-  storage: {
-    types: ['raft', 'state-machine', 'queries'],
-    npm: ['level', 'crc-32'],
-    node: ['fs', 'os', 'path'],
-  },
-  formats: {
-    types: ['wire', 'storage', 'state-machine', 'queries'],
-    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'],
-    node: ['fs', 'path', 'zlib'],
-  },
-  review: { pure: true, types: ['raft', 'state-machine', 'queries', 'storage'], npm: ['diff'] },
-  client: {
-    types: ['raft', 'state-machine', 'queries', 'storage'],
-    npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption'],
-    node: 'any',
-  },
-  unit: { types: ['raft', 'state-machine', 'queries', 'storage'], node: ['crypto', 'timers'] },
-  library: {
-    types: ['raft', 'state-machine', 'queries', 'storage'],
-    npm: ['@openfeature/server-sdk'],
-    node: 'any',
-  },
-  changes: { node: 'any' },
-  auditing: { node: 'any' },
-  sync: { node: 'any' },
-  gate: { node: 'any' },
-  workflows: { node: 'any' },
-  node: {
-    types: ['storage', 'client', 'unit', 'library'],
-    npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'],
-    node: 'any',
-  },
-  server: {
-    npm: [
-      '@grpc/grpc-js',
-      'grpc-health-check',
-      '@grpc/reflection',
-      '@grpc/proto-loader',
-      // Only for what reflection says (src/server/grpc/reflection.ts).
-      'protobufjs',
-      'ajv',
-      'fastify',
-      'pino',
-      'prom-client',
-    ],
-    node: 'any',
-  },
-  provisioning: { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
+const { folders, pureFolders } = require('./scripts/test/wings.cjs')
+
+const machine = ['core/state-machine']
+/** The code that runs on a node. Its readers know only its types. */
+const engine = ['core/raft', 'core/state-machine', 'domain/queries']
+const tasks = folders.filter((folder) => folder.startsWith('tasks/'))
+
+// prettier-ignore
+const allowed = {
+  base: { npm: ['fastest-levenshtein', 'undici'],
+    node: ['crypto', 'diagnostics_channel', 'fs', 'inspector', 'net', 'os', 'path', 'perf_hooks', 'timers', 'tls', 'v8'] },
+
+  'core/signing': { npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
+    node: ['crypto', 'fs', 'net', 'path', 'worker_threads'] },
+
+  'domain/kubernetes': { types: machine },
+  'domain/deployments': { types: machine },
+  'domain/wording/documents': { types: machine, npm: ['ajv'] },
+  'domain/risk': { types: machine, npm: ['yaml', 'parse-duration', 'semver', 'croner', 'ipaddr.js', '@eslint-community/regexpp'] },
+  'domain/rollouts': { types: machine },
+  'domain/incidents': { types: machine },
+  'domain/formats': { types: [...machine, 'domain/queries'], node: ['fs', 'path', 'zlib'],
+    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'] },
+  'domain/wording/review': { types: engine, npm: ['diff'] },
+
+  wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },
+
+  'client/api': { types: engine, npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption'], node: 'any' },
+  'client/replica': { types: engine, node: ['crypto', 'timers'] },
+  'client/library': { types: engine, npm: ['@openfeature/server-sdk'], node: 'any' },
+  'client/changes': { node: 'any' },
+
+  'server/storage': { types: engine, npm: ['level', 'crc-32'], node: ['fs', 'os', 'path'] },
+  'server/node': { types: ['server/storage', 'client/api', 'client/replica', 'client/library'], node: 'any',
+    npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'] },
+  // protobufjs is only for what reflection says (src/server/api/grpc/reflection.ts).
+  'server/api': { node: 'any',
+    npm: ['@grpc', 'grpc-health-check', 'protobufjs', 'ajv', 'fastify', 'pino', 'prom-client'] },
+  'server/start': { npm: ['pino'], node: 'any' },
+
+  ...Object.fromEntries(tasks.map((folder) => [folder, { node: 'any' }])),
+  'tasks/provisioning': { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
+
   daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server'], node: 'any' },
-  web: {
-    types: ['storage', 'node', 'server', 'formats', 'provisioning', 'daemons'],
-    npm: ['preact', 'uplot', '@noble/hashes'],
-  },
+  web: { types: ['domain/formats', 'server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }
 
 /** What must be right (docs/internals/core.md). These files import each other by name, so that they load nothing else. */
 const core = [
-  '^src/(signing|approval|audit|state-machine)/',
-  '^src/client/(proofs|proven-cursor|proven-reads)\\.ts$',
+  '^src/core/(signing|approval|audit|state-machine)/',
+  '^src/client/api/(proofs|proven-cursor|proven-reads)\\.ts$',
 ]
 /** The folders of the core, and the two that explain and read its data. */
-const coreAndViews = '^src/(signing|approval|audit|state-machine|describe|queries)/'
+const coreAndViews =
+  '^src/(core/signing|core/approval|core/audit|core/state-machine|domain/wording/documents|domain/queries)/'
 
-/** The folders of the operators' tools. They may run the state machine and read files of any format. */
-const tools = '^src/(changes|auditing|sync|gate|workflows)/'
+/** The operators' tools. They may run the state machine and read files of any format. */
+const tools = '^src/(client/changes|tasks)/'
 
 /** Subfolders that are entered through their own index.ts. */
-const inner = [
-  'auditing/evidence',
-  'workflows/exposure',
-  'workflows/federation',
-  'workflows/lifecycle',
-  'workflows/people',
-  'workflows/pull-requests',
-  'workflows/pull-requests/forge',
-  'provisioning/launcher',
-  'daemons/edge',
-  'daemons/file-agent',
-  'daemons/kubernetes/admission',
-  'daemons/kubernetes/apply',
-  'daemons/made-up',
-  'daemons/mcp',
-  'daemons/witness',
-  'daemons/exec',
-  'daemons/trial',
-  'daemons/check',
-  'daemons/runner',
-  'daemons/sandbox',
-  'signing/ssh',
-  'audit/receipt',
-  'kubernetes/comparison',
-  'client/follow',
-  'client/invitations',
-  'node/config',
-  'node/transport',
-  'node/tracing',
-  'server/access',
-  'server/admin',
-  'server/grpc',
-  'server/http',
-  'server/reading',
-  'server/invitations',
-  'server/maintenance',
-  'server/reports',
-  'server/trials',
-]
+// prettier-ignore
+const inner = Object.entries({
+  core: ['signing/ssh', 'audit/receipt'],
+  domain: ['kubernetes/comparison'],
+  'client/api': ['follow', 'invitations'],
+  'server/node': ['config', 'transport', 'tracing'],
+  'server/api': ['access', 'admin', 'grpc', 'http', 'reading', 'invitations', 'maintenance', 'reports', 'trials'],
+  tasks: ['pull-requests/forge', 'provisioning/launcher'],
+  daemons: ['edge', 'file-agent', 'kubernetes/admission', 'kubernetes/apply', 'made-up', 'mcp', 'witness', 'exec', 'trial',
+    'check', 'runner', 'sandbox'],
+}).flatMap(([parent, names]) => names.map((name) => `${parent}/${name}`))
 
 const innerDoors = [
   // Our own readers share these. In the client's index, they would be exports of the package for good.
-  '^src/client/(delivery|sealed-mark|joined-folder|proofs|read-token|secret-opener)\\.ts$',
+  '^src/client/api/(delivery|joined-folder|proofs|read-token)\\.ts$',
+  '^src/client/api/secrets/(sealed-mark|secret-opener)\\.ts$',
   // Every command reads the learned nodes. Through the index it would load all that a reader needs.
-  '^src/client/follow/kept-nodes\\.ts$',
+  '^src/client/api/follow/kept-nodes\\.ts$',
   // Commands and nodes load this file on demand. Through the index they would load all that composes a change.
-  '^src/client/client\\.ts$',
+  '^src/client/api/client\\.ts$',
   // `exec` needs more of the library than the package exports through the index.
-  '^src/library/open-config\\.ts$',
+  '^src/client/library/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
-  '^src/changes/drill\\.ts$',
+  '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
-  '^src/changes/adoption-if-known\\.ts$',
+  '^src/client/changes/adoption-if-known\\.ts$',
   // And for the commands that only read people and rules, or print a difference.
-  '^src/changes/(governed-documents|path-names)\\.ts$',
+  '^src/client/changes/(governed-documents|path-names)\\.ts$',
   // And for `propose` and `approve`, which rename nothing.
-  '^src/workflows/lifecycle/(other-name|outdated-parts|prove-parts)\\.ts$',
+  '^src/tasks/service-lifecycle/(other-name|outdated-parts|prove-parts)\\.ts$',
   // And for `deployments` and `rollback`, which run no gate.
-  '^src/gate/(read-record|revoked-images)\\.ts$',
-  '^src/formats/settings/formats\\.ts$',
+  '^src/tasks/pipeline-gate/(read-record|revoked-images)\\.ts$',
+  // The page loads the index of this folder, and cannot write files.
+  '^src/tasks/evidence/evidence-folder\\.ts$',
+  '^src/domain/formats/settings/formats\\.ts$',
   // `exec` loads the YAML parser only for a file that needs it.
-  '^src/formats/documents/read-document\\.ts$',
+  '^src/domain/formats/documents/read-document\\.ts$',
   `^src/(${inner.join('|')})/index\\.ts$`,
-  '^src/audit/receipt/in-browser\\.ts$',
+  '^src/core/audit/receipt/in-browser\\.ts$',
 ]
 /** These nest and write paths but load no parser, so the library, the page and a node may import them too. */
 const settingsTree =
-  '^src/formats/settings/(tree|deliver|sealed-parts|several-prefixes|undeliverable|without-parsers)\\.ts$'
+  '^src/domain/formats/settings/(tree|deliver|sealed-parts|several-prefixes|undeliverable|without-parsers)\\.ts$'
 /** The page makes and verifies evidence too. */
-const evidence = '^src/auditing/evidence/index\\.ts$'
+const evidence = '^src/tasks/evidence/index\\.ts$'
+
+/** These are entered through their subfolders, or not at all. */
+const withoutIndex = ['base', 'server/api', 'daemons', 'web', 'cli']
 const doors = [
   settingsTree,
-  '^src/[^/]+/index\\.ts$',
+  `^src/(${folders.filter((folder) => !withoutIndex.includes(folder)).join('|')})/index\\.ts$`,
   // Everything may import these, one by one.
   '^src/base/',
-  '^src/node/(ports/index|engine/watch-hub)\\.ts$',
-  '^src/risk/rules\\.ts$',
-  '^src/signing/key-file\\.ts$',
-  '^src/storage/lock-holder\\.ts$',
-  '^src/client/(in-browser|internal)\\.ts$',
-  '^src/(risk|incidents)/models/index\\.ts$',
+  '^src/server/node/(ports/index|engine/watch-hub)\\.ts$',
+  '^src/domain/risk/rules\\.ts$',
+  '^src/core/signing/key-file\\.ts$',
+  '^src/server/storage/lock-holder\\.ts$',
+  '^src/client/api/(in-browser|internal)\\.ts$',
+  '^src/domain/risk/models/index\\.ts$',
   ...innerDoors,
 ]
-
-/** A node is assembled here. Only these files and src/server/index.ts import src/node/index.ts. */
-const compose = '^src/server/(compose\\.ts$|start/)'
-const wiring = '^src/server/((compose|index)\\.ts$|start/)'
 
 /** What is bundled, and what it has in the place of packages (scripts/build/bundle.js). */
 const bundled = [
   '^src/web/',
   '^src/cli/loader/',
   '^src/cli/receipt/verifier\\.ts$',
-  '^src/(audit/receipt|client)/in-browser\\.ts$',
-  '^src/signing/in-browser/',
-  '^src/signing/ed25519-without-sodium\\.ts$',
-  '^src/(signing/ed25519-library|cli/string-width)\\.d\\.cts$',
+  '^src/(core/audit/receipt|client/api)/in-browser\\.ts$',
+  '^src/core/signing/in-browser/',
+  '^src/core/signing/ed25519-without-sodium\\.ts$',
+  '^src/(core/signing/ed25519-library|cli/string-width)\\.d\\.cts$',
 ]
 
 /** What services import; package.json names them. */
-const packaged = ['^src/library/']
+const packaged = ['^src/client/library/']
 
 /** Written by pbjs as `import Long = require("long")`, and never loaded. */
 const generatedLong = '^src/wire/generated/'
 
-const folders = Object.keys(layers)
-const pureFolders = [...folders.filter((folder) => layers[folder].pure), 'unit/decision']
+const anyFolder = folders.join('|')
 const packagesOf = (names) => names.map((name) => `node_modules/(@types/)?${name}(/|$)`)
 const builtinsOf = (names) => names.map((name) => `^(node:)?${name}(/|$)`)
 
-function rulesOf(folder, { types = [], npm = [], node = [] }) {
+function rulesOf(folder, { types = [], npm = [], node = [] } = {}) {
   const from = { path: `^src/${folder}/`, pathNot: generatedLong }
   const below = folders.slice(folders.indexOf(folder) + 1)
   const rules = [
@@ -235,7 +164,7 @@ function rulesOf(folder, { types = [], npm = [], node = [] }) {
   if (below.length > 0) {
     rules.push({
       name: `${folder}-layer`,
-      comment: `${folder}/ stands above this folder in the table of .dependency-cruiser.cjs, so it must not know it. Hand the thing in from the folder that composes both, or ask whether it lives in the right folder.`,
+      comment: `${folder}/ stands above this folder in scripts/test/wings.cjs, so it must not know it. Hand the thing in from the folder that composes both, or ask whether it lives in the right folder.`,
       from,
       to: { path: `^src/(${below.join('|')})/` },
     })
@@ -263,7 +192,7 @@ const rulesForAll = [
   {
     name: 'front-door',
     comment: 'A folder is entered by its index.ts (or a named side door). Export it there.',
-    from: { path: '^src/([^/]+)/', pathNot: [...core, coreAndViews] },
+    from: { path: `^src/(${anyFolder})/`, pathNot: [...core, coreAndViews] },
     to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', ...doors] },
   },
   {
@@ -271,6 +200,12 @@ const rulesForAll = [
     comment: 'The core and its views may import single files of the core, and of no other folder.',
     from: { path: coreAndViews },
     to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', ...core, ...doors] },
+  },
+  {
+    name: 'no-folder-without-a-place',
+    comment: 'No rule covers that file. Move it, or add its folder to scripts/test/wings.cjs.',
+    from: {},
+    to: { path: '^src/', pathNot: `^src/(${anyFolder})/` },
   },
   {
     name: 'core-names-its-files',
@@ -281,7 +216,7 @@ const rulesForAll = [
   {
     name: 'inner-door',
     comment: 'This folder has an index.ts of its own. Export it there.',
-    from: { path: '^src/([^/]+/[^/]+)', pathNot: core },
+    from: { path: `^src/((?:${anyFolder})/[^/]+)`, pathNot: core },
     to: { path: `^src/(${inner.join('|')})/`, pathNot: ['^src/$1/', ...innerDoors] },
   },
   {
@@ -306,28 +241,21 @@ const rulesForAll = [
   },
   {
     name: 'node-ports-only',
-    comment: 'The ports of a node see it through the types of src/node/ports/.',
-    from: { path: '^src/(node/transport|server/[^/]+)/', pathNot: wiring },
-    to: { path: '^src/node/', pathNot: '^src/node/(ports|config|transport)/' },
+    comment: 'The ports of a node see it through the types of src/server/node/ports/.',
+    from: { path: '^src/server/(node/transport|api)/' },
+    to: { path: '^src/server/node/', pathNot: '^src/server/node/(ports|config|transport)/' },
   },
   {
     name: 'node-index-loads-a-node',
-    comment:
-      'src/node/index.ts loads the whole node. Import node/ports, node/config or node/tracing.',
-    from: { pathNot: [wiring, '^test/'] },
-    to: { path: '^src/node/index\\.ts$' },
-  },
-  {
-    name: 'only-the-node-is-wired',
-    comment: 'Only src/server/index.ts calls compose.ts and start/. Call runNode() instead.',
-    from: { pathNot: [wiring, '^test/'] },
-    to: { path: compose },
+    comment: 'This index loads the whole node. Import node/ports, node/config or node/tracing.',
+    from: { pathNot: ['^src/server/start/', '^test/'] },
+    to: { path: '^src/server/node/index\\.ts$' },
   },
   {
     name: 'front-door-is-thin',
-    comment: 'src/server/index.ts reads the configuration and calls compose.ts; nothing else.',
-    from: { path: '^src/server/index\\.ts$' },
-    to: { path: '^src/', pathNot: ['^src/(base|node)/', '^src/server/[^/]+\\.ts$', compose] },
+    comment: 'This file reads the configuration and calls compose.ts; nothing else.',
+    from: { path: '^src/server/start/index\\.ts$' },
+    to: { path: '^src/', pathNot: '^src/(base|server/node|server/start)/' },
   },
   {
     name: 'nobody-imports-cli',
@@ -344,14 +272,17 @@ const rulesForAll = [
   {
     name: 'library-stays-small',
     comment: "The library that services install must not depend on the operators' tools.",
-    from: { path: '^src/(review|client|unit|library|web|node|server)/' },
-    to: { path: [tools, '^src/formats/'], pathNot: [settingsTree, evidence] },
+    from: {
+      path: '^src/(domain/wording/review|client/api|client/replica|client/library|server|web)/',
+    },
+    to: { path: [tools, '^src/domain/formats/'], pathNot: [settingsTree, evidence] },
   },
   {
     name: 'cli-installs-nothing',
-    comment: 'What a unit runs with is decided in unit/. A command prints the events of daemons/.',
+    comment:
+      'What a replica runs with is decided in client/replica/. A command prints the events of daemons/.',
     from: { path: '^src/cli/' },
-    to: { path: '^src/unit/' },
+    to: { path: '^src/client/replica/' },
   },
   {
     name: 'cluster-folders',
@@ -361,21 +292,21 @@ const rulesForAll = [
       path: '^(src|test)/',
       // signing, audit: the demos forge approvals and logs, which the client must not offer.
       pathNot: [
-        '^src/(client|library|node/config|signing|audit)/index\\.ts$',
-        '^src/signing/key-file\\.ts$',
+        '^src/(client/api|client/library|server/node/config|core/signing|core/audit)/index\\.ts$',
+        '^src/core/signing/key-file\\.ts$',
         // Who runs a node that is in the way.
-        '^src/storage/lock-holder\\.ts$',
+        '^src/server/storage/lock-holder\\.ts$',
         // What the simulated power-cut disk wraps.
-        '^src/storage/(disk|files|state-store)\\.ts$',
+        '^src/server/storage/(disk|files|state-store)\\.ts$',
         '^src/base/',
-        '^src/provisioning/(launcher/)?index\\.ts$',
+        '^src/tasks/provisioning/(launcher/)?index\\.ts$',
       ],
     },
   },
   {
     name: 'only-the-agent-has-a-socket',
     comment: 'signing/ runs inside apply. Only ssh/agent.ts talks to another process.',
-    from: { path: '^src/signing/', pathNot: '^src/signing/ssh/agent\\.ts$' },
+    from: { path: '^src/core/signing/', pathNot: '^src/core/signing/ssh/agent\\.ts$' },
     to: { path: builtinsOf(['net']) },
   },
   {
@@ -400,8 +331,8 @@ const rulesForAll = [
   {
     name: 'apply-runs-no-model',
     comment: 'Floating point differs between builds: results of models are replicated as data.',
-    from: { path: '^src/(state-machine|queries)/' },
-    to: { path: '^src/(risk|incidents)/models/', reachable: true },
+    from: { path: '^src/(core/state-machine|domain/queries)/' },
+    to: { path: '^src/domain/risk/models/', reachable: true },
   },
   {
     name: 'dead-file',
@@ -428,10 +359,9 @@ const rulesForAll = [
 ]
 
 module.exports = {
-  forbidden: [
-    ...Object.entries(layers).flatMap(([folder, row]) => rulesOf(folder, row)),
-    ...rulesForAll,
-  ].map((rule) => ({ severity: 'error', ...rule })),
+  forbidden: [...folders.flatMap((folder) => rulesOf(folder, allowed[folder])), ...rulesForAll].map(
+    (rule) => ({ severity: 'error', ...rule }),
+  ),
   options: {
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },

@@ -2,22 +2,9 @@ import { defineConfig } from 'eslint/config'
 import tseslint from 'typescript-eslint'
 import { noSentenceMatching } from './scripts/test/no-sentence-matching.js'
 import { noUnboundedSpread } from './scripts/test/no-unbounded-spread.js'
+import { pureFolders } from './scripts/test/wings.cjs'
 
-/** Folders whose code must be deterministic: the same input gives the same output on every node and version. */
-const pureFolders = [
-  'raft',
-  'approval',
-  'audit',
-  'state-machine',
-  'kubernetes',
-  'deployments',
-  'describe',
-  'risk',
-  'incidents',
-  'queries',
-  'review',
-  'unit/decision',
-]
+/** Their code must be deterministic: the same input gives the same output on every node and version. */
 const pureFiles = [
   ...pureFolders.map((folder) => `src/${folder}/**/*.ts`),
   // Everything that signing/index.ts exports runs inside apply. Only the files in the next list may do I/O.
@@ -225,9 +212,14 @@ export default defineConfig(
     },
   },
   {
-    files: ['state-machine', 'approval', 'audit', 'signing', 'describe', 'queries'].map(
-      (folder) => `src/${folder}/**/*.ts`,
-    ),
+    files: [
+      'src/core/state-machine/**/*.ts',
+      'src/core/approval/**/*.ts',
+      'src/core/audit/**/*.ts',
+      'src/core/signing/**/*.ts',
+      'src/domain/wording/documents/**/*.ts',
+      'src/domain/queries/**/*.ts',
+    ],
     ignores: signingWithIo,
     rules: {
       'no-restricted-properties': ['error', ...bannedProperties, ...bannedInexact],

@@ -47,18 +47,11 @@ const computing = { cores: 1, isBackground: true }
 
 const clientFolders = [
   'client',
-  'review',
-  'changes',
-  'auditing',
-  'sync',
-  'gate',
-  'deployments',
-  'workflows',
-  'unit',
-  'library',
+  'tasks',
   'daemons',
-  'provisioning',
-  'formats',
+  'domain/wording/review',
+  'domain/deployments',
+  'domain/formats',
 ]
 
 /**
@@ -68,11 +61,11 @@ const clientFolders = [
  */
 const rows = [
   { folders: ['cli'], parts: 2, cores: 0.7 },
-  { folders: ['node'], parts: 2, cores: 0.5 },
+  { folders: ['server/node'], parts: 2, cores: 0.5 },
   { folders: ['system/process'], parts: 6, cores: 0.6, fileSeconds: 14 },
   { folders: clientFolders, cores: 0.5 },
-  { folders: ['server', 'wire', 'base'], cores: 0.6 },
-  { folders: ['storage'], cores: 0.6 },
+  { folders: ['server/api', 'server/start', 'wire', 'base'], cores: 0.6 },
+  { folders: ['server/storage'], cores: 0.6 },
   { folders: ['system/cluster'], cores: 0.6 },
   { folders: ['faults/formal'], cores: 1 },
   { folders: ['system/install'], parts: Infinity, cores: 1 },
@@ -82,10 +75,19 @@ const rows = [
     ...computing,
     fileSeconds: 10,
   },
-  { folders: ['state-machine', 'queries'], ...computing },
-  { folders: ['audit', 'signing', 'faults/fuzz', 'system/clients'], ...computing },
+  { folders: ['core/state-machine', 'domain/queries'], ...computing },
+  { folders: ['core/audit', 'core/signing', 'faults/fuzz', 'system/clients'], ...computing },
   {
-    folders: ['raft', 'approval', 'describe', 'incidents', 'risk', 'bench', 'faults/mutants'],
+    folders: [
+      'core/raft',
+      'core/approval',
+      'domain/wording/documents',
+      'domain/rollouts',
+      'domain/incidents',
+      'domain/risk',
+      'bench',
+      'faults/mutants',
+    ],
     ...computing,
   },
 ]
@@ -93,7 +95,13 @@ const rows = [
 /** These files change the time zone, which the browser tests must share with their browser. */
 const ownProcess = ['test/web/parse-search.test.ts', 'test/web/sentences.test.ts']
 
-const folderOf = (file) => /^test\/((?:system\/|faults\/)?[^/]+)/.exec(file)[1]
+/** Every path under test/ that this file names. A test checks that they exist. */
+export const namedPaths = [
+  ...[...needTools, checkFolder, ...rows.flatMap(({ folders }) => folders)].map(
+    (folder) => `test/${folder}/`,
+  ),
+  ...ownProcess,
+]
 
 function toGroup(name, files, { cores = 0.6, isBackground = false, fileSeconds } = {}) {
   const seconds = files.reduce(
@@ -103,9 +111,13 @@ function toGroup(name, files, { cores = 0.6, isBackground = false, fileSeconds }
   return { name, files, cores, isBackground, seconds }
 }
 
+const folderOf = (file) => /^test\/([^/]+(?:\/[^/]+(?=\/))?)/.exec(file)[1]
+
+const isInRow = ({ folders }, file) => folders.some((folder) => isIn(folder, file))
+
 function dealOut(files, row) {
   const { folders, parts = 1 } = row
-  const own = files.filter((file) => folders.includes(folderOf(file)) && !ownProcess.includes(file))
+  const own = files.filter((file) => isInRow(row, file) && !ownProcess.includes(file))
   const count = Math.min(parts, own.length)
   return Array.from({ length: count }, (_, part) => {
     const share = own.filter((_, at) => at % count === part)
@@ -115,10 +127,8 @@ function dealOut(files, row) {
 
 /** Returns the processes to start, as jobs of scheduler.js. A folder that no row names gets a process of its own. */
 export function groupFiles(files) {
-  const named = new Set(rows.flatMap(({ folders }) => folders))
-  const others = [...new Set(files.map(folderOf))]
-    .filter((folder) => !named.has(folder))
-    .map((folder) => ({ folders: [folder] }))
+  const unnamed = files.filter((file) => !rows.some((row) => isInRow(row, file)))
+  const others = [...new Set(unnamed.map(folderOf))].map((folder) => ({ folders: [folder] }))
   return [
     ...[...rows, ...others].flatMap((row) => dealOut(files, row)),
     ...files.filter((file) => ownProcess.includes(file)).map((file) => toGroup(file, [file])),

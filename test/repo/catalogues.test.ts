@@ -3,25 +3,25 @@ import t from 'tap'
 import { environmentName, settingKeys } from '../../src/server/node/config/schema.js'
 import { errorTable } from '../../src/base/error-table.js'
 import { metricCatalogue } from '../../src/server/api/admin/metric-catalogue.js'
-import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
+import { readRepositoryFile, repositoryFilesIn } from '../support/repository.js'
 
 const textOf = (files: readonly string[]): string => files.map(readRepositoryFile).join('\n')
-const source = repositoryFiles().filter((file) =>
-  /^(src|cluster|scripts\/build)\/.*\.(tsx?|js)$/.test(file),
+const source = repositoryFilesIn('src/', 'cluster/', 'scripts/build/').filter((file) =>
+  /\.(tsx?|js)$/.test(file),
 )
-const isPage = (file: string) =>
-  /^(README\.md|docs\/(?!decisions\/).+\.md|cluster\/.*\.(md|yml))$/.test(file)
-const pages = repositoryFiles()
-  .filter(isPage)
+const pages = repositoryFilesIn('README.md', 'docs/', 'cluster/')
+  .filter((file) => /\.(md|yml)$/.test(file) && !file.startsWith('docs/decisions/'))
   .map((file) => [file, readRepositoryFile(file)] as const)
 
 /** Words of the program without the catalogue itself, and without the codes that the comments of limits name. */
-const wordsBeside = (catalogue: string): ReadonlySet<string> =>
-  new Set(
-    textOf(source.filter((file) => !file.startsWith(catalogue)))
+function wordsBeside(catalogue: string): ReadonlySet<string> {
+  const own = repositoryFilesIn(catalogue)
+  return new Set(
+    textOf(source.filter((file) => !own.includes(file)))
       .replaceAll(/Exceeded:[^*]*/g, '')
       .match(/[\w$]+/g),
   )
+}
 
 /** Of each page what the pattern finds in it, and the program does not know. */
 const unknownIn = (pattern: RegExp, isKnown: (name: string) => boolean): readonly string[] =>

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { build } from 'esbuild'
 import t from 'tap'
-import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
+import { readRepositoryFile, repositoryFilesIn, repositoryRoot } from '../support/repository.js'
 import { findHiddenState } from './hidden-state.js'
 
 /** Returns the files and the packages that importing these files loads. Imports of types load nothing. */
@@ -74,13 +74,13 @@ await t.test('the core keeps nothing between calls, except in its caches', async
   t.same(
     found,
     [
+      'src/base/caches.ts isOn',
+      'src/base/caches.ts WeakMap',
+      'src/base/pacing.ts current',
       'src/core/approval/forms/shape.ts parts',
       'src/core/approval/schemas/patterns/match-pattern.ts pending',
       'src/core/approval/schemas/patterns/match-pattern.ts waiting',
       'src/core/audit/state-map-proof.ts scratch',
-      'src/base/caches.ts isOn',
-      'src/base/caches.ts WeakMap',
-      'src/base/pacing.ts current',
       'src/core/signing/canonical-writer.ts out',
       'src/core/signing/ed25519-library.cjs chosen',
       'src/core/signing/hash.ts scratch',
@@ -101,7 +101,7 @@ await t.test('hidden state is found in each of its forms', async (t) => {
 })
 
 await t.test('values are written only in the ways that docs/internals/core.md lists', async (t) => {
-  const sources = repositoryFiles().filter((file) => /^src\/.*\.ts$/.test(file))
+  const sources = repositoryFilesIn('src/').filter((file) => file.endsWith('.ts'))
   const findCalls = (call: RegExp): readonly string[] =>
     sources.flatMap((file) =>
       [...readRepositoryFile(file).matchAll(call)].map(() =>

@@ -2,270 +2,200 @@
  * For each import rule one file that breaks it. The file imports exactly what its rule forbids, so
  * a rule that was switched off by a slip in a regular expression shows as "not reported".
  */
+import path from 'node:path'
+import { folders } from './runner-scripts.js'
+
 export interface Violation {
   readonly rule: string
   readonly file: string
   readonly content: string
 }
 
-const value = (target: string) => `import * as it from '${target}'\nexport const used = it\n`
-const type = (target: string) => `import type { T } from '${target}'\nexport type Used = T\n`
+/** A target that ends in `.js` is a path from the root. Any other is a package or a built-in. */
+const specifierOf = (file: string, target: string): string =>
+  target.endsWith('.js') ? `./${path.posix.relative(path.posix.dirname(file), target)}` : target
 
-/** `import type` of the folder that comes next from the ground up. */
-const layers = [
-  'base',
-  'raft',
-  'signing',
-  'approval',
-  'audit',
-  'state-machine',
-  'kubernetes',
-  'deployments',
-  'describe',
-  'risk',
-  'incidents',
-  'queries',
-  'wire',
-  'storage',
-  'formats',
-  'review',
-  'client',
-  'unit',
-  'library',
-  'changes',
-  'auditing',
-  'sync',
-  'gate',
-  'workflows',
-  'node',
-  'server',
-  'provisioning',
-  'daemons',
-  'web',
-  'cli',
-]
+const importing = (file: string, target: string): string =>
+  `import * as it from '${specifierOf(file, target)}'\nexport const used = it\n`
+
+const value = (rule: string, file: string, target: string): Violation => ({
+  rule,
+  file,
+  content: importing(file, target),
+})
+
+const type = (rule: string, file: string, target: string): Violation => ({
+  rule,
+  file,
+  content: `import type { T } from '${specifierOf(file, target)}'\nexport type Used = T\n`,
+})
+
+const innocent = 'export type T = 1\nexport const used = 1\n'
 
 /** A value import of a folder whose types are allowed. */
 const typeRules: Readonly<Record<string, string>> = {
-  kubernetes: 'state-machine',
-  deployments: 'state-machine',
-  describe: 'state-machine',
-  risk: 'state-machine',
-  incidents: 'state-machine',
-  wire: 'raft',
-  storage: 'raft',
-  formats: 'storage',
-  review: 'state-machine',
-  client: 'state-machine',
-  unit: 'state-machine',
-  library: 'state-machine',
-  node: 'storage',
-  web: 'server',
+  'client/api': 'core/state-machine',
+  'client/library': 'core/state-machine',
+  'client/replica': 'core/state-machine',
+  'domain/deployments': 'core/state-machine',
+  'domain/formats': 'domain/queries',
+  'domain/incidents': 'core/state-machine',
+  'domain/kubernetes': 'core/state-machine',
+  'domain/risk': 'core/state-machine',
+  'domain/rollouts': 'core/state-machine',
+  'domain/wording/documents': 'core/state-machine',
+  'domain/wording/review': 'core/state-machine',
+  'server/node': 'server/storage',
+  'server/storage': 'core/raft',
+  web: 'server/api',
+  wire: 'core/raft',
 }
 
 const packageRules: Readonly<Record<string, string>> = {
   base: 'pino',
-  review: 'pino',
-  changes: 'pino',
-  auditing: 'pino',
-  sync: 'pino',
-  gate: 'pino',
-  workflows: 'pino',
-  raft: 'pino',
-  signing: 'level',
-  approval: 'ajv',
-  audit: 'level',
-  risk: 'pino',
-  incidents: 'ajv',
-  'state-machine': 'ajv',
-  kubernetes: 'yaml',
-  deployments: 'yaml',
-  describe: 'yaml',
-  queries: 'ajv',
-  wire: '@grpc/grpc-js',
-  storage: 'protobufjs',
-  formats: 'commander',
-  client: 'commander',
-  unit: 'pino',
-  library: 'commander',
-  node: 'level',
-  server: 'level',
-  provisioning: 'commander',
-  daemons: 'commander',
-  web: 'fastify',
   cli: 'level',
+  'client/api': 'commander',
+  'client/changes': 'pino',
+  'client/library': 'commander',
+  'client/replica': 'pino',
+  'core/approval': 'ajv',
+  'core/audit': 'level',
+  'core/raft': 'pino',
+  'core/signing': 'level',
+  'core/state-machine': 'ajv',
+  daemons: 'commander',
+  'domain/deployments': 'yaml',
+  'domain/formats': 'commander',
+  'domain/incidents': 'ajv',
+  'domain/kubernetes': 'yaml',
+  'domain/queries': 'ajv',
+  'domain/risk': 'pino',
+  'domain/rollouts': 'ajv',
+  'domain/wording/documents': 'yaml',
+  'domain/wording/review': 'pino',
+  'server/api': 'level',
+  'server/node': 'level',
+  'server/start': 'fastify',
+  'server/storage': 'protobufjs',
+  'tasks/backups': 'pino',
+  'tasks/evidence': 'pino',
+  'tasks/federation': 'pino',
+  'tasks/file-sync': 'pino',
+  'tasks/people': 'pino',
+  'tasks/pipeline-gate': 'pino',
+  'tasks/provisioning': 'commander',
+  'tasks/pull-requests': 'pino',
+  'tasks/secret-exposure': 'pino',
+  'tasks/service-lifecycle': 'pino',
+  'tasks/verify-log': 'pino',
+  web: 'fastify',
+  wire: '@grpc/grpc-js',
 }
 
 /** Folders whose row names built-ins one by one, or none. */
 const builtinRules: Readonly<Record<string, string>> = {
-  review: 'node:fs',
   base: 'node:child_process',
-  raft: 'node:crypto',
-  signing: 'node:http',
-  approval: 'node:fs',
-  audit: 'node:path',
-  risk: 'node:os',
-  incidents: 'node:timers',
-  'state-machine': 'node:crypto',
-  kubernetes: 'node:child_process',
-  deployments: 'node:child_process',
-  describe: 'node:fs',
-  queries: 'node:timers',
-  wire: 'node:fs',
-  storage: 'node:net',
-  formats: 'node:net',
-  unit: 'node:fs',
+  'client/replica': 'node:fs',
+  'core/approval': 'node:fs',
+  'core/audit': 'node:path',
+  'core/raft': 'node:crypto',
+  'core/signing': 'node:http',
+  'core/state-machine': 'node:crypto',
+  'domain/deployments': 'node:child_process',
+  'domain/formats': 'node:net',
+  'domain/incidents': 'node:timers',
+  'domain/kubernetes': 'node:child_process',
+  'domain/queries': 'node:timers',
+  'domain/risk': 'node:os',
+  'domain/rollouts': 'node:timers',
+  'domain/wording/documents': 'node:fs',
+  'domain/wording/review': 'node:fs',
+  'server/storage': 'node:net',
   web: 'node:fs',
+  wire: 'node:fs',
 }
 
+// prettier-ignore
 const rulesForAll: readonly Violation[] = [
-  { rule: 'front-door', file: 'src/node/side.ts', content: value('../raft/inner.js') },
-  {
-    rule: 'cli-installs-nothing',
-    file: 'src/cli/installer.ts',
-    content: value('../unit/index.js'),
-  },
-  {
-    rule: 'inner-door',
-    file: 'src/node/engine/deep.ts',
-    content: value('../transport/stream.js'),
-  },
-  {
-    rule: 'node-ports-only',
-    file: 'src/server/grpc/door.ts',
-    content: type('../../node/index.js'),
-  },
-  { rule: 'front-door', file: 'src/server/start/deep.ts', content: value('../../raft/inner.js') },
-  { rule: 'node-index-loads-a-node', file: 'src/cli/heavy.ts', content: value('../node/index.js') },
-  { rule: 'only-the-node-is-wired', file: 'src/server/other.ts', content: value('./compose.js') },
-  {
-    rule: 'only-the-node-is-wired',
-    file: 'src/server/grpc/starts.ts',
-    content: value('../start/parts.js'),
-  },
-  { rule: 'front-door-is-thin', file: 'src/server/index.ts', content: value('../raft/index.js') },
-  { rule: 'nobody-imports-cli', file: 'cluster/talks.ts', content: value('../src/cli/index.js') },
-  { rule: 'cluster-folders', file: 'cluster/deep.ts', content: value('../src/raft/index.js') },
+  value('front-door', 'src/server/node/side.ts', 'src/core/raft/inner.js'),
+  value('cli-installs-nothing', 'src/cli/installer.ts', 'src/client/replica/index.js'),
+  value('inner-door', 'src/server/node/engine/deep.ts', 'src/server/node/transport/stream.js'),
+  type('node-ports-only', 'src/server/api/grpc/door.ts', 'src/server/node/index.js'),
+  value('front-door', 'src/server/start/deep.ts', 'src/core/raft/inner.js'),
+  value('node-index-loads-a-node', 'src/cli/heavy.ts', 'src/server/node/index.js'),
+  value('front-door-is-thin', 'src/server/start/index.ts', 'src/core/raft/index.js'),
+  value('nobody-imports-cli', 'cluster/talks.ts', 'src/cli/index.js'),
+  value('cluster-folders', 'cluster/deep.ts', 'src/core/raft/index.js'),
   // The image is built without test/.
-  { rule: 'cluster-folders', file: 'cluster/tested.ts', content: value('../test/helper.js') },
-  {
-    rule: 'only-the-agent-has-a-socket',
-    file: 'src/signing/socket.ts',
-    content: value('node:net'),
-  },
-  { rule: 'src-stands-alone', file: 'src/node/tested.ts', content: value('../../test/helper.js') },
-  { rule: 'src-stands-alone', file: 'src/cli/up.ts', content: value('../../cluster/other.js') },
-  {
-    rule: 'nobody-imports-cli',
-    file: 'src/daemons/mcp/session.ts',
-    content: type('../../cli/index.js'),
-  },
-  {
-    rule: 'only-cli-has-a-terminal',
-    file: 'src/provisioning/prompt.ts',
-    content: value('node:readline'),
-  },
-  {
-    rule: 'library-stays-small',
-    file: 'src/client/follow/large.ts',
-    content: value('../../sync/index.js'),
-  },
-  {
-    rule: 'library-stays-small',
-    file: 'src/client/follow/gated.ts',
-    content: value('../../gate/index.js'),
-  },
-  {
-    rule: 'library-stays-small',
-    file: 'src/client/reads.ts',
-    content: value('../formats/index.js'),
-  },
-  {
-    rule: 'inner-door',
-    file: 'src/daemons/witness/deep.ts',
-    content: value('../edge/replica.js'),
-  },
-  {
-    rule: 'sandbox-knows-no-caller',
-    file: 'src/daemons/sandbox/plan.ts',
-    content: value('../file-agent/index.js'),
-  },
-  {
-    rule: 'jobs-stand-apart',
-    file: 'src/daemons/check/tried.ts',
-    content: value('../trial/index.js'),
-  },
-  {
-    rule: 'only-jobs-use-the-runner',
-    file: 'src/daemons/file-agent/open.ts',
-    content: value('../runner/index.js'),
-  },
-  {
-    rule: 'generated-stays-inside',
-    file: 'src/client/raw.ts',
-    content: type('../wire/generated/code.js'),
-  },
-  { rule: 'core-names-its-files', file: 'src/audit/all.ts', content: value('../signing/index.js') },
-  {
-    rule: 'front-door-outside-the-core',
-    file: 'src/queries/deep.ts',
-    content: value('../raft/inner.js'),
-  },
+  value('cluster-folders', 'cluster/tested.ts', 'test/helper.js'),
+  value('only-the-agent-has-a-socket', 'src/core/signing/socket.ts', 'node:net'),
+  value('src-stands-alone', 'src/server/node/tested.ts', 'test/helper.js'),
+  value('src-stands-alone', 'src/cli/up.ts', 'cluster/other.js'),
+  type('nobody-imports-cli', 'src/daemons/mcp/session.ts', 'src/cli/index.js'),
+  value('only-cli-has-a-terminal', 'src/tasks/provisioning/prompt.ts', 'node:readline'),
+  value('library-stays-small', 'src/client/api/follow/large.ts', 'src/tasks/file-sync/index.js'),
+  value('library-stays-small', 'src/client/api/follow/gated.ts', 'src/tasks/pipeline-gate/index.js'),
+  value('library-stays-small', 'src/client/api/reads.ts', 'src/domain/formats/index.js'),
+  value('inner-door', 'src/daemons/witness/deep.ts', 'src/daemons/edge/replica.js'),
+  value('sandbox-knows-no-caller', 'src/daemons/sandbox/plan.ts', 'src/daemons/file-agent/index.js'),
+  value('jobs-stand-apart', 'src/daemons/check/tried.ts', 'src/daemons/trial/index.js'),
+  value('only-jobs-use-the-runner', 'src/daemons/file-agent/open.ts', 'src/daemons/runner/index.js'),
+  type('generated-stays-inside', 'src/client/api/raw.ts', 'src/wire/generated/code.js'),
+  value('core-names-its-files', 'src/core/audit/all.ts', 'src/core/signing/index.js'),
+  value('front-door-outside-the-core', 'src/domain/queries/deep.ts', 'src/core/raft/inner.js'),
   // risk -> signing's side door -> fs: each step is one import, the reach is what counts.
-  { rule: 'pure-stays-pure', file: 'src/risk/reach.ts', content: value('../signing/key-file.js') },
-  {
-    rule: 'apply-runs-no-model',
-    file: 'src/queries/models.ts',
-    content: value('../risk/through.js'),
-  },
-  { rule: 'dead-file', file: 'src/storage/forgotten.ts', content: 'export const used = 1\n' },
-  { rule: 'no-cycles', file: 'src/wire/egg.ts', content: value('./hen.js') },
-  { rule: 'no-unresolved', file: 'src/wire/lost.ts', content: value('./nowhere.js') },
+  value('pure-stays-pure', 'src/domain/risk/reach.ts', 'src/core/signing/key-file.js'),
+  value('apply-runs-no-model', 'src/domain/queries/models.ts', 'src/domain/risk/through.js'),
+  value('no-cycles', 'src/wire/egg.ts', 'src/wire/hen.js'),
+  value('no-unresolved', 'src/wire/lost.ts', 'src/wire/nowhere.js'),
+  value('front-door', 'src/cli/starts.ts', 'src/server/start/parts.js'),
+  value('no-folder-without-a-place', 'src/cli/stray.ts', 'src/tasks/unlisted/index.js'),
+  { rule: 'dead-file', file: 'src/server/storage/forgotten.ts', content: innocent },
 ]
 
 export const violations: readonly Violation[] = [
-  ...layers.slice(0, -1).map((folder, n) => ({
-    rule: `${folder}-layer`,
-    file: `src/${folder}/layer.ts`,
-    content: type(`../${layers[n + 1] ?? ''}/index.js`),
-  })),
-  ...Object.entries(typeRules).map(([folder, target]) => ({
-    rule: `${folder}-types-only`,
-    file: `src/${folder}/types-only.ts`,
-    content: value(`../${target}/index.js`),
-  })),
-  ...Object.entries(packageRules).map(([folder, name]) => ({
-    rule: `${folder}-npm`,
-    file: `src/${folder}/npm.ts`,
-    content: value(name),
-  })),
-  ...Object.entries(builtinRules).map(([folder, name]) => ({
-    rule: `${folder}-node`,
-    file: `src/${folder}/builtin.ts`,
-    content: value(name),
-  })),
+  ...folders
+    .slice(0, -1)
+    .map((folder, n) =>
+      type(`${folder}-layer`, `src/${folder}/layer.ts`, `src/${folders[n + 1] ?? ''}/index.js`),
+    ),
+  ...Object.entries(typeRules).map(([folder, target]) =>
+    value(`${folder}-types-only`, `src/${folder}/types-only.ts`, `src/${target}/index.js`),
+  ),
+  ...Object.entries(packageRules).map(([folder, name]) =>
+    value(`${folder}-npm`, `src/${folder}/npm.ts`, name),
+  ),
+  ...Object.entries(builtinRules).map(([folder, name]) =>
+    value(`${folder}-node`, `src/${folder}/builtin.ts`, name),
+  ),
   ...rulesForAll,
 ]
 
-/** What the violations import: innocent files, so that each import resolves. */
+const innocentFiles = [
+  ...folders.map((folder) => `src/${folder}/index.ts`),
+  'src/server/start/parts.ts',
+  'src/cli/main.ts',
+  'src/core/raft/inner.ts',
+  'src/server/node/transport/stream.ts',
+  'src/domain/risk/models/index.ts',
+  'src/daemons/edge/replica.ts',
+  'src/daemons/file-agent/index.ts',
+  'src/daemons/runner/index.ts',
+  'src/daemons/trial/index.ts',
+  'cluster/other.ts',
+  'test/helper.ts',
+  'src/tasks/unlisted/index.ts',
+  'src/wire/generated/code.ts',
+]
+
+const links = [
+  ['src/core/signing/key-file.ts', 'node:fs'],
+  ['src/domain/risk/through.ts', 'src/domain/risk/models/index.js'],
+  ['src/wire/hen.ts', 'src/wire/egg.js'],
+] as const
+
+/** What the violations import, so that each import resolves. */
 export const bystanders: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(
-    layers.map((folder) => [`src/${folder}/index.ts`, 'export type T = 1\nexport const t = 1\n']),
-  ),
-  'src/server/compose.ts': 'export const used = 1\n',
-  'src/server/start/parts.ts': 'export const used = 1\n',
-  'src/cli/main.ts': 'export const used = 1\n',
-  'src/raft/inner.ts': 'export const used = 1\n',
-  'src/node/transport/stream.ts': 'export const used = 1\n',
-  'src/signing/key-file.ts': value('node:fs'),
-  'src/risk/through.ts': value('./models/index.js'),
-  'src/risk/models/index.ts': 'export const used = 1\n',
-  'src/wire/generated/code.ts': 'export type T = 1\n',
-  'src/wire/hen.ts': value('./egg.js'),
-  'src/daemons/edge/replica.ts': 'export const used = 1\n',
-  'src/daemons/file-agent/index.ts': 'export const used = 1\n',
-  'src/daemons/runner/index.ts': 'export const used = 1\n',
-  'src/daemons/trial/index.ts': 'export const used = 1\n',
-  'cluster/other.ts': 'export const used = 1\n',
-  'test/helper.ts': 'export const used = 1\n',
+  ...Object.fromEntries(innocentFiles.map((file) => [file, innocent])),
+  ...Object.fromEntries(links.map(([file, target]) => [file, importing(file, target)])),
 }

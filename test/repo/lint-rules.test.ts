@@ -1,8 +1,10 @@
 /** The bans of eslint.config.js report what they forbid, and only there. */
+import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { ESLint } from 'eslint'
 import t from 'tap'
 import { repositoryRoot } from '../support/repository.js'
+import { pureFolders } from './runner-scripts.js'
 
 /** One line each: the code, and the rule that must report it. */
 const banned: readonly (readonly [code: string, rule: string])[] = [
@@ -93,23 +95,27 @@ const tsconfig = JSON.stringify({
 })
 
 await t.test('what a pure folder must not do is reported', async (t) => {
-  const pure = ['raft', 'approval', 'audit', 'risk', 'incidents', 'state-machine', 'signing']
-  const exact = ['state-machine', 'approval', 'audit', 'signing']
-  const all = [...banned, ...inexact]
-  const directory = t.testdir({
-    'tsconfig.json': tsconfig,
-    'package.json': '{ "type": "module" }',
-    src: {
-      ...Object.fromEntries(pure.map((folder) => [folder, { 'bad.ts': fileOf(all) }])),
-      node: { 'fine.ts': fileOf(all), 'bad.ts': fileOf(bannedEverywhere) },
-    },
-  })
-  const files = [
-    ...pure.map((folder) => `src/${folder}/bad.ts`),
-    'src/server/node/fine.ts',
-    'src/server/node/bad.ts',
+  const pure = [...pureFolders, 'core/signing']
+  const exact = [
+    'core/state-machine',
+    'core/approval',
+    'core/audit',
+    'core/signing',
+    'domain/wording/documents',
+    'domain/queries',
   ]
-  const found = await reported(directory, files)
+  const all = [...banned, ...inexact]
+  const directory = t.testdir({ 'tsconfig.json': tsconfig, 'package.json': '{ "type": "module" }' })
+  const sources = {
+    ...Object.fromEntries(pure.map((folder) => [`src/${folder}/bad.ts`, fileOf(all)])),
+    'src/server/node/fine.ts': fileOf(all),
+    'src/server/node/bad.ts': fileOf(bannedEverywhere),
+  }
+  for (const [file, source] of Object.entries(sources)) {
+    mkdirSync(path.dirname(path.join(directory, file)), { recursive: true })
+    writeFileSync(path.join(directory, file), source)
+  }
+  const found = await reported(directory, Object.keys(sources))
   const has = (file: string, n: number, rule: string) =>
     found.get(`${file}:${n + 1}`)?.has(rule) ?? false
 

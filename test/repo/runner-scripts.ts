@@ -7,7 +7,14 @@ import { repositoryRoot } from '../support/repository.js'
 export const load = (file: string): Promise<unknown> =>
   import(pathToFileURL(path.join(repositoryRoot, 'scripts', file)).href)
 
-export const { selectFiles, groupFiles } = (await load('test/test-plan.js')) as {
+export const { wings, folders, pureFolders } = (await load('test/wings.cjs')) as {
+  readonly wings: Readonly<Record<string, readonly string[]>>
+  readonly folders: readonly string[]
+  readonly pureFolders: readonly string[]
+}
+
+export const { selectFiles, groupFiles, namedPaths } = (await load('test/test-plan.js')) as {
+  readonly namedPaths: readonly string[]
   readonly selectFiles: (
     files: readonly string[],
     wanted: {

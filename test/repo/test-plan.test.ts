@@ -2,7 +2,7 @@
 import path from 'node:path'
 import t from 'tap'
 import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
-import { groupFiles, selectFiles } from './runner-scripts.js'
+import { folders, groupFiles, selectFiles } from './runner-scripts.js'
 
 const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
 // A marker in any line counts here, so that a misplaced one fails the first test.
@@ -43,21 +43,21 @@ await t.test(
   },
 )
 
-const foldersOf = (some: readonly string[], depth: number): readonly string[] =>
-  [
-    ...new Set(
-      some.map((file) =>
-        path.posix
-          .dirname(file)
-          .split('/', depth + 1)
-          .join('/'),
-      ),
-    ),
-  ].sort()
+/** Returns the folders that hold the files, down to `depth` levels under those of src/ or the first of test/. */
+function foldersOf(some: readonly string[], depth: number): readonly string[] {
+  const found = some.map((file) => {
+    const top = folders.find((folder) => file.startsWith(`test/${folder}/`)) ?? ''
+    return path.posix
+      .dirname(file)
+      .split('/', 1 + top.split('/').length + depth)
+      .join('/')
+  })
+  return [...new Set(found)].sort()
+}
 
 await t.test('the quick set tests every folder, and each run of CI every subfolder', async (t) => {
-  t.same(foldersOf(quick, 1), foldersOf(all, 1))
-  t.same(foldersOf([...quick, ...inSet('integration')], 2), foldersOf(all, 2))
+  t.same(foldersOf(quick, 0), foldersOf(all, 0))
+  t.same(foldersOf([...quick, ...inSet('integration')], 1), foldersOf(all, 1))
 })
 
 await t.test('each file is in exactly one process', async (t) => {

@@ -313,8 +313,8 @@ const citedPages: TidyRule = (tree) =>
   )
 
 /** The state machine writes texts of these folders into the audit log, so their wording is frozen. */
-const isRecorded = (file: string) =>
-  /^src\/(core\/state-machine|core\/approval|base\/refusals)\//.test(file)
+const recorded = ['src/core/state-machine/', 'src/core/approval/', 'src/base/refusals/']
+const isRecorded = (file: string) => recorded.some((folder) => file.startsWith(folder))
 
 const isProse = (file: string) =>
   (isPage(file) && !file.startsWith('test/')) || /^(src|cluster)\/.*\.(html|ya?ml|json)$/.test(file)
@@ -385,6 +385,38 @@ const indexedPages: TidyRule = (tree) =>
     )
     .map(([file]) => ({ file, line: 1, sentence: 'Add a link to this page to docs/README.md.' }))
 
+/** These name the files of releases, of builds, or made-up ones. */
+const namesOtherTrees =
+  /^(CHANGELOG\.md|scripts\/build\/bundle-program\.js|test\/(fixtures\/|system\/compatibility\/|system\/cluster\/setup\.))/
+
+/** A path into a folder of src/ or test/. One that goes on as a pattern or with a placeholder such as NAME is none. */
+const namedPath =
+  /(?:(?<![\w/.*}^-])|(?<=dist\/))(?:src|test)\/[a-z-]+\/(?:[a-z\d./-]*[a-z\d])?(?![\w./-]*[*$<|A-Z])/g
+
+/** A test, a script, a page or a comment that names a file or a folder of src/ or test/ names one that exists. */
+const namedPaths: TidyRule = (tree) => {
+  const known = new Set([...tree.keys()].flatMap((file) => [file, ...foldersOf(file)]))
+  const exists = (name: string): boolean =>
+    isGenerated(`${name}/`) ||
+    name.endsWith('/verify.mjs') ||
+    [name, name.replace(/\.js$/, '.ts'), name.replace(/\.js$/, '.tsx')].some((one) =>
+      known.has(one),
+    )
+  return linesMatching(
+    tree,
+    (file) => (isPage(file) || /\.(tsx?|c?js)$/.test(file)) && !namesOtherTrees.test(file),
+    (line) => {
+      const missing = [...line.matchAll(namedPath)]
+        .map(([name]) => name.replace(/\/$/, ''))
+        .find((name) => !exists(name))
+      return missing === undefined ? undefined : `There is no ${missing}. Name its new place.`
+    },
+  )
+}
+
+/** The paths that these rules name. A test checks that they exist. */
+export const pathsOfRules: readonly string[] = [...recorded, ...contracts.flat()]
+
 export const tidyRules: Readonly<Record<string, TidyRule>> = {
   vagueName,
   openEnds,
@@ -401,6 +433,7 @@ export const tidyRules: Readonly<Record<string, TidyRule>> = {
   citedDecisions,
   citedPages,
   printedPages,
+  namedPaths,
   plainWords,
   plainComments,
   plainNames,

@@ -111,6 +111,15 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     },
     at: ['src/a.ts:3', 'src/a.ts:4', 'src/a.ts:5'],
   },
+  namedPaths: {
+    tree: {
+      'src/core/a.ts': '',
+      'test/a.ts':
+        "read('src/core/a.js')\nread('src/core/b.ts')\n// As in src/core/.\nscan('src/old/')\nget('/test/a/b')\n",
+      'docs/a.md': 'node dist/src/core/a.js\nnode dist/test/old/b.js\n',
+    },
+    at: ['test/a.ts:2', 'test/a.ts:4', 'docs/a.md:2'],
+  },
   indexedPages: {
     tree: {
       'docs/README.md': '[A](a.md)\n',

@@ -43,6 +43,16 @@ export function repositoryFiles(): readonly string[] {
     .sort()
 }
 
+/** Returns the files whose paths begin with one of the places. Throws if a place has none, as after it has moved. */
+export function repositoryFilesIn(...places: readonly string[]): readonly string[] {
+  const all = repositoryFiles()
+  return places.flatMap((place) => {
+    const files = all.filter((file) => file.startsWith(place))
+    if (files.length === 0) throw new Error(`The repository has no ${place}. Name its new place.`)
+    return files
+  })
+}
+
 export function readRepositoryFile(name: string): string {
   return readFileSync(path.join(repositoryRoot, name), 'utf8')
 }

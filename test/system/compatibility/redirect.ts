@@ -2,12 +2,20 @@
  * Copies the tests and the manual of a release, and puts another build in the place of its product. The copy has none of
  * the release's compiled product, so no test can run that by mistake.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../../support/repository.js'
 import { commandModule, type Build } from './modules.js'
-import { renamedExports, renamedOptions } from './renamed.js'
+import { movedPaths, renamedExports, renamedOptions } from './renamed.js'
 
 export function redirect(release: Build, product: Build, folder: string): void {
   const checkout = path.dirname(release.dist)
@@ -31,8 +39,15 @@ export function redirect(release: Build, product: Build, folder: string): void {
       release.modules.get(file)?.exports.map((name) => exportLine(release, product, file, name)) ??
       []
     if (lines.length > 0) writeFileSync(place, lines.join('\n'))
-    else symlinkSync(path.join(product.dist, file), place)
+    else symlinkSync(path.join(product.dist, placeOf(product, file)), place)
   }
+}
+
+/** Returns the path that a file of the release has in the product. */
+function placeOf(product: Build, file: string): string {
+  if (existsSync(path.join(product.dist, file))) return file
+  const [old, now] = movedPaths.find(([start]) => file.startsWith(`src/${start}`)) ?? ['', '']
+  return file.replace(`src/${old}`, `src/${now}`)
 }
 
 function renameOptions(release: Build, folder: string): void {
@@ -74,11 +89,12 @@ function homeOf(release: Build, product: Build, file: string, name: string): str
     if (hasName(entry)) return entry
     throw new Error(`The package's entry point "${library}" has lost ${name}. Export it again.`)
   }
-  if (hasName(file)) return file
+  const place = placeOf(product, file)
+  if (hasName(place)) return place
+  const hadName = [...release.modules]
+    .filter(([, { exports }]) => exports.includes(name))
+    .map(([one]) => placeOf(product, one))
   return [...product.modules.keys()].find(
-    (one) =>
-      one.startsWith('src/') &&
-      hasName(one) &&
-      release.modules.get(one)?.exports.includes(name) !== true,
+    (one) => one.startsWith('src/') && hasName(one) && !hadName.includes(one),
   )
 }

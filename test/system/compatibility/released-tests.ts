@@ -1,12 +1,10 @@
 /** Chooses the tests of a release that use the product as its users do. */
 import { commandModule, type Build } from './modules.js'
 
-/** The beginnings of their paths. Version 0.4 has the library's tests under `client/`. */
+/** The beginnings of their paths. They are those of the release, whose folders may have moved since. */
 const subjects = [
   'cli/',
   'library/',
-  'client/config/',
-  'client/openfeature/',
   'client/client.',
   'client/messages.',
   'daemons/exec/',
@@ -21,12 +19,20 @@ const subjects = [
   'system/process/exec',
 ]
 
+/** Tests start the command as a process through this module. */
+const programHarness = 'cluster/testing/harness/program.js'
+
 /** `internal` has the files that reach neither the command nor an entry point of the package. */
 export function releasedTests(
   release: Build,
   words: readonly string[],
 ): Record<'files' | 'internal', readonly string[]> {
-  const named = [...release.modules.keys()]
+  const all = [...release.modules.keys()]
+  const missing = [...subjects.map((start) => `test/${start}`), programHarness].find(
+    (start) => !all.some((file) => file.startsWith(start)),
+  )
+  if (missing !== undefined) throw new Error(`The release has no ${missing}. Name its place there.`)
+  const named = all
     .filter(
       (file) =>
         file.endsWith('.test.js') && subjects.some((start) => file.startsWith(`test/${start}`)),
@@ -43,7 +49,5 @@ function usesEntryPoint({ modules, libraries }: Build, test: string): boolean {
   for (const file of reached) {
     if (!file.startsWith('src/')) modules.get(file)?.imports.forEach((next) => reached.add(next))
   }
-  return [commandModule, 'cluster/harness/program.js', ...libraries.values()].some((entry) =>
-    reached.has(entry),
-  )
+  return [commandModule, programHarness, ...libraries.values()].some((entry) => reached.has(entry))
 }

@@ -8,7 +8,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { readRepositoryFile, repositoryFiles } from '../../support/repository.js'
+import { readRepositoryFile, repositoryFilesIn } from '../../support/repository.js'
 import { npmVersions, withNpm } from './real-npm.js'
 
 const real = (name: string): string => readRepositoryFile(`scripts/build/${name}`)
@@ -72,10 +72,8 @@ await shell(
 
 /** The distinct commands in the manual and the pipelines that install from git, with `git+URL` as the source. */
 const commands = new Set(
-  repositoryFiles()
-    .filter(
-      (file) => /^(README\.md|docs\/|cluster\/pipelines\/)/.test(file) && !file.endsWith('.png'),
-    )
+  repositoryFilesIn('README.md', 'docs/', 'cluster/pipelines/')
+    .filter((file) => !file.endsWith('.png'))
     .flatMap((file) => [
       ...readRepositoryFile(file).matchAll(/(npm install [-\w= ]*)['"]?(git\+URL|\$INSTALL_FROM)/g),
     ])

@@ -13,7 +13,7 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import t from 'tap'
-import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../../support/repository.js'
+import { readRepositoryFile, repositoryFilesIn, repositoryRoot } from '../../support/repository.js'
 import { mainJob } from './main-job.js'
 import { npmVersions, withNpm } from './real-npm.js'
 
@@ -76,8 +76,11 @@ await t.test('it has the protos, and not the clients in other languages', (t) =>
 })
 
 await t.test('it has the files to deploy it, and those that a review asks for', (t) => {
-  const deployed = repositoryFiles().filter((file) =>
-    /^cluster\/(kubernetes|monitoring|pipelines|systemd)\//.test(file),
+  const deployed = repositoryFilesIn(
+    'cluster/kubernetes/',
+    'cluster/monitoring/',
+    'cluster/pipelines/',
+    'cluster/systemd/',
   )
   t.ok(deployed.includes('cluster/systemd/countersign@.service'))
   const reviewed = ['CHANGELOG.md', 'LICENSE', 'SECURITY.md', 'dist/bundle/countersign.cdx.json']

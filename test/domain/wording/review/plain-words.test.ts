@@ -4,7 +4,7 @@ import { machineText, originText } from '../../../../src/base/refusals/machine-t
 import { missingApprovals, plainWords } from '../../../../src/domain/wording/review/index.js'
 import { rewordings } from '../../../../src/domain/wording/review/plain-words.js'
 import type { Applied } from '../../../../src/core/state-machine/index.js'
-import { readRepositoryFile, repositoryFiles } from '../../../support/repository.js'
+import { readRepositoryFile, repositoryFilesIn } from '../../../support/repository.js'
 import {
   day,
   hour,
@@ -206,8 +206,7 @@ await t.test('no released recorded text has changed', (t) => {
 })
 
 await t.test('the source uses every recorded text, and each has its plain words', (t) => {
-  const source = repositoryFiles()
-    .filter((file) => /^src\/core\/(state-machine|approval)\//.test(file))
+  const source = repositoryFilesIn('src/core/state-machine/', 'src/core/approval/')
     .map((file) => readRepositoryFile(file))
     .join('\n')
   const used = new Set(source.match(/\w+Text\.\w+/g))
