@@ -143,9 +143,15 @@ await t.test('withdraw, reject, revoke, activate and ack reach the machine', asy
 
   const { value: again } = await client.getChange(second, { asker: 'alice' })
   const activation = composeAction({ ...head, action: 'activate', change: again })
-  t.not(await codeOf(client.activate(sign(activation, alice))), 'BAD_TYPE')
+  await t.rejects(client.activate(sign(activation, alice)), {
+    code: 'TRANSITION_NOT_ALLOWED',
+    message: 'This change is activated automatically.',
+  })
   const ack = composeAck(head)
-  t.not(await codeOf(client.acknowledge(sign(ack, alice))), 'BAD_TYPE')
+  await t.rejects(client.acknowledge(sign(ack, alice)), {
+    code: 'TRANSITION_NOT_ALLOWED',
+    message: /has already acknowledged the log/,
+  })
 })
 
 await t.test('a refusal of the machine keeps its code, its facts and its entry', async (t) => {
