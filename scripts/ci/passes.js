@@ -1,8 +1,8 @@
 /**
  * The passes of `.ci/run`. One that `isLong` runs only by its name, or with `--all`.
  *
- * Each step is an npm script that a developer can also run. Among steps that need equal room, the earlier starts first.
- * - `npm`: its arguments, divided by spaces.
+ * Each step is a command that a developer can also run. Among steps that need equal room, the earlier starts first.
+ * - `npm`: the arguments of npm, divided by spaces. A step without an npm script has a whole `command` instead.
  * - `cores`, `isBackground`: how it shares the machine (../test/scheduler.js).
  * - `tools`: what must be installed first (tools.js).
  */
@@ -41,7 +41,8 @@ export const passes = {
     // The linter is one long process. In the background it would get little time, and end long after all others.
     { name: 'check', npm: 'run check', ...wholeMachine },
     { name: 'docs', npm: 'run docs', ...background },
-    { name: 'alerts', npm: 'run check:alerts', ...background, tools: ['prometheus'] },
+    { name: 'alert rules', command: 'promtool check rules cluster/monitoring/alerts.yml', ...background, tools: ['prometheus'] },
+    { name: 'alerts', command: 'promtool test rules cluster/monitoring/alerts.test.yml', ...background, tools: ['prometheus'] },
   ] },
 
   unit: { steps: [
@@ -51,8 +52,8 @@ export const passes = {
   integration: { steps: [
     { name: 'integration tests', npm: 'test -- --integration', ...wholeMachine, tools: testTools },
     { name: 'page', npm: 'run test:page', ...wholeMachine, tools: ['chromium', 'nginx', 'bubblewrap'] },
-    { name: 'Python client', npm: 'run test:python', cores: 0.5, tools: ['python', 'protoc', 'ssh'] },
-    { name: 'Go client', npm: 'run test:go', cores: 1, tools: ['go', 'protoc'] },
+    { name: 'Python client', npm: 'test -- test/system/python', cores: 0.5, tools: ['python', 'protoc', 'ssh'] },
+    { name: 'Go client', npm: 'test -- test/system/go/', cores: 1, tools: ['go', 'protoc'] },
     { name: 'demo', npm: 'run demo', ...stableLeader },
     ...['kill', 'power-cut', 'partition'].map((name) => nemesis(name)),
   ] },
@@ -74,9 +75,9 @@ export const passes = {
   slow: { isLong: true, steps: shards.map(slowTests) },
 
   e2e: { isLong: true, steps: [
-    { name: 'package', npm: 'run test:install', cores: 1, usesRegistry: true },
-    { name: 'Kubernetes', npm: 'run test:kubernetes', cores: 0.5, tools: ['kubernetes'] },
-    { name: 'Gitea', npm: 'run test:gitea', cores: 1, tools: ['gitea'] },
+    { name: 'package', npm: 'test -- test/system/install', cores: 1, usesRegistry: true },
+    { name: 'Kubernetes', npm: 'test -- test/system/kubernetes', cores: 0.5, tools: ['kubernetes'] },
+    { name: 'Gitea', npm: 'test -- test/system/gitea', cores: 1, tools: ['gitea'] },
     { name: 'day demo', npm: 'run day-demo', ...stableLeader },
     { name: 'incident demo', npm: 'run incident-demo', cores: 1, tools: ['prometheus'] },
     { name: 'deploy demo', npm: 'run deploy-demo', ...stableLeader, tools: ['kubernetes', 'ssh', 'prometheus'] },
@@ -88,13 +89,13 @@ export const passes = {
   ] },
 
   kubelet: { isLong: true, steps: [
-    { name: 'manifests on a kubelet', npm: 'run kubelet', ...wholeMachine,
+    { name: 'manifests on a kubelet', command: 'node scripts/run.js dist/cluster/testing/kubelet/main.js', ...wholeMachine,
       tools: ['kubernetes', 'debootstrap', 'containerd', 'portable', 'bubblewrap'] },
   ] },
 
   compatibility: { isLong: true, steps: [
     { name: 'tests of the last release', npm: 'run test:released', ...wholeMachine, tools: testTools },
-    { name: 'readers of the last release', npm: 'run test:compatibility', ...stableLeader, tools: ['python', 'go'] },
+    { name: 'readers of the last release', npm: 'test -- test/system/compatibility', ...stableLeader, tools: ['python', 'go'] },
   ] },
 
   robustness: { isLong: true, steps: [
@@ -109,7 +110,7 @@ export const passes = {
     { name: 'new approval histories', npm: 'run model -- --from commit --histories 3000', ...background },
     simulation('core', 570, 90),
     simulation('cluster', 30, 5),
-    { name: 'crash points', npm: 'run crash-points', ...background },
-    { name: 'corruption sweep', npm: 'run corruption-sweep', ...background },
+    { name: 'crash points', command: 'node scripts/run.js dist/test/server/storage/crash-points-main.js', ...background },
+    { name: 'corruption sweep', command: 'node scripts/run.js dist/test/server/storage/corruption-sweep-main.js', ...background },
   ] },
 }

@@ -37,7 +37,7 @@ const sum = (numbers) => numbers.reduce((a, b) => a + b, 0)
 export function passText(name, steps, done) {
   const rows = steps.map((step) => {
     const state = done.includes(step) ? ' (passed earlier)' : ''
-    return `  ${step.name}${state}: npm ${commandLine(step.npm.split(' '))}`
+    return `  ${step.name}${state}: ${commandLine((step.command ?? `npm ${step.npm}`).split(' '))}`
   })
   return [`== pass ${name}`, ...rows].join('\n')
 }

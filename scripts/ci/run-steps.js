@@ -21,7 +21,7 @@ const limitSeconds = 3600
 function toJob(step, cores) {
   return {
     ...step,
-    command: ['npm', '--silent', ...step.npm.split(' ')],
+    command: (step.command ?? `npm --silent ${step.npm}`).split(' '),
     cores: Math.min(step.cores, cores),
     after: [build.name, ...(step.tools ?? []).map(installerName)],
   }

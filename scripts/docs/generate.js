@@ -1,6 +1,6 @@
 /**
- * Generates the pages of docs/ that are derived from the code. `npm run generate` writes them. `npm run
- * check:generated` compares them byte by byte with the committed files, and names those that differ.
+ * Generates the pages of docs/ that are derived from the code. `npm run generate` writes them.
+ * `npm run check -- generated` compares them byte by byte with the committed files, and names those that differ.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

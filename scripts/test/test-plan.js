@@ -4,7 +4,7 @@ import path from 'node:path'
 
 const root = path.resolve(import.meta.dirname, '../..')
 
-/** These folders need more than Node. Each has its own npm script, which names the folder in full. */
+/** These folders need more than Node. They run only if a word names the folder in full. */
 const needTools = [
   'web',
   'system/install',

@@ -92,7 +92,7 @@ function showResult() {
     `# ${files.length} files in ${elapsed()}, with ${used.toFixed(0)} s of processor time`,
   )
   const more = selectFiles(existing, { words, set: 'all' }).length - files.length
-  if (more > 0) console.log(`# \`npm run test:all\` runs ${more} more files.`)
+  if (more > 0) console.log(`# \`npm test -- --all\` runs ${more} more files.`)
   if (files.length === 0) console.log('No test file has one of these words in its path.')
   if (failures.length > 0) console.log(`Failed: ${failures.map(({ file }) => file).join(', ')}`)
 }

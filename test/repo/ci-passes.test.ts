@@ -7,10 +7,10 @@ const steps = Object.values(passes).flatMap((pass) => pass.steps)
 const usual = Object.values(passes).flatMap((pass) => (pass.isLong ? [] : pass.steps))
 const testFiles = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
 const namesOf = (some: readonly Step[]) => some.map(({ name }) => name)
-const scriptOf = ({ npm }: Step) => /^(?:run )?(\S+)/.exec(npm)![1]!
+const scriptOf = ({ npm = '' }: Step) => /^(?:run )?(\S+)/.exec(npm)?.[1] ?? []
 
 await t.test('--all runs every suite, in its full size', async (t) => {
-  const commands = steps.map(({ npm }) => npm)
+  const commands = steps.map(({ npm, command }) => npm ?? command ?? '')
   t.equal(new Set(commands).size, commands.length, 'and none twice')
   const seeds = (level: string, count: number, twice: number) =>
     `simulate -- --level ${level} --seeds ${count} --twice ${twice} --threads 1 --set {"faultyMs":58000}`
@@ -34,24 +34,14 @@ await t.test('--all runs every suite, in its full size', async (t) => {
   ]
   const wanted = [
     'check',
-    'check:alerts',
     'docs',
     'test:page',
-    'test:python',
-    'test:go',
-    'test:kubernetes',
-    'kubelet',
-    'test:gitea',
-    'test:install',
     'test:released',
-    'test:compatibility',
     'demo',
     'incident-demo',
     'deploy-demo',
     'attack',
     'chaos:life',
-    'crash-points',
-    'corruption-sweep',
     'scenario -- 18',
     'outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
     'outages -- --only wrong-port',
@@ -62,8 +52,20 @@ await t.test('--all runs every suite, in its full size', async (t) => {
     seeds('cluster', 30, 5),
     ...nemeses.map((name) => `chaos -- --seconds 10 --seed 1 --nemesis ${name}`),
   ]
+  const withoutScript = [
+    ...['python', 'go/', 'kubernetes', 'gitea', 'install', 'compatibility'].map(
+      (folder) => `test -- test/system/${folder}`,
+    ),
+    'promtool check rules cluster/monitoring/alerts.yml',
+    'promtool test rules cluster/monitoring/alerts.test.yml',
+    'node scripts/run.js dist/cluster/testing/kubelet/main.js',
+    'node scripts/run.js dist/test/server/storage/crash-points-main.js',
+    'node scripts/run.js dist/test/server/storage/corruption-sweep-main.js',
+  ]
   t.same(
-    wanted.filter((command) => !commands.includes(`run ${command}`)),
+    [...wanted.map((script) => `run ${script}`), ...withoutScript].filter(
+      (command) => !commands.includes(command),
+    ),
     [],
   )
   t.same(
@@ -76,7 +78,7 @@ await t.test('the table names only what exists', async (t) => {
   const { scripts } = JSON.parse(readRepositoryFile('package.json')) as { scripts: object }
   t.equal(new Set(namesOf(steps)).size, steps.length, 'and each step once')
   t.same(
-    steps.map(scriptOf).filter((name) => !(name in scripts)),
+    steps.flatMap(scriptOf).filter((name) => !(name in scripts)),
     [],
   )
   t.same(

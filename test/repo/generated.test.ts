@@ -1,4 +1,4 @@
-/** `npm run check:generated` names every file that is not what its source makes. */
+/** `npm run check -- generated` names every file that is not what its source makes. */
 import { execFile } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import path from 'node:path'

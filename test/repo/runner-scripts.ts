@@ -45,7 +45,8 @@ export const { availableCores, runJobs } = (await load('test/scheduler.js')) as 
 }
 
 export interface Step extends Omit<Job, 'seconds'> {
-  readonly npm: string
+  readonly npm?: string
+  readonly command?: string
   readonly tools?: readonly string[]
 }
 

@@ -8,7 +8,7 @@ import { isThorough } from './thorough.js'
 fc.configureGlobal({ seed: Number(process.env['PROPERTY_SEED'] ?? '1') })
 
 /**
- * Returns the number of cases for an expensive property: a third in `npm test`, and all in `npm run test:all`.
+ * Returns the number of cases for an expensive property: a third in `npm test`, and all in `npm test -- --all`.
  */
 export function casesOf(all: number): number {
   return isThorough ? all : Math.ceil(all / 3)

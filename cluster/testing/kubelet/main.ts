@@ -1,5 +1,5 @@
 /**
- * `npm run kubelet`: runs the shipped manifests on a real kubelet (docs/internals/testing.md#a-real-kubelet). Exits with 0
+ * `.ci/run kubelet`: runs the shipped manifests on a real kubelet (docs/internals/testing.md#a-real-kubelet). Exits with 0
  * only if every expectation held, so a host that cannot run it fails.
  */
 import { existsSync } from 'node:fs'

@@ -21,7 +21,7 @@ import (
 
 const waitMax = 90 * time.Second
 
-// cluster is the one that `npm run test:go` starts (test/system/clients/test-cluster.ts).
+// cluster is the one that `npm test -- test/system/go/` starts (test/system/clients/test-cluster.ts).
 type cluster struct {
 	*Client
 	t                 *testing.T
@@ -31,7 +31,7 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	if os.Getenv("COUNTERSIGN_FAULTS") == "" {
-		t.Skip("needs the cluster of `npm run test:go`")
+		t.Skip("needs the cluster of `npm test -- test/system/go/`")
 	}
 	signer := func(person string) *Signer {
 		return must(LoadSigner(person, filepath.Join(os.Getenv("COUNTERSIGN_DIR"), "people", person+".key.pem")))

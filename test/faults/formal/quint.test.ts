@@ -1,7 +1,7 @@
 // @slow
 /**
  * The specification holds, its invariants can fail, and the core does what it says. The walks of
- * `npm run test:all` are the same each time; QUINT_SEED=N takes others. `npm run formal` walks farther.
+ * `npm test -- --all` are the same each time; QUINT_SEED=N takes others. `npm run formal` walks farther.
  */
 import t from 'tap'
 import { list } from './itf.js'

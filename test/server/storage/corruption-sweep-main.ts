@@ -1,5 +1,5 @@
 /**
- * `npm run corruption-sweep`: damages every kind of file of a data directory in every way, on one node and on two of
+ * Damages every kind of file of a data directory in every way, on one node and on two of
  * five. `--json` prints one object. The exit code is 1 if a start had a wrong outcome.
  */
 import { existsSync } from 'node:fs'

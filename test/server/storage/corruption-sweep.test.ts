@@ -1,5 +1,5 @@
 // @slow
-/** A part of the corruption sweep (corruption.ts); `npm run corruption-sweep` is the whole. */
+/** A part of the corruption sweep (corruption.ts); `.ci/run robustness` is the whole. */
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'

@@ -1,5 +1,5 @@
 /**
- * `npm run crash-points`: stops every history of crash-lives.ts and audit-log-crash-points.ts before each of its disk
+ * Stops every history of crash-lives.ts and audit-log-crash-points.ts before each of its disk
  * operations, with each kind of power cut. `--only TEXT` selects histories by name, and `--json` prints one object. The
  * exit code is 1 if a start found wrong data.
  */

@@ -24,7 +24,7 @@ import { StoppingDisk } from './stopping-disk.js'
 
 const base = t.testdir()
 
-/** One of all: `npm run crash-points` takes every one. */
+/** One of all: `.ci/run robustness` takes every one. */
 const shortLives = ['append, truncate, snapshot, purge, install']
 
 for (const life of lives.filter(({ name }) => shortLives.includes(name))) {

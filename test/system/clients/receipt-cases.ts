@@ -70,7 +70,7 @@ import {
   restrict,
 } from '../../support/state-machine/gate-stories.js'
 
-/** A case that is built lazily, because most are skipped outside `npm run test:all`. */
+/** A case that is built lazily, because most are skipped outside `npm test -- --all`. */
 type Draft = () => ReceiptCase
 
 export const linesOf = (cases: readonly ReceiptCase[]): string =>

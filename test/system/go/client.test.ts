@@ -1,6 +1,6 @@
 /**
  * The Go client against the shared vectors and a real cluster. It needs Go and Debian's packages of its two
- * libraries, so `npm test` leaves it out: `npm run test:go`. It downloads nothing.
+ * libraries, so `npm test` leaves it out: `npm test -- test/system/go/`. It downloads nothing.
  */
 import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
 import path from 'node:path'

@@ -1,6 +1,6 @@
 /**
  * The Python client, installed as its README says, against the shared vectors and a real cluster. It needs Python with
- * gRPC, so `npm test` leaves it out: `npm run test:python`. PYTHON chooses the interpreter.
+ * gRPC, so `npm test` leaves it out: `npm test -- test/system/python`. PYTHON chooses the interpreter.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-"""The client against the cluster that `npm run test:python` starts (test/system/clients/test-cluster.ts)."""
+"""The client against the cluster that `npm test -- test/system/python` starts (test/system/clients/test-cluster.ts)."""
 import itertools
 import json
 import math
@@ -29,7 +29,7 @@ def fault(name):
     urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f'{FAULTS}/{name}', b'', WAIT_SECONDS).close()
 
 
-@unittest.skipUnless(FAULTS, 'needs the cluster of `npm run test:python`')
+@unittest.skipUnless(FAULTS, 'needs the cluster of `npm test -- test/system/python`')
 class Cluster(unittest.TestCase):
     def setUp(self):
         self.client = self.connect()

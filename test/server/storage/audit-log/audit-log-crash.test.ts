@@ -1,7 +1,7 @@
 // @slow
 /**
  * A part of the crash points of the audit log's store (audit-log-crash-points.ts), spread over each life:
- * `npm run crash-points` takes every one, with each cut of the power. PROPERTY_SEED=N takes others.
+ * `.ci/run robustness` takes every one, with each cut of the power. PROPERTY_SEED=N takes others.
  */
 import t from 'tap'
 import { auditLogCrashPoints, auditLogLives } from './audit-log-crash-points.js'
