@@ -93,7 +93,7 @@ spec:
             - admission
             # The policy is the value /admission/default.
             - --name=default
-            # For staged releases, add the --unit and --label of this cluster's agent.
+            # For staged releases, add the --replica and --label of this cluster's agent.
             - --dir=/cluster
             - --data=/data/copy
             - --listen=0.0.0.0:8443

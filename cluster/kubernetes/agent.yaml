@@ -77,7 +77,7 @@ spec:
             - agent
             - /plan/plan.yaml
             - --dir=/cluster
-            - --unit=$(POD).$(NAMESPACE)
+            - --replica=$(POD).$(NAMESPACE)
             # With edge.yaml, these let a new pod start while the nodes are down.
             # - --address=countersign-edge.countersign.svc:7600
             # - --address=countersign-0.countersign.countersign.svc:7200

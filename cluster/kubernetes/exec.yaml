@@ -42,7 +42,7 @@ spec:
             - exec
             - --dir=/cluster
             - --cache=/var/cache/countersign
-            - --unit=$(POD).$(NAMESPACE)
+            - --replica=$(POD).$(NAMESPACE)
             - --health=http://127.0.0.1:8080/health
             - --ready=0.0.0.0:7400
             # With edge.yaml, these let a new pod start while the nodes are down.

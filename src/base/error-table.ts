@@ -37,7 +37,7 @@ export const exitCodes = {
   15: 'a deployment is not decided yet',
   16: 'the approval of a deployment was revoked',
   17: 'the change that was waited for was rolled back',
-  18: 'the change or rollback that was waited for has not reached all units',
+  18: 'the change or rollback that was waited for has not reached all replicas',
   19: 'a release was superseded by a later one, or rolled back',
   70: 'internal error',
   74: 'the output cannot be written',
@@ -144,7 +144,7 @@ const rows = {
     'The author or sponsor of a change cannot approve it, nor can the person who started its job. Ask somebody else.',
   ),
   AGENT_CANNOT_APPROVE: forbidden(
-    'AI agents, pipelines and services cannot approve. Ask a human approver.',
+    'Pipelines, AI agents and services cannot approve. Ask a human approver.',
   ),
   NOT_AN_AUTHOR: forbidden(
     'Only its authors can revise or withdraw a change, and not if it takes away their own rights. Reject it, or propose your own version with `countersign propose --like`.',
@@ -155,7 +155,7 @@ const rows = {
   UNKNOWN_CHANGE: notFound('There is no such change. Check the id with `countersign changes`.'),
   UNKNOWN_PATH: notFound('Nothing is set at this path. Check it with `countersign list`.'),
   UNKNOWN_SIGNAL: notFound(
-    'There is no such signal or source. Check the names with `countersign signal list` and `countersign signal show`.',
+    'There is no such metric or source. Check the names with `countersign signal list` and `countersign signal show`.',
   ),
   UNKNOWN_INCIDENT: notFound(
     'This change was not blamed or rolled back. List the incidents with `countersign incident list`.',
@@ -176,7 +176,7 @@ const rows = {
     'This source has sent a later report. Give each process its own `source`, and let `at` rise.',
   ),
   TOO_MANY_UNITS: exhausted(
-    'The server has no room for more units of this signer. Give units names that last, and report `left` when one ends.',
+    'The server has no room for more replicas of this signer. Give replicas names that last, and report `left` when one ends.',
   ),
   NOT_A_CHECKER: forbidden(
     'No rule asks this service for this check of this change. Compare both names with `checks` in `countersign policy show`.',
@@ -261,7 +261,7 @@ const rows = {
     'The rules require a ticket. Propose or revise the change with `--ticket <URL>`. If no ticket fits all its rules, split the change.',
   ),
   NOT_PROMOTED: conflict(
-    'The rules require that the value has stood under another prefix first. Set it there, and wait for that time.',
+    'The rules require that the value has been healthy under another prefix first. Set it there, and wait for that time.',
   ),
   READERS_DIFFER: conflict(
     'All paths of a change, and those that its layouts name, must have the same readers. Propose a new change for each set of readers, as `import` does.',
@@ -632,7 +632,7 @@ const rows = {
     { exit: 17 },
   ),
   NOT_LIVE: conflict(
-    'The time of `--wait` is over, and no unit reports or some do not run the values. See which with `countersign show`.',
+    'The time of `--wait` is over, and no replica reports or some do not run the values. See which with `countersign show`.',
     { exit: 18, retryable: true },
   ),
   RELOAD_FAILED: conflict(

@@ -57,7 +57,7 @@ const setUp: CommandRows = {
     load: () => import('./join/join.js'),
   },
   genesis: {
-    summary: 'show the genesis file and its short code, to compare with others',
+    summary: 'show the genesis file and its fingerprint, to compare with others',
     examples: ['genesis', 'genesis /var/lib/countersign/node-1/genesis.json'],
     load: () => import('./init/genesis.js'),
   },
@@ -425,31 +425,31 @@ const reading: CommandRows = {
     summary: 'print the value at a path, or a prefix as a file',
     examples: [
       'get /prod/payments/timeout_ms',
-      'get /prod/payments/timeout_ms --proven',
+      'get /prod/payments/timeout_ms --verified',
       'get /prod/payments/ --format yaml',
       'get / --format paths --identity payments.identity > values.json',
-      'get /prod/payments/pool --unit payments-7 --label region=eu',
+      'get /prod/payments/pool --replica payments-7 --label region=eu',
     ],
     printsData: true,
     load: () => import('./values/get.js'),
   },
   list: {
     summary: 'list the paths and values under a prefix',
-    examples: ['list /prod/', 'list /prod/ --unit payments-7'],
+    examples: ['list /prod/', 'list /prod/ --replica payments-7'],
     load: () => import('./values/list.js'),
   },
   watch: {
     summary: 'print each change under a prefix as it becomes active',
     examples: [
-      'watch /prod/payments/ --proven --initial',
-      'watch /prod/payments/ --unit payments-7 --label region=eu',
+      'watch /prod/payments/ --verified --initial',
+      'watch /prod/payments/ --replica payments-7 --label region=eu',
     ],
     printsData: true,
     learnsNodes: 'meanwhile',
     load: () => import('./values/watch.js'),
   },
   services: {
-    summary: 'show each service in each environment: its health, and what its units run',
+    summary: 'show each service in each environment: its health, and what its replicas run',
     examples: ['services', 'services shop', 'services --json'],
     load: () => import('./services/services.js'),
     commands: {
@@ -598,15 +598,15 @@ const incidents: CommandRows = {
     },
   },
   signal: {
-    summary: 'list, show or post the health signals that policies watch',
+    summary: 'list, show or post the metrics that policies watch',
     commands: {
       list: {
-        summary: 'list all signals with their latest values and missing data',
+        summary: 'list all metrics with their latest values and missing data',
         examples: ['signal list'],
         load: () => import('./incidents/signal-list.js'),
       },
       show: {
-        summary: 'show one signal by node and source, with its history',
+        summary: 'show one metric by node and source, with its history',
         examples: ['signal show error-rate'],
         load: () => import('./incidents/signal-show.js'),
       },
@@ -738,7 +738,7 @@ const deploying: CommandRows = {
   'report-check': {
     summary: 'sign the result of a check that a rule requires, e.g. from a pipeline',
     examples: [
-      'report-check b634 staging pass --as ci --code 7K2M-Q9XD --link https://ci.example/runs/41',
+      'report-check b634 staging pass --as ci --fingerprint 7K2M-Q9XD --link https://ci.example/runs/41',
     ],
     load: () => import('./changes/report-check.js'),
   },
@@ -840,7 +840,7 @@ const governing: CommandRows = {
         load: personEdit,
       },
       sponsor: {
-        summary: 'propose a new sponsor: the human responsible for an AI agent',
+        summary: 'propose a new sponsor: the human responsible for a pipeline or AI agent',
         examples: ['person sponsor deploy-bot carol --as alice'],
         load: personEdit,
       },

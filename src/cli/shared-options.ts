@@ -4,6 +4,7 @@ import type { Label, Reader, Stage } from '../core/approval/index.js'
 import { splitList, normalizeSigns } from '../base/text.js'
 import { usage } from '../base/failures.js'
 import { parseDurationText } from '../base/time-text.js'
+import { RenamedOption } from './renamed-option.js'
 
 export interface SharedOptions {
   readonly dir?: string
@@ -79,7 +80,7 @@ export function addTextOptions(command: Command): Command {
     .option(...ticketOption)
 }
 
-/** `--unit` and `--label`: read the configuration that this unit gets during a staged rollout. */
+/** `--replica` and `--label`: read the configuration that this replica gets during a staged rollout. */
 export interface ReaderOptions {
   readonly unit?: string
   readonly label?: readonly string[]
@@ -87,14 +88,20 @@ export interface ReaderOptions {
 
 export function addReaderOptions(command: Command): Command {
   return command
-    .option('--unit <name>', 'read what this process or host gets during a staged rollout')
-    .option('--label <name=value>', 'a label of the unit; repeatable', gather)
+    .addOption(
+      new RenamedOption(
+        '--replica <name>',
+        'unit',
+        'read what this process or host gets during a staged rollout',
+      ),
+    )
+    .option('--label <name=value>', 'a label of the replica; repeatable', gather)
 }
 
 export function readerOf({ unit, label = [] }: ReaderOptions): { readonly reader?: Reader } {
   if (unit === undefined) {
     if (label.length === 0) return {}
-    throw usage('--label needs --unit.', 'Add --unit <name>, e.g. --unit payments-7.')
+    throw usage('--label needs --replica.', 'Add --replica <name>, e.g. --replica payments-7.')
   }
   const labels = label.flatMap(labelsIn)
   return { reader: { unit, ...(labels.length > 0 && { labels }) } }
@@ -156,8 +163,16 @@ export function levelOption(): Option {
   return new Option('--level <level>', what).choices(['promised', 'certified', 'witnessed'])
 }
 
+export function fingerprintOption(description: string): Option {
+  return new RenamedOption('--fingerprint <fingerprint>', 'code', description)
+}
+
 export function provenOption(): Option {
-  return new Option('--proven', 'accept only values whose receipt is valid for genesis.json')
+  return new RenamedOption(
+    '--verified',
+    'proven',
+    'accept only values whose receipt is valid for genesis.json',
+  )
 }
 
 export const alsoNameOption = [

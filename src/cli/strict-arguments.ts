@@ -39,7 +39,9 @@ export function refuseOptionAsValue(
   for (const [at, word] of argv.entries()) {
     if (word === '--') return
     const next = argv[at + 1] ?? ''
-    const needsValue = command.options.some(({ long, required }) => required && long === word)
+    const needsValue = command.options.some(
+      ({ long, short, required }) => required && [long, short].includes(word),
+    )
     if (needsValue && program.options.some((option) => isTakenBy(option, next))) {
       throw usage(
         `${word} needs a value, and is followed by an option.`,

@@ -57,7 +57,7 @@ await t.test('propose shows what is signed, and says who can approve', async (t)
       '+ /prod/payments/timeout_ms',
       '    + 2500',
       'Risk: no report yet.',
-      'you sign as alice, cluster example (<id>), short code <code>',
+      'you sign as alice, cluster example (<id>), fingerprint <code>',
       'Needs 2 more approvals from operators. (NOT_APPROVED) Ask bob, carol to run: countersign approve <id>',
     ],
   )
@@ -69,7 +69,7 @@ await t.test('what is shown is what is signed: the code is the same everywhere',
   const diff = await json(`diff ${first}`)
   t.match(shown.result, { shortCode: diff.result['shortCode'], signed: { title: 'Slow bank' } })
   t.match(shown.result, { rationale: 'Slow bank\nsince Tuesday', moved: [] })
-  const wrong = await json(`approve ${first} --as bob --code 0000-0000-0000-0000`)
+  const wrong = await json(`approve ${first} --as bob --fingerprint 0000-0000-0000-0000`)
   t.match(wrong.error, { code: 'CONTENT_MISMATCH' })
 })
 
@@ -154,7 +154,7 @@ await t.test('the quorum activates it, and everybody can read by whom', async (t
     '    2500',
     '',
     '  fingerprint <digest>',
-    '  short code  <code>',
+    '  fingerprint  <code>',
     '  state       ACTIVE',
     '  proposed    <time> (<ago>)',
     `  active      at index ${at}, <time>`,
@@ -290,7 +290,7 @@ await t.test('policies: shown as YAML that can be proposed again, checked before
     name: 'prod',
     judgedAgainst: 'cluster',
     rules: ['prod-default'],
-    remarks: [{ rule: 'prod-default', field: 'bake.watch', message: /no signal errors/ }],
+    remarks: [{ rule: 'prod-default', field: 'bake.watch', message: /no metric errors/ }],
   })
   const check = async (text: string, ...more: string[]) => {
     await writeFile(path.join(workingDirectory, 'bad.yaml'), text)

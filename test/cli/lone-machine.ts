@@ -118,8 +118,8 @@ export async function loneMachine(
         },
         revision: revision(),
       }),
-    listServices: () => Promise.reject(new Error('A lone machine hears of no units.')),
-    getService: () => Promise.reject(new Error('A lone machine hears of no units.')),
+    listServices: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
+    getService: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
     listIncidents: (query) =>
       Promise.resolve({
         value: machine.reads.incidents({ limit: query?.limit ?? 1000 }),

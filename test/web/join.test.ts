@@ -110,7 +110,7 @@ await t.test('a phone joins with a passkey, and a member proposes it in the page
 
   const desk = await deskOfAlice(t)
   await desk
-    .getByText(`erin asks to join operators, invited by alice. Short code ${code}`)
+    .getByText(`erin asks to join operators, invited by alice. Fingerprint ${code}`)
     .waitFor()
   await picture(desk, 'join-request')
   const changeId = await propose(desk, code)

@@ -74,7 +74,7 @@ await t.test('a linked deployment is one row wherever it waits', async (t) => {
 
 await t.test('the warning about a unit leads to the services', async (t) => {
   await go(page, '/')
-  await link('See which change each unit runs').click()
+  await link('See which change each replica runs').click()
   t.match(await rowOf('shop').innerText(), 'refused a change')
 })
 

@@ -126,8 +126,8 @@ await t.test('a use has the stages that its approval requires', async (t) => {
   allow(harness, 'checkout', { stages: 'required' })
   const { page } = await onPhone(t, harness, '/standing')
   await button(page, 'Set to false').click()
-  await page.getByText(`${flag} is false, which not all units have yet`).waitFor()
-  const link = await page.getByRole('link', { name: 'See which units' }).getAttribute('href')
+  await page.getByText(`${flag} is false, which not all replicas have yet`).waitFor()
+  const link = await page.getByRole('link', { name: 'See which replicas' }).getAttribute('href')
   t.match(harness.change(link!.slice(-32)).rollout, { plan: stages })
 })
 

@@ -127,7 +127,7 @@ await t.test('the stages that the rules require are filled in, and shown', async
   await page.getByLabel('New value').fill('40')
   await page.getByLabel('Title').fill('More connections')
   await preview(page)
-  await page.getByText(/^First to\s*10 % of the units for 5m$/).waitFor()
+  await page.getByText(/^First to\s*10 % of the replicas for 5m$/).waitFor()
   t.same((await propose(page, harness)).rollout?.plan, stages)
 })
 
@@ -237,7 +237,7 @@ await t.test('a stale change is proposed again, and an active one rolled back', 
   await page.getByRole('link', { name: /^Roll back/ }).click()
   await page.getByText('This proposes the previous values as a new change').waitFor()
   await preview(page)
-  await page.getByText('Short code').waitFor()
+  await page.getByText('Fingerprint').waitFor()
   await checkLook(t, page, 'rollback-proposed')
   const back = await propose(page, harness)
   t.match(back, { kind: 'rollback', author: 'dave', title: /^Roll back: / })

@@ -120,7 +120,7 @@ async function waitForUnits(
     Promise.resolve(
       units.get(service)?.every((unit) => new Map(unit.list()).get(name) === value) === true,
     )
-  await harness.until(`${name} in all units of ${service}`, haveIt, Boolean)
+  await harness.until(`${name} in all replicas of ${service}`, haveIt, Boolean)
 }
 
 /** Returns the seconds from the start of the command until the last unit has the value. */
@@ -157,14 +157,14 @@ async function replay(day: Day): Promise<void> {
     seconds.push(await choose(day, [service, 'new_checkout', false], '--as=erin'))
   }
   narrator.report(
-    `each was off in all its units ${Math.min(...seconds).toFixed(1)} to ${Math.max(...seconds).toFixed(1)} s after the command began`,
+    `each was off in all its replicas ${Math.min(...seconds).toFixed(1)} to ${Math.max(...seconds).toFixed(1)} s after the command began`,
   )
 
   narrator.scene('on call adds replicas at night, and debug logging ends by itself')
   await choose(day, ['shop', 'replicas', 12], '--as=dave')
   await choose(day, ['cart', 'log_level', 'debug'], '--as=erin', `--for=${debugTime}`)
   await waitForUnits(day, 'cart', 'log_level', 'info')
-  narrator.report('all units of cart log at the level info again')
+  narrator.report('all replicas of cart log at the level info again')
 
   narrator.scene('the day in sum')
   const { incidents } = await run(day.harness, 'incident', 'list')
@@ -182,7 +182,7 @@ async function replay(day: Day): Promise<void> {
 }
 
 narrator.scene(
-  `three nodes and ${services.length * unitsPerService} units of twelve services start`,
+  `three nodes and ${services.length * unitsPerService} replicas of twelve services start`,
 )
 try {
   await closingAfter(await foundCluster(), async (harness) => {

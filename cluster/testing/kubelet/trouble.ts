@@ -60,7 +60,7 @@ export async function agentEnds(team: Team): Promise<void> {
   const { machine, narrator } = team
   narrator.scene('a pod stays ready when its agent is killed')
   const [{ name } = { name: '' }] = await team.pods('web')
-  const agent = new RegExp(`^ *(\\d+) .*portable-main\\.js agent .*--unit=${name}\\.`, 'm')
+  const agent = new RegExp(`^ *(\\d+) .*portable-main\\.js agent .*--replica=${name}\\.`, 'm')
   const findAgent = async (): Promise<string> =>
     agent.exec(await machine.run(`${busybox} ps -o pid,args`))?.[1] ?? ''
   // Kubernetes delays the restart of a container from its second end on.

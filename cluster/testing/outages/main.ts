@@ -31,7 +31,7 @@ const usage = `Usage: npm run outages -- [options]
   --debian            only Debian's programs: their harmful changes, and the accidents
   --harmless N        harmless changes of the shop, up to ${harmlessChanges.length} (default: all)
   --staged-only       leave out the comparison without stages
-  --heartbeat-ms N    how often the shop's units report, 1000 to 60000 (default: 2000); raise it on a busy machine`
+  --heartbeat-ms N    how often the shop's replicas report, 1000 to 60000 (default: 2000); raise it on a busy machine`
 
 /** This many harmless changes write different paths, and roll out at the same time. */
 const roundSize = 10
@@ -144,10 +144,10 @@ async function replayShop(shop: Shop): Promise<boolean> {
   })
   console.log(`\n${tableOf(rows)}\n`)
   console.log(
-    `${results.filter((one) => isContained(one)).length} of ${results.length} outages were rolled back by the nodes, and harmed at most a tenth of the units.`,
+    `${results.filter((one) => isContained(one)).length} of ${results.length} outages were rolled back by the nodes, and harmed at most a tenth of the replicas.`,
   )
   console.log(
-    `${through} of ${harmless.length} harmless changes went through, harming ${harmed} units.`,
+    `${through} of ${harmless.length} harmless changes went through, harming ${harmed} replicas.`,
   )
   const isGood = through === harmless.length && harmed === 0
   return isGood && (!options.isNamed || results.every((one) => isContained(one)))

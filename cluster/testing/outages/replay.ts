@@ -23,7 +23,7 @@ const noticedBy: Readonly<Record<string, string>> = {
   failing: '`health`',
   silent: 'silence',
   died: 'a restart',
-  reverted: 'the unit went back',
+  reverted: 'the replica went back',
 }
 
 export interface Replayed extends Harm {
@@ -100,7 +100,7 @@ export class Replay {
     const hasRecovered = async () => (await this.#isLive(changeId)) && this.#fleet.isHealthy
     await this.#until('the fleet to recover', hasRecovered).catch(async (cause: unknown) => {
       const { value } = await this.#harness.client.adoption({ changeIds: [changeId] })
-      const failing = this.#fleet.failing.join(', ') || 'no unit'
+      const failing = this.#fleet.failing.join(', ') || 'no replica'
       throw new Error(`Requests fail at ${failing}. Reported: ${JSON.stringify(value)}`, { cause })
     })
   }

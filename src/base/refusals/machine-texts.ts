@@ -21,6 +21,25 @@ export const machineText = /* @__PURE__ */ defineTexts({
   seenUnknown: 'No checkpoint of size {size} is certified here; pin the genesis head.',
   messageExpired: 'The message is past its `notAfter`. Sign again.',
 
+  // Stages, promotion, standing approvals and emergencies.
+  noneSelected: 'This stage has reached no unit yet. Its units are selected when nothing else holds it.',
+  selectionHeld: 'No units are selected while the rollout is held.',
+  selectedAlready: 'These units are already selected.',
+  awaitsReports: 'It waits for reports of units. {why}',
+  tooFewTallies: '{have} of the {need} nodes needed have seen its units and watched signals stay healthy.',
+  noRecordNeeded: 'No rule asks how these values have stood.',
+  choicesUnchecked: 'This change is a standing approval. Check each of its choices, and say so in the result.',
+  noUsesLeft: 'The standing approval {name} has no uses left today. It allows {most} in each day of UTC.',
+  choiceReadersDiffer: 'One choice cannot have paths with different readers: {list}.',
+  tooManyTemporary: '{person} has {most} temporary choices that have yet to end. Withdraw one first.',
+  oneWayInEmergency: '{path} is one-way, so it cannot lapse with the rest of an emergency. Propose it in a change of its own.',
+  sponsorOfOther: 'Only an AI agent has a sponsor. Name none, or yourself.',
+  lapsedBeneath: 'An emergency has lapsed at {path}, which has its earlier value again. Roll this change back, and propose it again.',
+  unitsUnhealthy: 'Its units there are unhealthy. Time counts again once they run it and stay healthy.',
+  lacksHealthyTime: 'Only time with healthy units counts, and it has not had enough yet.',
+  lacksTallies: 'A majority of the nodes has not signed that it has.',
+  unitsWillNotRun: 'If the units there will not run it, withdraw this change, and propose a fix, or the same values without --then.',
+
   // Proposals.
   notInGroups: '{person} is in none of {list}.',
   tooManyRules: '{count} rules bind the change; at most {most} may. Split it.',

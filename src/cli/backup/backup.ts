@@ -35,7 +35,7 @@ export function define(command: Command, open: OpenSession): void {
       'for a schedule: replay the whole backup, and have `status` report when it is older than this; `off` ends the schedule',
     )
     .option('--from <url>', 'copy what this mirror or http://<node>/tlog has, also if it is behind')
-    .option('--policy <file>', 'trust policy, for when no node can prove the current membership')
+    .option('--policy <file>', 'trust policy, for when the current membership cannot be verified')
     .addHelpText('after', remarks)
     .action(async (folder: string, options: Options) => {
       const session = open()

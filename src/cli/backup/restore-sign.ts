@@ -48,7 +48,7 @@ export function define(command: Command, open: OpenSession): void {
       'sign without verifying the state; its preparer can then put any value into it',
     )
     .addHelpText('after', remarks)
-    .option(...codeOption)
+    .addOption(codeOption())
     .action(async (given: string | undefined, options: Options) => {
       const { code = [] } = options
       const session = open()
@@ -66,9 +66,11 @@ export function define(command: Command, open: OpenSession): void {
       }
       const digest = messageDigest(signed.type, signed.body)
       if (code.length > 0 && !code.some((each) => isCodeOf(each, digest))) {
-        const message = `The short code of ${file} is ${shortCode(digest)}, not ${code.join(' or ')}.`
+        const message = `The fingerprint of ${file} is ${shortCode(digest)}, not ${code.join(' or ')}.`
         throw new CountersignError('CONTENT_MISMATCH', message, {
-          details: { next: 'Ask the person who gave you the code which document they mean.' },
+          details: {
+            next: 'Ask the person who gave you the fingerprint which document they mean.',
+          },
         })
       }
       refuseFuture(body, session.environment.wallMs())
@@ -169,8 +171,8 @@ async function verifyState(
 }
 
 const remarks = `
-Before you sign, compare the short code with the person who asked you, and make
-sure that the old nodes are really gone. Compare each node code with the operator
+Before you sign, compare the fingerprint with the person who asked you, and make
+sure that the old nodes are really gone. Compare each node fingerprint with the operator
 of that node.
 
 The state in the document is verified from genesis, by replaying the audit log of

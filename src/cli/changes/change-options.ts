@@ -155,13 +155,13 @@ export function addChangeOptions(command: Command): Command {
     .addOption(
       new Option(
         '--rollback <plan>',
-        'inverse restores the previous values; none allows no rollback once all units have the change',
+        'inverse restores the previous values; none allows no rollback once all replicas have the change',
       ).choices(['inverse', 'none']),
     )
     .option('--rollback-for <duration>', 'how long a rollback is possible; at most the bake time')
     .option(
       '--sponsor <person>',
-      'AI agents: the human who asked; from feature level 16, only noted in the reason',
+      'pipelines and AI agents: the human who asked; from feature level 16, only noted in the reason',
     )
     .option('--model <name>', 'AI agents: the model that wrote the change')
     .option('--tool <name>', 'AI agents: the tool that sends it')

@@ -35,7 +35,7 @@ export function define(command: Command, open: OpenSession): void {
       output.note(
         style.bold(escapeLine(body.title)),
         fact('change', `${body.changeId}, revision ${body.revision}`),
-        fact('short code', shortCode(contentDigest)),
+        fact('fingerprint', shortCode(contentDigest)),
         '',
         earlier.length === 0 ? [] : [...earlier, ''],
         signatoryLines(message.body, (await session.cluster()).name),

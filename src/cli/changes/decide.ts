@@ -118,7 +118,7 @@ export function define(command: Command, open: OpenSession): void {
       'change id or a prefix of it; give several to sign them together',
     )
     .option(flag, meaning)
-    .option(...codeOption)
+    .addOption(codeOption())
     .action(async (changes: readonly string[], options: DecideOptions) => {
       await thenWait(open(), options, (session) => decide(session, word, changes, options))
     })

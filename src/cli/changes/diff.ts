@@ -66,7 +66,7 @@ export function define(command: Command, open: OpenSession): void {
               reviewed.body.kind,
               { defaults: reviewed.defaults, pastDiff: reviewed.pastDiff },
             ),
-            output.style.dim(`short code ${shortCode(reviewed.contentDigest)}`),
+            output.style.dim(`fingerprint ${shortCode(reviewed.contentDigest)}`),
           ],
         )
         if (moved.length > 0) output.warn(movedText(moved))

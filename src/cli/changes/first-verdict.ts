@@ -15,7 +15,7 @@ export async function afterFirstVerdict(session: Session, first: Adoption): Prom
     (states.pending ?? 0) > 0 && applied <= first.applied + 1 && nextSteps === undefined
   // A script goes on at once, and has --wait for this.
   if (!environment.stderr.isTerminal || !isOpen(first)) return first
-  output.note('Waiting for the first unit to try the old values. Ctrl-C ends only this wait.')
+  output.note('Waiting for the first replica to try the old values. Ctrl-C ends only this wait.')
   const client = await session.client()
   const { stop, done } = session.abortOnInterrupt()
   const endMs = performance.now() + waitMsMax

@@ -169,7 +169,7 @@ const situations: Readonly<Record<RolloutNeed, string>> = {
   rollback: 'waits for its rollback',
   pause: 'has a request to pause',
   resume: 'is paused',
-  waiver: 'lacks good reports of its units, which `show` explains',
+  waiver: 'lacks good reports of its replicas, which `show` explains',
 }
 
 const verbs: Readonly<Record<WaitingListed['needs'] | RolloutNeed, string>> = {
@@ -255,10 +255,12 @@ function requestLines(
   return requests.flatMap((request) => {
     const { id, inviter, shortCode, isContested } = request
     return [
-      `${id} ${escapeLine(asksText(request))}. Invited by ${escapeLine(inviter)}, short code ${style.bold(shortCode)}`,
+      `${id} ${escapeLine(asksText(request))}. Invited by ${escapeLine(inviter)}, fingerprint ${style.bold(shortCode)}`,
       isContested
-        ? style.red(`  Conflict: another request claims to be from ${id}. Ask them for their code.`)
-        : '  Compare that code with them, then:',
+        ? style.red(
+            `  Conflict: another request claims to be from ${id}. Ask them for their fingerprint.`,
+          )
+        : '  Compare that fingerprint with them, then:',
       `  ${addCommand(request, isContested)}${dirOption}`,
     ]
   })

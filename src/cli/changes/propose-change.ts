@@ -101,9 +101,9 @@ async function reportProgress(
   const adoption = await adoptionIfKnown(client, changeId)
   if (adoption === undefined || adoption.units === 0) return
   output.note(
-    `Units: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
+    `Replicas: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
     !adoption.isComplete &&
-      `To follow it until all units have it: countersign show ${shortId(changeId)} --wait 10m${dirOption}`,
+      `To follow it until all replicas have it: countersign show ${shortId(changeId)} --wait 10m${dirOption}`,
   )
 }
 

@@ -92,7 +92,7 @@ async function refuseHeldBack(
     if (heldBack === undefined) continue
     const id = shortId(heldBack.changeId)
     throw badInput(
-      `Some units refuse change ${id}, so they would refuse a rewrite of its values too.`,
+      `Some replicas refuse change ${id}, so they would refuse a rewrite of its values too.`,
       `First correct those values, or roll the change back. See why they refuse it: countersign show ${id}`,
     )
   }

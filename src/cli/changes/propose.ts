@@ -70,7 +70,7 @@ const optionGroups: Readonly<Record<string, readonly string[]>> = {
   ],
   'When it takes effect:': ['assert', 'depends-on', 'not-before', 'manual', 'open', 'use'],
   'Rollout and rollback:': ['replace', 'stage', 'rollback', 'rollback-for'],
-  'Deployments and AI agents:': [
+  'Deployments, pipelines and AI agents:': [
     'deploy',
     'range',
     'artifact',
@@ -99,7 +99,7 @@ export function define(command: Command, open: OpenSession): void {
     .addOption(
       new Option(
         '--then <prefix>',
-        'also propose the values under this prefix, where they follow once they have stood',
+        'also propose the values under this prefix, where they follow once they have been healthy',
       ).conflicts(['extend', 'rewrite', 'promote']),
     )
     .option(...waitOption())

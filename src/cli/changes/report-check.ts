@@ -18,6 +18,7 @@ import { countOption, gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { reportSubmitted } from './outcome.js'
 import { checkCodes } from './short-codes.js'
+import { fingerprintOption } from '../shared-options.js'
 
 interface Options {
   readonly code: string
@@ -34,9 +35,8 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<change>', 'change id or a prefix of it')
     .argument('<check>', 'the name of the check in the rule')
     .addArgument(new Argument('<outcome>', 'the result').choices(['pass', 'fail']))
-    .requiredOption(
-      '--code <short-code>',
-      'short code or fingerprint of the revision that was tried',
+    .addOption(
+      fingerprintOption('fingerprint of the revision that was tried').makeOptionMandatory(),
     )
     .option('--text <text>', 'a short text, stored for ever: leave out secrets')
     .option('--link <url>', 'where to read more, e.g. the log of the job')
@@ -47,7 +47,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--based-on <index>', 'with --reads: the log index of the values tried', countOption)
     .option('--rollback-checked', "the change's own rollback plan was tried too")
-    .option('--choices-checked', 'each choice of this standing approval was tried')
+    .option('--choices-checked', 'each alternative of this standing approval was tried')
     .addHelpText('after', remarks)
     .action(async (id: string, name: string, outcome: 'pass' | 'fail', options: Options) => {
       const { code, text, link, basedOn, rollbackChecked = false, choicesChecked = false } = options
@@ -81,7 +81,7 @@ export function define(command: Command, open: OpenSession): void {
       const hasChoices = chosen.length > 0
       if (outcome === 'pass' && hasChoices && !choicesChecked) {
         throw usage(
-          `Change ${shortId(change.changeId)} is a standing approval, so a pass must cover each of its choices.`,
+          `Change ${shortId(change.changeId)} is a standing approval, so a pass must cover each of its alternatives.`,
           'Try the values of signed.ops[0].value.choices in `show --json`, then add --choices-checked.',
         )
       }
@@ -126,6 +126,6 @@ function oneOfEachRestricted(paths: readonly string[], readership: Readership): 
 }
 
 const remarks = `
-It does not ask: --code names what is signed. Take the code from the \`show --json\`
+It does not ask: --fingerprint names what is signed. Take it from the \`show --json\`
 whose values were tried. A later result of the same service replaces this one.
 See docs/guides/trials.md#require-a-test-in-your-pipeline.`

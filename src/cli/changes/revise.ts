@@ -23,7 +23,7 @@ type Options = ChangeOptions & { readonly auto?: true; readonly code?: readonly 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command.argument('<change>', 'change id or a prefix of it'))
     .option('--auto', 'activate automatically after approval; undoes --manual')
-    .option(...codeOption)
+    .addOption(codeOption())
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
       const session = open()
@@ -75,4 +75,4 @@ and the rest stay unless you give new ones. Stages are extended to what the rule
 require for the change's risk. --for ever removes the end of a temporary change.
 Only the change's authors can revise it. Others use \`countersign propose --like\`.
 Approvals do not carry over: everybody must approve the new revision.
---code makes sure that you revise the revision that you have read.`
+--fingerprint makes sure that you revise the revision that you have read.`

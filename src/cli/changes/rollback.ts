@@ -35,7 +35,7 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<change>', 'change id or a prefix of it')
     .option('--comment <text>', 'the reason, stored with the rollback')
     .addOption(new Option('--reason <text>', 'the same as --comment').conflicts('comment'))
-    .option(...codeOption)
+    .addOption(codeOption())
     .option('--propose', 'propose the rollback as a new change that needs approvals')
     .option('--undo', 'the rollback did harm: propose the values that it took away')
     .option('--title <text>', 'with --propose or --undo: the title of the new change')
@@ -70,7 +70,7 @@ async function rollBack(
   const adoption = await afterFirstVerdict(session, known)
   const wait = `countersign incident show ${shortId(only.changeId)} --wait 2m${session.dirOption}`
   output.note(
-    `Units: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
+    `Replicas: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
     nextStepTexts(adoption),
     adoption.isComplete ? [] : [`To wait until the rollback is finished: ${wait}`],
   )

@@ -85,12 +85,12 @@ export async function selectNamed(
   const warnings =
     codes.length > 0
       ? unsigned.map(
-          (one) => `The linked change ${idOf(one)} is left out, because no --code names it.`,
+          (one) => `The linked change ${idOf(one)} is left out, because no --fingerprint names it.`,
         )
       : unprovenLines(session, unsigned, word)
   // A waiting job withdraws the second change once the first is closed, so the second is stopped first.
   const changes = chosen.flatMap((group) => (word === 'approve' ? group : group.toReversed()))
-  const why = 'It is linked to a named change, but is not proven to do the same.'
+  const why = 'It is linked to a named change, but is not verified to do the same.'
   const leftOut = codes.length === 0 &&
     unsigned.length > 0 && [{ group: unsigned, why, isApprovable: true }]
   return {

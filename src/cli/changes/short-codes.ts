@@ -1,20 +1,20 @@
-/** The `--code` option, which ties a signature to content that was reviewed elsewhere. */
+/** The `--fingerprint` option, which ties a signature to content that was reviewed elsewhere. */
+import type { Option } from 'commander'
 import type { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision } from '../../client/api/index.js'
 import { compareRevisions, differenceText } from '../../domain/wording/review/index.js'
 import { shortCode } from '../../core/signing/index.js'
-import { gather } from '../shared-options.js'
+import { fingerprintOption, gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import type { OpenChange } from '../../client/changes/index.js'
 
-export const codeOption = [
-  '--code <short-code>',
-  'sign only if the change has this short code or fingerprint; repeatable',
-  gather,
-] as const
+export function codeOption(): Option {
+  const what = 'sign only if the change has this fingerprint; repeatable'
+  return fingerprintOption(what).argParser(gather)
+}
 
 /** Checks that every change matches one of `codes`. A code is a short code or a full digest. */
 export function checkCodes(
@@ -39,9 +39,9 @@ function mismatch(found: OpenChange, codes: readonly string[], next?: string): C
   const since = read === undefined ? '' : ` ${sinceText(found, read.revision)}`
   return failure(
     'CONTENT_MISMATCH',
-    `The short code of change ${id} is ${actual}, not ${codes.map(escapeLine).join(' or ')}.${since}`,
+    `The fingerprint of change ${id} is ${actual}, not ${codes.map(escapeLine).join(' or ')}.${since}`,
     next ??
-      `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
+      `Nothing was signed. Read it again: countersign show ${id}. Then sign with --fingerprint ${actual}`,
     { changeId: change.changeId },
   )
 }

@@ -33,12 +33,12 @@ export interface WaitOptions {
   readonly wait?: number
 }
 
-export function waitOption(until = 'all reporting units run it') {
+export function waitOption(until = 'all reporting replicas run it') {
   const parse = (text: string): number => (text === '0' ? 0 : parseTime(text))
   return ['--wait <time>', `wait at most this long until ${until}`, parse] as const
 }
 
-export const recoveryWaitOption = waitOption('all reporting units run the old values again')
+export const recoveryWaitOption = waitOption('all reporting replicas run the old values again')
 
 export interface Awaited {
   readonly changeId: string
@@ -80,7 +80,7 @@ export async function waitFor(
   waitMs: number,
 ): Promise<readonly Adoption[]> {
   if (awaited.length === 0) {
-    const message = 'No change wrote these values, so no unit has reported on them.'
+    const message = 'No change wrote these values, so no replica has reported on them.'
     throw failure('NOT_LIVE', message, 'Leave out --wait.')
   }
   const client = await session.client()
@@ -171,7 +171,7 @@ class Wait {
     if (isOpen(change)) return escapeLine(waitsFor(change))
     if (adoption === undefined) {
       const isAsked = this.#awaited.of === 'rollback' && change.state === 'ACTIVE'
-      return isAsked ? 'It is still active.' : 'The node does not say which units run it.'
+      return isAsked ? 'It is still active.' : 'The node does not say which replicas run it.'
     }
     const { rollout, explanation } = change
     const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
@@ -246,7 +246,7 @@ class Wait {
     const steps = nextStepTexts(adoption)
     if (steps.length > 0) return steps.map((step) => step.replace(/\.$/, '')).join('. ')
     return adoption?.units === 0
-      ? 'Have the units that read its paths report: see docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails.'
+      ? 'Have the replicas that read its paths report: see docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails.'
       : `Wait longer: countersign ${isRollback ? 'incident ' : ''}show ${this.#id} --wait 10m`
   }
 

@@ -23,7 +23,7 @@ const gainOfLevel: Readonly<Record<Exclude<(typeof features)[Feature], 1>, strin
   10: 'passkeys and security keys',
   11: 'security: one key cannot block the changes of others',
   12: 'required checks',
-  13: 'required stages, and reports of units',
+  13: 'required stages, and reports of replicas',
   14: 'comments and tickets',
   15: 'security: rules and freezes cover rollbacks, layouts and other spellings of a name; a large import is one change',
   16: 'standing approvals, and temporary and linked changes; restricting some paths cannot stop the readers of others; late rollbacks skip stages; `promote` between deployment targets begins to hold for digests',

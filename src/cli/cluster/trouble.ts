@@ -108,7 +108,7 @@ export function servicesLine({ services }: ServicesStatus): string | undefined {
   const byHealth = groupedBy(cellsOf(services), ({ cell }) => cell.health)
   const counts = [...byHealth].map(([health, cells]) => {
     const names = needsAttention(health) ? ` (${firstFew(cells, namesMax, cellName)})` : ''
-    const state = health === 'no-units' ? 'without units' : escapeLine(serviceHealthText(health))
+    const state = health === 'no-units' ? 'without replicas' : escapeLine(serviceHealthText(health))
     return `${cells.length} ${state}${names}`
   })
   return counts.length === 0 ? undefined : `services: ${counts.join(', ')}`

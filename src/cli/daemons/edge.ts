@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
 The edge keeps serving when no upstream answers. SIGTERM or SIGINT stops it.
-With --as, it reports which index its units have applied.
+With --as, it reports which index its replicas have applied.
 To read a value: curl http://127.0.0.1:7500/config/prod/payments/timeout_ms
 More: docs/operating/edge.md`
 
@@ -58,7 +58,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
     },
     reportsRefused: ({ code, message }) => {
       output.result({ event: 'cannot report', code, message }, () => [
-        `cannot report, so rollouts do not see the units of this edge: ${escapeLine(message)}`,
+        `cannot report, so rollouts do not see the replicas of this edge: ${escapeLine(message)}`,
       ])
     },
     failed: (error) => {
@@ -107,8 +107,8 @@ function servingText({ revision, paths }: ServedState): string {
 }
 
 function reportingText(person: string | null): string {
-  if (person !== null) return `reporting for its units as ${person}`
-  return 'no key (--as): of the reports of units, it passes on only signed ones'
+  if (person !== null) return `reporting for its replicas as ${person}`
+  return 'no key (--as): of the reports of replicas, it passes on only signed ones'
 }
 
 async function tlsOf(

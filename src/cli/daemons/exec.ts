@@ -67,7 +67,7 @@ export function define(command: Command, open: OpenSession): void {
     .argument('[program...]', 'the program and its arguments, after --')
     .option(
       '--service <name>',
-      'name of the service, for risk reports, as the default unit, and for --dev',
+      'name of the service, for risk reports, as the default replica, and for --dev',
     )
     .option(
       '--identity <file>',
@@ -95,7 +95,7 @@ export function define(command: Command, open: OpenSession): void {
     .addOption(
       new Option(
         '--dev',
-        'run on your own machine, as no unit, with secrets from your environment',
+        'run on your own machine, as no replica, with secrets from your environment',
       ).conflicts([...forServices, 'unit', 'label', 'cache']),
     )
     .option(

@@ -68,7 +68,7 @@ export function approvalLines(
     by !== undefined &&
       fact('emergency', by === '' ? style.yellow('not ratified') : `ratified by ${by}`),
     keysFrom === 'nodes' &&
-      fact('keys', style.yellow('on the word of the nodes, not proven from genesis')),
+      fact('keys', style.yellow('on the word of the nodes, not verified from genesis')),
     fact('receipt', `${escapeLine(receiptFile)}, verified`),
   ])
 }

@@ -19,7 +19,7 @@ export function addSecondOptions(command: Command): Command {
   return command
     .option(
       '--then <target>',
-      'also propose it for this target, where it follows once it has stood',
+      'also propose it for this target, where it follows after its time on the first',
     )
     .option('--then-manifest <file>', 'with --manifest: the manifest for --then, if it differs')
     .option('--then-namespace <name>', 'with --manifest: the namespace for --then, if it differs')

@@ -28,7 +28,7 @@ const [samplesBefore, samplesAfter] = [45, 15]
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<file>', 'measurements of one signal: time,value, or an export in CSV or JSON')
+    .argument('<file>', 'measurements of one metric: time,value, or an export in CSV or JSON')
     .addOption(
       new Option('--direction <way>', 'which direction is bad')
         .choices(['up', 'down', 'either'])
@@ -37,7 +37,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--unit <name>', 'the unit of the values; only a label in the output')
     .option('--series <name>', 'the column or series to use, if the file has several')
     .option('--any', 'alert on every suspicious sample')
-    .option('--beside <file>', 'compare with the same signal from units without the change')
+    .option('--beside <file>', 'compare with the same metric from replicas without the change')
     .addHelpText('after', remarks)
     .action(async (file: string, options: Options) => {
       const { output, resolve } = open()
@@ -76,7 +76,7 @@ export function define(command: Command, open: OpenSession): void {
       output.result(result, () => [
         `${escapeLine(file)}: ${samples.length} samples, ${alerts.length === 1 ? '1 alert' : `${alerts.length} alerts`}`,
         missing > 0 && `${missing} of them have no value.`,
-        detector.learning && 'Too few samples: the detector needs 150 to learn a signal.',
+        detector.learning && 'Too few samples: the detector needs 150 to learn a metric.',
         alerts.flatMap(({ verdict, at }) => linesOf(verdict, at, samples, unit)),
         comparison !== null && comparisonLine(comparison, unit),
       ])
@@ -84,7 +84,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Shows when and why a node would have raised an alert for this signal. Try it on a past incident and on a quiet
+Shows when and why a node would have raised an alert for this metric. Try it on a past incident and on a quiet
 month. Works offline.`
 
 function linesOf(

@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
           [
             'CHANGE',
             'STATE',
-            'SIGNAL',
+            'METRIC',
             'DETECTED',
             'TO DETECT',
             'TO RESTORE',

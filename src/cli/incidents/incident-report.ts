@@ -89,7 +89,7 @@ function progressFacts(incident: ShownIncident): (readonly [name: string, text: 
     ['Recovered', awaitsRecovery === true ? 'not yet' : recoveredText(incident)],
     ['Ended by', incident.endedBy === 'rollback' ? endedByText(incident) : undefined],
     ['Running', incident.keepsRunning],
-    ['Units', adoption && adoptionText(adoption, timeText)],
+    ['Replicas', adoption && adoptionText(adoption, timeText)],
     ...nextStepTexts(adoption).map((text) => ['Next', text] as const),
   ] as const
   return facts.flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))
@@ -198,7 +198,10 @@ function detectionPart({ detection, evidence }: ReadDetection, marks: Marks): st
 
 function stragglerTable(stragglers: readonly Straggler[]): string {
   if (stragglers.length === 0) return ''
-  return htmlTable(['Unit', 'State', 'Since', 'Reporter', 'Reason'], stragglers.map(stragglerCells))
+  return htmlTable(
+    ['Replica', 'State', 'Since', 'Reporter', 'Reason'],
+    stragglers.map(stragglerCells),
+  )
 }
 
 function htmlTable(head: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -17,11 +17,11 @@ export function define(command: Command, open: OpenSession): void {
     const failing = rows.filter(({ views }) => views.some(isFailing)).map(({ name }) => name)
     output.result({ nodes: answersJson(answers), failing }, () =>
       table(
-        ['SIGNAL', 'BAD WHEN', 'LATEST', 'AGE', 'NODES', 'STATE'],
+        ['METRIC', 'BAD WHEN', 'LATEST', 'AGE', 'NODES', 'STATE'],
         rows.map(({ name, views }) => rowOf(name, views, output.style)),
       ),
     )
-    if (names.length === 0) output.note('No signals are defined under /sys/signals/.')
+    if (names.length === 0) output.note('No metrics are defined under /sys/signals/.')
     for (const { address, error } of answers) {
       if (error !== undefined) output.warn(`${escapeLine(address)}: ${escapeLine(error.message)}`)
     }
@@ -61,7 +61,7 @@ function rowOf(name: string, views: readonly NodeView[], style: Style): string[]
 
 /** Returns the worst state that any node reports. */
 function stateText(views: readonly NodeView[], style: Style): string {
-  if (views.some(isFailing)) return style.red('FAILING: critical signal without data')
+  if (views.some(isFailing)) return style.red('FAILING: critical metric without data')
   const states = new Set(views.map(({ signal }) => signal.state))
   const worst = (['missing', 'partial', 'waiting'] as const).find((state) => states.has(state))
   if (worst === undefined) return style.green('fresh')

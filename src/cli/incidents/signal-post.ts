@@ -7,6 +7,7 @@ import { askEach } from '../nodes/ask-every-node.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import { failureJson } from '../output.js'
+import { RenamedOption } from '../renamed-option.js'
 
 interface Options {
   readonly source?: string
@@ -15,9 +16,15 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<name=value...>', 'signals and their current values')
+    .argument('<name=value...>', 'metrics and their current values')
     .option('--source <id>', 'the source to post to (default: the one that lists you in posters)')
-    .option('--unit <name>', 'the process or host that was measured, if the source has units')
+    .addOption(
+      new RenamedOption(
+        '--replica <name>',
+        'unit',
+        'the process or host that was measured, if the source has replicas',
+      ),
+    )
     .action(async (given: readonly string[], { source, unit }: Options) => {
       const session = open()
       const { signer } = await session.signer()
@@ -69,7 +76,7 @@ async function sourceFor(client: CountersignClient, name: string, person: string
   const { value: entries } = await client.list('/sys/signals/', { local: true })
   const entry = entries.find(({ path }) => path === `/sys/signals/${name}`)
   if (entry?.content.kind !== 'value') {
-    throw new CountersignError('UNKNOWN_SIGNAL', `There is no signal ${name}.`)
+    throw new CountersignError('UNKNOWN_SIGNAL', `There is no metric ${name}.`)
   }
   const { sources } = asDocument('signal', entry.content.value)
   const own = sources.filter(({ posters }) => posters?.includes(person) === true)

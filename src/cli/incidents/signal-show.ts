@@ -48,7 +48,7 @@ function linesOf(responses: readonly ListSignalsResponse[], style: Style): strin
       rows.map(({ nodeId, nowMs, signal, source }) => [
         escapeLine(nodeId),
         escapeLine(source.id),
-        source.units === 0 ? source.kind : `${source.kind}, ${source.units} units`,
+        source.units === 0 ? source.kind : `${source.kind}, ${source.units} replicas`,
         stateText(signal, source, style),
         ...latestOf(source, signal, nowMs),
         plotText(source.samples, { intervalMs, nowMs, columns }),

@@ -51,7 +51,7 @@ export function comparedLines(responses: readonly ListSignalsResponse[], style: 
     ),
   )
   if (rows.length === 0) return []
-  const headings = ['NODE', 'SOURCE', 'CHANGE', 'STAGE', 'UNITS WITH', 'WITHOUT', 'RESULT']
+  const headings = ['NODE', 'SOURCE', 'CHANGE', 'STAGE', 'REPLICAS WITH', 'WITHOUT', 'RESULT']
   return ['', ...table(headings, rows)]
 }
 
@@ -70,7 +70,9 @@ function verdictText(
     case 'no difference':
       return style.green(`no difference after ${rounds} intervals`)
     case 'no data':
-      return style.yellow(units.with === 0 ? 'no known unit has the change' : 'not enough data yet')
+      return style.yellow(
+        units.with === 0 ? 'no known replica has the change' : 'not enough data yet',
+      )
   }
 }
 

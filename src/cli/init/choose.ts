@@ -70,7 +70,7 @@ export function addChoices(command: Command): Command {
       '--cool-off <time>',
       `how long a new key waits before it can approve; permanent (default: ${defaults.coolOff})`,
     )
-    .option('--stages', 'roll every change out in stages that wait for the reports of units')
+    .option('--stages', 'roll every change out in stages that wait for the reports of replicas')
     .option('--pipelines', 'add the rule that `countersign gate` needs, for /deployments/**')
     .option(
       '--emergencies',

@@ -17,14 +17,17 @@ export function define(command: Command, open: OpenSession): void {
       const { genesis, clusterId } = unlessRefused(decodeGenesis(bytes))
       const code = shortCode(clusterId)
       output.result({ shortCode: code, clusterId, genesis }, () => [
-        `short code  ${output.style.bold(code)}`,
-        `cluster     ${genesis.name} (${clusterId})`,
+        `fingerprint  ${output.style.bold(code)}`,
+        `cluster      ${genesis.name} (${clusterId})`,
         ...genesisLines(genesis),
       ])
-      output.note('', 'Compare the short code with the others. The same code means the same file.')
+      output.note(
+        '',
+        'Compare the fingerprint with the others. The same fingerprint means the same file.',
+      )
     })
 }
 
 const remarks = `
-Works offline. Before you trust the cluster, compare the short code with the
+Works offline. Before you trust the cluster, compare the fingerprint with the
 others, by phone or in person. All people, keys and rules derive from this file.`

@@ -172,7 +172,7 @@ async function create(
     },
     () => [
       `Created cluster "${created.genesis.name}" in ${directory}`,
-      `  short code  ${shortCode(created.clusterId)}`,
+      `  fingerprint  ${shortCode(created.clusterId)}`,
       // With an invitation, the list of people and nodes is right above.
       (options.invite === undefined || output.detail !== 'brief') && contentLines(created, places),
     ],

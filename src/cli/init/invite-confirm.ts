@@ -26,7 +26,7 @@ export async function awaitExpected(
   if (problem !== null) {
     throw badInput(
       `${problem} ${notCreated}`,
-      'Ask for the right short codes, and run this again with names, such as --expect-people bob=CODE,carol,dave.',
+      'Ask for the right fingerprints, and run this again with names, such as --expect-people bob=FINGERPRINT,carol,dave.',
     )
   }
   const listed = session.output.detail === 'brief' ? desk.announced : undefined
@@ -57,11 +57,13 @@ export async function confirmArrivals(
     output.note(
       summaryLines(settings, session.directory),
       problem ??
-        'Have each person read you their code, and that of their node. Anybody who has the invitation can use any name.',
-      'Type a short code to remove it, "no" to end the invitation, or press Enter to see the list again.',
+        'Have each person read you their fingerprint, and that of their node. Anybody who has the invitation can use any name.',
+      'Type a fingerprint to remove it, "no" to end the invitation, or press Enter to see the list again.',
     )
     const answer = await ask(
-      problem === null ? 'If every code is right, type "yes" to create the cluster:' : 'Not ready:',
+      problem === null
+        ? 'If every fingerprint is right, type "yes" to create the cluster:'
+        : 'Not ready:',
     )
     if (/^no$/i.test(answer)) return null
     // The short codes were confirmed, so a rival that has arrived since does not matter.
@@ -70,7 +72,7 @@ export async function confirmArrivals(
     if (code === null) continue
     const outcome = roster.toggle(code)
     output.note(
-      outcome === null ? `No request has the code ${code}.` : `${code} ${outcomes[outcome]}`,
+      outcome === null ? `No request has the fingerprint ${code}.` : `${code} ${outcomes[outcome]}`,
     )
     await desk.save()
     desk.wake()

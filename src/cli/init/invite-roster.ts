@@ -26,7 +26,7 @@ export function parseExpectation(text: string): Expectation {
   if (isValid && names.size > 0 && names.size === entries.length) return names
   throw usage(
     `"${text}" does not say who is expected.`,
-    `Write a number from 1 to ${foundingLimits.arrivalsMax}, or different names with commas: bob,carol. To accept only one key: bob=SHORT-CODE.`,
+    `Write a number from 1 to ${foundingLimits.arrivalsMax}, or different names with commas: bob,carol. To accept only one key: bob=FINGERPRINT.`,
   )
 }
 
@@ -131,12 +131,12 @@ export class Roster {
 
   #refusalOf(arrival: Arrival): string | null {
     const { kind, id, code } = arrival
-    if (this.#removed.has(code)) return `The short code ${code} was removed from the list.`
+    if (this.#removed.has(code)) return `The fingerprint ${code} was removed from the list.`
     if (this.#givenOf(kind).some((each) => each.id === id)) return `The name ${id} is taken.`
     const wanted = this.#expected[kind]
     if (typeof wanted === 'object') {
       if (!wanted.has(id)) return `${id} is not expected.`
-      if ((wanted.get(id) ?? code) !== code) return `${id} is expected with another short code.`
+      if ((wanted.get(id) ?? code) !== code) return `${id} is expected with another fingerprint.`
     }
     if (arrival.kind === 'node') return null
     const twin = this.#given.founders.find(({ keyCode }) => keyCode === code)

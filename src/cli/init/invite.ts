@@ -161,7 +161,7 @@ async function handOut(
   ])
   output.note(
     'Next:',
-    `  Ask everybody whether they see the short code ${code} for the cluster.`,
+    `  Ask everybody whether they see the fingerprint ${code} for the cluster.`,
     `  See that the nodes run: countersign status${session.dirOption}`,
     `  Move ${escapeLine(path.join(directory, 'ca.key.pem'))} offline. It can issue node certificates.`,
   )
@@ -247,7 +247,7 @@ function uncheckedText({ person, node }: Expected): string | undefined {
     return [...wanted].flatMap(([id, code]) => (code === undefined ? id : []))
   })
   if (open.length === 0) return undefined
-  return `nobody compares short codes here, so a thief of the invitation can take the place of ${open.join(', ')}. Use the cluster only after every \`join\` has succeeded. To prevent it, run this in a terminal without --yes and --json, or give codes: --expect-people bob=SHORT-CODE.`
+  return `nobody compares fingerprints here, so a thief of the invitation can take the place of ${open.join(', ')}. Use the cluster only after every \`join\` has succeeded. To prevent it, run this in a terminal without --yes and --json, or give fingerprints: --expect-people bob=FINGERPRINT.`
 }
 
 /** Refuses before anybody has joined what would be refused after. */

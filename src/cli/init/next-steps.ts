@@ -105,7 +105,7 @@ export function nextSteps(
     '  Start each node there: countersign node --config <folder>/node.json',
     '  Send the public files to everybody:',
     `    ${pack}`,
-    '  Everybody runs `countersign genesis` and compares the short code.',
+    '  Everybody runs `countersign genesis` and compares the fingerprint.',
     mine.length > 0 && [
       '  Move the keys that are here into the cluster folder:',
       `  ${mine.join('')}`,

@@ -93,7 +93,7 @@ export function founderOf(request: Omit<KeyRequest, 'format' | 'proof'>): Founde
   if (!uses.includes('approve')) {
     throw badInput(
       `The key of ${person} cannot approve. A founder needs a key that can.`,
-      'Add AI agents and services when the cluster is running: `countersign invite`.',
+      'Add pipelines, AI agents and services when the cluster is running: `countersign invite`.',
     )
   }
   if (person === analyserId || person.startsWith(detectorOf(''))) {

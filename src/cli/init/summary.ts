@@ -54,7 +54,7 @@ export function summaryLines(
       ),
     ),
     section(
-      '  people (ask each whether they see the same code)',
+      '  people (ask each whether they see the same fingerprint)',
       chosen.founders.map((founder) => `  ${founderLine(founder)}`),
     ),
     chosen.founders.length === chosen.approvals + 1 &&
@@ -105,7 +105,7 @@ function ruleLines(rules: Rules): string[] {
   const emergency = `  in an emergency 1 approval; it is rolled back unless ${approvals} ratify it within 24h`
   return [
     paths !== '' && `${paths}  ${others}`,
-    stages && '  it reaches 10 % of the units for 5m, and then all of them',
+    stages && '  it reaches 10 % of the replicas for 5m, and then all of them',
     hasEmergencies(rules) && emergency,
     lowRisk.length > 0 && `${lowRisk.join(' ')}  1 approval, not counting the author`,
     hasDefaultRollouts(rules.featureLevel) &&

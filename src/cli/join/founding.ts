@@ -177,7 +177,7 @@ async function handIn(
   const { output } = session
   const { kind, id, code } = self
   output.result({ event: 'requested', kind, id, shortCode: code }, () => [
-    `short code of ${id}  ${output.style.bold(code)}`,
+    `fingerprint of ${id}  ${output.style.bold(code)}`,
   ])
   const { stop, done } = session.abortOnInterrupt()
   return waitForCluster(invitation, self.handedIn, {
@@ -185,7 +185,7 @@ async function handIn(
     onContact(hasContact) {
       output.note(
         hasContact
-          ? 'The founder has your request. Tell them that code, by phone or in person. Waiting for the cluster ...'
+          ? 'The founder has your request. Tell them that fingerprint, by phone or in person. Waiting for the cluster ...'
           : 'The founder does not answer. Trying again until the invitation ends ...',
       )
     },
@@ -210,11 +210,11 @@ function show(
       `${id} is in the cluster "${genesis.name}". Its files are in ${escapeLine(folder)}`,
       `  people  ${genesis.people.flatMap((one) => (one.kind === 'human' ? [one.id] : [])).join(', ')}`,
       `  nodes   ${genesis.nodes.map((node) => `${node.id} (${escapeLine(node.address)})`).join(', ')}`,
-      `  short code of the cluster  ${output.style.bold(code)}`,
+      `  fingerprint of the cluster  ${output.style.bold(code)}`,
     ],
   )
   output.note(
-    'Before you trust it, ask each of these people whether they see the same code for the cluster.',
+    'Before you trust it, ask each of these people whether they see the same fingerprint for the cluster.',
     'A name that nobody answers for may be a key of the founder, or of a stranger.',
   )
 }

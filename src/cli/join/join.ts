@@ -83,7 +83,7 @@ async function joinAsReader(session: Session, invitation: ReaderInvitation): Pro
   const where = listCluster(session, cluster)
   session.output.result({ event: 'joined', kind: 'reader', folder, name, clusterId }, () => [
     `The public files of the cluster "${escapeLine(name)}" are in ${escapeLine(folder)}`,
-    `Its short code is ${shortCode(clusterId)}. No key was made.`,
+    `Its fingerprint is ${shortCode(clusterId)}. No key was made.`,
   ])
   session.output.note(`Next: countersign list /${escapeLine(where)}`)
 }

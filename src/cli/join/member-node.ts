@@ -111,7 +111,7 @@ async function enrol(
     deadlineMs: session.timeoutMs(),
   }
   output.note(
-    `Joining as ${id}. The short code of the cluster is ${shortCode(clusterId)}.`,
+    `Joining as ${id}. The fingerprint of the cluster is ${shortCode(clusterId)}.`,
     `A second change adds its analyser, ${shortCode(request.keys.analyser.keyId)}, and its detector, ${shortCode(request.keys.detector.keyId)}.`,
   )
   const trust = { genesis: Buffer.from(files.genesis), restores: invitation.restores }

@@ -72,7 +72,7 @@ export async function joinAsMember(
   const folder = cluster.directory
   const name = escapeLine(cluster.name)
   output.note(
-    `Joining "${name}" as ${person}. The short code of the cluster is ${shortCode(clusterId)}.`,
+    `Joining "${name}" as ${person}. The fingerprint of the cluster is ${shortCode(clusterId)}.`,
   )
   const file = path.join(folder, 'people', `${person}.key.pem`)
   const trialKey = new TrialKeyFile(session, cluster, person)
@@ -161,7 +161,7 @@ async function ownKeyIn(
   if (entry === undefined) {
     if (!isTaken) return undefined
     throw badInput(
-      `${id} was added with another key than yours. Your key, with the short code ${shortCode(keyId)}, is not registered.`,
+      `${id} was added with another key than yours. Your key, with the fingerprint ${shortCode(keyId)}, is not registered.`,
       `If that was not you, tell the others now: they should suspend ${id}. If it was, ask for a new invitation, which adds a second key.`,
     )
   }

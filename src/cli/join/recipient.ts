@@ -31,7 +31,7 @@ export async function joinAsRecipient(
   const cluster = await clusterOf(session, invitation)
   const { directory: folder, name } = cluster
   output.note(
-    `Joining "${escapeLine(name)}" as the service ${id}. The short code of the cluster is ${shortCode(clusterId)}.`,
+    `Joining "${escapeLine(name)}" as the service ${id}. The fingerprint of the cluster is ${shortCode(clusterId)}.`,
   )
   const identityFile = identityFileOf(folder, id)
   const recipient = await findOrMakeIdentity(identityFile, invitation)
@@ -42,7 +42,7 @@ export async function joinAsRecipient(
     if (now === recipient) return true
     if (now === replaces) return undefined
     throw badInput(
-      `${id} has got another key than yours. Your key, with the short code ${recipientCode(recipient)}, is not registered.`,
+      `${id} has got another key than yours. Your key, with the fingerprint ${recipientCode(recipient)}, is not registered.`,
       `If that was not you, tell the others now: they must seal nothing for ${id}. If it was, copy that identity file here.`,
     )
   }

@@ -69,7 +69,7 @@ export async function requestOtherKeys(
     ...(trialKey === undefined ? [] : [`trial key: ${shortCode(trialKey.keyId)}`]),
   ]
   if (codes.length > 0)
-    session.output.note(`Approvers also see the code of its ${codes.join(', and of its ')}`)
+    session.output.note(`Approvers also see the fingerprint of its ${codes.join(', and of its ')}`)
   const holder = { clusterId, person, nowMs: session.environment.wallMs() }
   return {
     ...(recipient !== undefined && (await signRecipient(recipient, signer))),

@@ -113,13 +113,13 @@ class Wait<Outcome> {
       this.#isHandedIn = true
       const { terms, shortCode } = openRequest(this.#wanted.request)
       output.result({ event: 'requested', kind: terms.adds, id: terms.id, shortCode }, () => [
-        `short code of ${terms.id}  ${output.style.bold(shortCode)}`,
+        `fingerprint of ${terms.id}  ${output.style.bold(shortCode)}`,
       ])
       output.note(
         output.detail === 'brief'
-          ? 'Tell that code to those who add you, by phone or in person. Waiting (after Ctrl-C, run this again) ...'
+          ? 'Tell that fingerprint to those who add you, by phone or in person. Waiting (after Ctrl-C, run this again) ...'
           : [
-              'The cluster has your request. Tell that code to those who add you, by phone or in person.',
+              'The cluster has your request. Tell that fingerprint to those who add you, by phone or in person.',
               'Waiting for them. You can leave with Ctrl-C, and run this again later.',
             ],
       )

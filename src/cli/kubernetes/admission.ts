@@ -44,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
 The webhook answers from its own verified copy, also while the cluster is down. SIGTERM or SIGINT stops it.
-Give it the --unit and --label of the file agent that applies releases to its Kubernetes cluster.
+Give it the --replica and --label of the file agent that applies releases to its Kubernetes cluster.
 More: docs/operating/kubernetes-admission.md`
 
 const makeCertificate = 'Create them with `countersign edge certificate NAME`, or use your own CA.'

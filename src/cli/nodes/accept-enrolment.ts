@@ -48,10 +48,10 @@ export async function acceptEnrolment(
   const code = shortCode(clusterId)
   output.result({ node: id, folder, configuration, clusterId, shortCode: code }, () => [
     `${id} is ready for the cluster "${escapeLine(genesis.name)}"`,
-    `  short code of the cluster  ${code}`,
+    `  fingerprint of the cluster  ${code}`,
   ])
   output.note(
-    'Compare that code with the one that `countersign genesis` shows the others. Then start the node:',
+    'Compare that fingerprint with the one that `countersign genesis` shows the others. Then start the node:',
     `  countersign node --config ${shellWord(shortPath(environment, configuration))}`,
     isFounder || enrolment.restored
       ? []
@@ -96,7 +96,7 @@ export async function installEnrolment(
   if (problem !== null) {
     throw badInput(
       `${source} does not fit the keys in ${folder}: ${problem}.`,
-      `Nothing was changed. Ask the sender whether they used the request with the short code ${nodeCode(self)}.`,
+      `Nothing was changed. Ask the sender whether they used the request with the fingerprint ${nodeCode(self)}.`,
     )
   }
 

@@ -68,14 +68,14 @@ export async function newNodeKeys(session: Session, options: NodeKeyOptions): Pr
   const shortCode = requestCode(request)
   session.output.result({ node: place.id, folder, requestFile, shortCode }, () => [
     `keys of the node ${place.id}`,
-    `  folder      ${escapeLine(folder)}`,
-    `  request     ${escapeLine(requestFile)}`,
-    `  short code  ${shortCode}`,
+    `  folder       ${escapeLine(folder)}`,
+    `  request      ${escapeLine(requestFile)}`,
+    `  fingerprint  ${shortCode}`,
   ])
   const placeAgain = options.place === undefined ? '' : ` --place ${shellWord(options.place)}`
   session.output.note(
     'The folder stays on this machine. The request contains no secret.',
-    'Next: send the request to the person who has the CA key, and compare the short code. They run one of',
+    'Next: send the request to the person who has the CA key, and compare the fingerprint. They run one of',
     `  countersign init --node ${requestName} ...`,
     `  countersign node add ${place.id} --key-file ${requestName}`,
     'They send you a file back. Then run here:',

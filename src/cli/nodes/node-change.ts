@@ -62,7 +62,7 @@ export interface NewNodeOptions extends TextOptions, RequestChoice {
 export function addNewNodeOptions(command: Command): Command {
   const described = command
     .option('--key-file <file>', 'the request that the node wrote with `key new --node`')
-    .option(...codeOption)
+    .addOption(codeOption())
     .option('--peer <host:port>', 'without a request: create its keys here, for this peer address')
     .option('--client-port <port>', 'port for clients (default: peer port + 100)')
     .option('--status-port <port>', 'port for status and the web page (default: peer port + 200)')
@@ -180,7 +180,7 @@ async function invitedNodeFor(
   if ([keyFile, peer, clientPort, statusPort, place, listen].some((given) => given !== undefined)) {
     if (code === undefined) return undefined
     throw usage(
-      'With --code, the request says where the node is.',
+      'With --fingerprint, the request says where the node is.',
       'Leave out --key-file and the addresses.',
     )
   }
@@ -188,7 +188,7 @@ async function invitedNodeFor(
   if (invited !== undefined) {
     session.output.note(
       requestLine(invited.request),
-      'Ask its operator whether `join` showed that code.',
+      'Ask its operator whether `join` showed that fingerprint.',
     )
   }
   return invited
@@ -213,7 +213,7 @@ async function readRequestFile(
   }
   session.output.note(
     requestLine(request),
-    'Ask its operator whether `key new --node` showed that code.',
+    'Ask its operator whether `key new --node` showed that fingerprint.',
   )
   return request
 }

@@ -65,7 +65,7 @@ export async function addPrefixes(
       `The service ${id} exists, so this invites nobody. For a new one, choose another id.`,
     ],
     next: [
-      'Once the change is active, units that run `countersign exec -- PROGRAM` take it at their next start. Others must name all prefixes:',
+      'Once the change is active, replicas that run `countersign exec -- PROGRAM` take it at their next start. Others must name all prefixes:',
       `  exec:     countersign exec ${prefixes.join(' ')} -- PROGRAM`,
       `  a plan:   from: [${prefixes.join(', ')}]`,
       `  library:  openConfig({ prefix: ['${prefixes.join("', '")}'] })`,

@@ -81,14 +81,16 @@ const edits = {
   },
   sponsor: {
     takes: [
-      ['<agent>', 'the AI agent that gets a new sponsor'],
+      ['<agent>', 'the pipeline or AI agent that gets a new sponsor'],
       ['<person>', 'the human who will be responsible for it'],
     ],
     remark:
       "From feature level 16 on, this voids the agent's open changes. It can propose them again.",
     edit(person, human, found) {
       if (person.kind !== 'agent') {
-        throw badInput(`${person.id} is a ${person.kind}. Only an AI agent has a sponsor.`)
+        throw badInput(
+          `${person.id} is a ${person.kind}. Only a pipeline or AI agent has a sponsor.`,
+        )
       }
       const sponsor = findSponsor(found, human ?? '')
       return {

@@ -116,7 +116,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 Prints a line to send, waits for the request, and proposes it. An invitation lets
 its holder ask to join, and nothing else: the change needs the usual approvals.
-Compare the short code by phone or in person, because anybody who sees the
+Compare the fingerprint by phone or in person, because anybody who sees the
 invitation can use it.
 
 For a service that exists, --reads invites nobody. It proposes that the service

@@ -1,4 +1,5 @@
 /** Takes a request to join from the nodes' mailboxes. No node is believed: each request is verified here. */
+import type { Option } from 'commander'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput, failure } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
@@ -12,6 +13,7 @@ import {
 } from '../../client/api/invitations/index.js'
 import type { Session } from '../session.js'
 import { keyDocument, readRecords } from './invitation-records.js'
+import { fingerprintOption } from '../shared-options.js'
 
 export interface RequestChoice {
   /** The short code that the invited person or operator has confirmed. */
@@ -30,10 +32,8 @@ export interface InvitedRequest extends OpenedRequest {
 
 type Subject = Pick<Terms, 'adds' | 'id'>
 
-export const codeOption = [
-  '--code <short code>',
-  'take the request with this short code, of those that `join` handed in',
-] as const
+export const codeOption = (): Option =>
+  fingerprintOption('take the request with this fingerprint, of those that `join` handed in')
 
 /** Returns undefined if no request waits. Throws INPUT_INVALID if several differ and `code` does not choose one. */
 export async function findInvited(
@@ -64,10 +64,10 @@ export async function findInvited(
   const [first] = chosen
   if (first === undefined && code !== undefined) {
     throw badInput(
-      `No request for ${subject.id} has the short code ${code}.`,
+      `No request for ${subject.id} has the fingerprint ${code}.`,
       waiting.length === 0
         ? 'Ask them to run `countersign join` again, and to leave it running.'
-        : `Do not add ${waiting.map(({ shortCode }) => shortCode).join(' or ')} unless they see that code.`,
+        : `Do not add ${waiting.map(({ shortCode }) => shortCode).join(' or ')} unless they see that fingerprint.`,
     )
   }
   const asked = ({ fingerprint, terms }: OpenedRequest): string =>
@@ -122,7 +122,7 @@ function conflict(subject: Subject, requests: readonly InvitedRequest[]): Counte
   })
   const next =
     new Set(codes).size === codes.length
-      ? `Ask ${subject.id} by phone or in person which code \`join\` shows. Then: ${addCommand(subject, true)}`
+      ? `Ask ${subject.id} by phone or in person which fingerprint \`join\` shows. Then: ${addCommand(subject, true)}`
       : 'Some have the same key, and ask for other things. Make a new invitation, and let `invite` wait for its request.'
   const head = `${requests.length} different requests claim to be from ${subject.id}. Somebody else may have the invitation. Nothing was proposed.`
   return failure('INPUT_INVALID', [head, ...lines].join('\n'), next, { shortCodes: codes })

@@ -9,6 +9,6 @@ export function define(command: Command, open: OpenSession): void {
     command
       .argument('<person>', 'owner of the key: id or full name')
       .option(...keyFileOption)
-      .option(...codeOption),
+      .addOption(codeOption()),
   ).action((text: string, options: TextOptions & KeySource) => proposeNewKey(open(), text, options))
 }

@@ -17,7 +17,7 @@ export function define(command: Command, open: OpenSession): void {
     command
       .argument('<person>', 'owner of the key: id or full name')
       .option(...keyFileOption)
-      .option(...codeOption)
+      .addOption(codeOption())
       .option('--old <key>', 'the key to revoke, if there are several: the first digits of its id'),
   )
     .addHelpText('after', remarks)

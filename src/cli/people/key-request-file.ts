@@ -130,7 +130,7 @@ export async function writeKeyRequest(
       `  public key   ${toBase64(signer.publicKeySpki)}`,
       `  can          ${request.uses.join(', ')}`,
       `  cluster      ${cluster?.clusterId ?? 'none yet: the request can only found one'}`,
-      `  short code   ${shortCode(signer.keyId)}`,
+      `  fingerprint  ${shortCode(signer.keyId)}`,
     ],
   )
   output.note(

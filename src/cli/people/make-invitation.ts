@@ -95,7 +95,7 @@ export async function showReaderLine(session: Session): Promise<void> {
   const invitation = encodeInvitation({ kind: 'reader', clusterId, ...pinsOf(cluster, nodes) })
   const line = `countersign join ${invitation}`
   session.output.result({ event: 'invited', adds: null, clusterId, invitation, line }, () => [
-    `Public files of the cluster "${escapeLine(name)}", short code ${shortCode(clusterId)}`,
+    `Public files of the cluster "${escapeLine(name)}", fingerprint ${shortCode(clusterId)}`,
     '',
     line,
     '',

@@ -105,7 +105,7 @@ export function compareCodeText({ person, keyId, authenticator, invited }: Found
   const where = authenticator?.origins === undefined ? command : 'the web page'
   const by = invited === undefined ? '' : `${invited.inviter} invited ${person}. `
   const who = invited?.terms.program === undefined ? person : `the operator of ${person}`
-  return `${by}Ask ${who} whether ${where} showed the short code ${shortCode(keyId)} for the key.`
+  return `${by}Ask ${who} whether ${where} showed the fingerprint ${shortCode(keyId)} for the key.`
 }
 
 /**
@@ -122,7 +122,8 @@ export async function readKeyRequest(
   const kind = wanted ?? 'human'
   const { keyFile, code, invitationId } = source
   if (keyFile !== undefined) {
-    if (code !== undefined) throw usage('--code and --key-file each name a request.', 'Use one.')
+    if (code !== undefined)
+      throw usage('--fingerprint and --key-file each name a request.', 'Use one.')
     refuseBarePublicKey(id, keyFile)
     return requestIn(session, session.resolve(keyFile), id, kind)
   }

@@ -44,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
       '--key-file <file>',
       'key request from `key new`, or the private key itself (default: the request of `join`)',
     )
-    .option(...codeOption)
+    .addOption(codeOption())
     .option('--beside <node>', 'for a detector: the node whose samples it checks')
   addTextOptions(described).action(async (id: string, options: Options) => {
     await proposePerson(open(), id, options)

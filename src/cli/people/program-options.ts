@@ -15,17 +15,21 @@ export interface ProgramOptions {
 
 export function addProgramOptions(command: Command): Command {
   return command
-    .option('--kind <kind>', 'human (default), agent (an AI agent or a pipeline) or service')
-    .option('--sponsor <person>', 'for an AI agent: the human who is responsible for it')
+    .option('--kind <kind>', 'human (default), agent (a pipeline or an AI agent) or service')
+    .option('--sponsor <person>', 'for a pipeline or AI agent: the human who is responsible for it')
     .option(
       '--scope <glob>',
-      'for an AI agent: paths that it may propose changes to; repeatable',
+      'for a pipeline or AI agent: paths that it may propose changes to; repeatable',
       gather,
     )
-    .option('--quota-open <count>', 'for an AI agent: maximum number of open changes', countOption)
+    .option(
+      '--quota-open <count>',
+      'for a pipeline or AI agent: maximum number of open changes',
+      countOption,
+    )
     .option(
       '--quota-per-day <count>',
-      'for an AI agent: maximum number of changes per day',
+      'for a pipeline or AI agent: maximum number of changes per day',
       countOption,
     )
 }
@@ -53,7 +57,7 @@ export function agentFieldsIn(
 export function refuseWithoutSponsor({ kind, sponsor }: Pick<Person, 'kind' | 'sponsor'>): void {
   if (kind !== 'agent' || sponsor !== undefined) return
   throw usage(
-    'An AI agent needs a sponsor: a human who is responsible for it.',
+    'A pipeline or AI agent needs a sponsor: a human who is responsible for it.',
     'Add --sponsor <person>.',
   )
 }

@@ -69,7 +69,7 @@ async function showIdentity(session: Session, local: boolean): Promise<void> {
       output.style.bold(escapeLine(id)) + kindText(person),
       ...fact('groups', escapeLine(own.join(', ')) || 'none'),
       ...fact('key', keyId === null ? 'none here' : keyText(keyId, holder)),
-      ...(keyId === null ? [] : fact('short code', `${shortCode(keyId)} (of the key)`)),
+      ...(keyId === null ? [] : fact('fingerprint', `${shortCode(keyId)} (of the key)`)),
       ...clusterLines,
       ...(rights.length === 0 ? [] : ['', ...rightsLines(rights, output.style)]),
       ...(obstacles.length === 0 ? [] : ['']),
@@ -97,7 +97,7 @@ async function identityOf(
 function kindText(person: Person | undefined): string {
   if (person?.kind === 'service') return ', a service'
   return person?.kind === 'agent'
-    ? `, an AI agent or pipeline of ${escapeLine(person.sponsor ?? '')}`
+    ? `, a pipeline or AI agent of ${escapeLine(person.sponsor ?? '')}`
     : ''
 }
 

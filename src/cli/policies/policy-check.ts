@@ -191,7 +191,7 @@ async function watchRemarks(
 }
 
 function signalWarning(name: string, signal: Signal | undefined): string | null {
-  if (signal === undefined) return `there is no signal ${name}: define it at /sys/signals/${name}`
+  if (signal === undefined) return `there is no metric ${name}: define it at /sys/signals/${name}`
   if (signal.sources.length > 1) return null
   return `${name} has only one source: that source alone controls what the nodes see`
 }

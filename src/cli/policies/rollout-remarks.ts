@@ -117,7 +117,7 @@ function reportWarnings(
   )
   return flatLines([
     !rollsBack &&
-      'failing units will not roll a change back: each `rollback.by` for these paths needs a line of detectors, such as {count: 2, group: detectors}',
+      'failing replicas will not roll a change back: each `rollback.by` for these paths needs a line of detectors, such as {count: 2, group: detectors}',
     after !== undefined &&
       isEmpty &&
       `nobody active is in ${bake.reports.from.join(' or ')}, so no stage can pass`,

@@ -190,8 +190,8 @@ function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Sty
 function causeText(trigger: string, changeId: string): string {
   const cause =
     trigger === unitReportsTrigger
-      ? 'units failed with it'
-      : `the signal ${escapeLine(trigger)} went bad`
+      ? 'replicas failed with it'
+      : `the metric ${escapeLine(trigger)} went bad`
   return `${cause}: countersign incident show ${shortId(changeId)}`
 }
 
@@ -310,7 +310,9 @@ function promotionLines(
     const head = `Promoted from change ${escapeLine(shortId(source.changeId))}`
     const facts = [
       ...stoodSentences(source, timeText),
-      ...(units === undefined ? [] : [`Its units now: ${adoptionLine(units, { style, nowMs })}`]),
+      ...(units === undefined
+        ? []
+        : [`Its replicas now: ${adoptionLine(units, { style, nowMs })}`]),
     ]
     const title = source.title === change.title ? '' : ` ${quotedText(source.title)}`
     return detail === 'brief'

@@ -94,7 +94,7 @@ function ruleSections({ policies, groups }: Genesis): string[][] {
 
 function nodeLines({ nodes }: Genesis): string[] {
   const rows = table(
-    ['NODE', 'ADDRESS', 'ROLE', 'OWNER', 'CODE'],
+    ['NODE', 'ADDRESS', 'ROLE', 'OWNER', 'FINGERPRINT'],
     nodes.map((node) => [
       node.id,
       escapeLine(node.address),

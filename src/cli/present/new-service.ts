@@ -49,7 +49,7 @@ export function newServiceLines(diff: readonly ShownDiff[], style: Style): strin
     ...(shares
       ? ['  Its program gets the values of these prefixes together. The first is its own.']
       : []),
-    `  Ask its operator whether \`join\` showed ${count} short codes:`,
+    `  Ask its operator whether \`join\` showed ${count} fingerprints:`,
     `  ${style.bold(code)} (its key), ${style.bold(recipientCode(recipient))} (for sealed values)${third}`,
   ]
 }

@@ -108,7 +108,7 @@ function writeLines(
 export function codeLines(reviewed: Reviewed, { style, detail }: ReviewOptions): string[] {
   return [
     ...(detail === 'whole' ? fact('fingerprint', reviewed.contentDigest) : []),
-    ...fact('short code', codeText(reviewed, style)),
+    ...fact('fingerprint', codeText(reviewed, style)),
   ]
 }
 
@@ -170,7 +170,7 @@ function newKeyLines({ path, before, after }: DiffView): string[] {
   if (node !== undefined) return [node]
   const key = newKeyCheck(path, after)
   if (key === undefined) return []
-  return [`New key of ${key.owner}: its short code is ${key.code}. ${key.check}`]
+  return [`New key of ${key.owner}: its fingerprint is ${key.code}. ${key.check}`]
 }
 
 function rationaleLines({ body, rationale }: Reviewed): string[] {

@@ -44,8 +44,8 @@ export function rolloutText(
   options: Options,
 ): string {
   const { state, share } = rollout
-  if (state === 'everywhere') return 'has reached all units'
-  const some = share === 0 ? 'the units with its labels' : `${share} % of the units`
+  if (state === 'everywhere') return 'has reached all replicas'
+  const some = share === 0 ? 'the replicas with its labels' : `${share} % of the replicas`
   return `has reached ${some} (${stageNumberText(rollout)}); ${nextText(rollout, options)}`
 }
 
@@ -54,7 +54,7 @@ export function pendingRolloutText(rollout: EntryRollout, has: number): string {
   const { changeId, modRevision } = rollout
   const change = `change ${shortId(changeId)}, ${stageNumberText(rollout)}`
   return has === modRevision
-    ? `not all units have this value yet: ${change}`
+    ? `not all replicas have this value yet: ${change}`
     : `index ${modRevision} is being rolled out: ${change}`
 }
 
@@ -121,7 +121,7 @@ function stageLines(rollout: RolloutView, isOver: boolean, style: Style): string
         begun === undefined ? '' : `, since index ${begun.index} (${timeText(begun.at)})`
       return `  ${mark} ${stageText(each)} for ${each.bake}${since}`
     }),
-    ...(selected === undefined ? [] : [`  selected units: ${selected}`]),
+    ...(selected === undefined ? [] : [`  selected replicas: ${selected}`]),
   ]
 }
 
@@ -155,7 +155,7 @@ function pauseText(
   { nowMs }: Options,
 ): string {
   const when = distanceText(at, nowMs)
-  const kind = standing === undefined ? 'emergency change' : 'the choice in change'
+  const kind = standing === undefined ? 'emergency change' : 'the switch in change'
   return emergency === undefined
     ? `paused ${when} by ${names(by)}`
     : `paused ${when}: ${kind} ${shortId(emergency)} overwrote it`

@@ -14,8 +14,8 @@ type RuleFact = readonly [name: string, text: string]
 export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFact[] {
   const { propose, need, risk, veto, windows = [], bake, ratify, origins = [] } = rule
   const agents =
-    propose?.agents === 'sponsored' ? ', and AI agents or pipelines that they sponsor' : ''
-  const watched = bake?.watch === undefined ? '' : `, by the signals ${bake.watch.join(', ')}`
+    propose?.agents === 'sponsored' ? ', and pipelines or AI agents that they sponsor' : ''
+  const watched = bake?.watch === undefined ? '' : `, by the metrics ${bake.watch.join(', ')}`
   const facts: readonly (readonly [string, string | false | undefined])[] = [
     ['applies to', kinds[rule.kind ?? 'ordinary']],
     ['propose', propose && `${propose.groups.join(', ')}${agents}`],
@@ -60,12 +60,13 @@ function rolloutFacts({ bake, promote, stages, risk }: Rule) {
     [
       'reports',
       bake?.reports &&
-        `from ${from.join(' or ')}: ${applied} % of the units must apply a change, and failures can roll it back`,
+        `from ${from.join(' or ')}: ${applied} % of the replicas must apply a change, and failures can roll it back`,
     ],
-    ['', relays && `${relays.join(' or ')} can report for their units`],
+    ['', relays && `${relays.join(' or ')} can report for their replicas`],
     [
       'promote',
-      promote && `to ${promote.to} only what has stood under ${promote.from} for ${promote.stood}`,
+      promote &&
+        `to ${promote.to} only what has been healthy under ${promote.from} for ${promote.stood}`,
     ],
     ['', promote?.except && `except ${promote.except.join(', ')}`],
     ['stages', stages && planText(stages)],

@@ -22,7 +22,7 @@ export async function signingLines(
 ): Promise<string[]> {
   const { remarkStyle: style, detail } = output
   const { name } = await cluster()
-  const code = reviewed === undefined ? '' : `, short code ${codeText(reviewed, style)}`
+  const code = reviewed === undefined ? '' : `, fingerprint ${codeText(reviewed, style)}`
   if (detail === 'whole') {
     const codes = reviewed === undefined ? [] : codeLines(reviewed, { style, detail })
     return ['', ...codes, ...signatoryLines(signatory, name)]

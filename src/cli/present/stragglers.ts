@@ -7,7 +7,7 @@ import { escapeLine } from '../terminal-text.js'
 /** Lists units with their reporter and whole reason. Any key can report, so the reporter tells whom to believe. */
 export function stragglerLines(stragglers: readonly Straggler[]): string[] {
   return table(
-    ['UNIT', 'STATE', 'SINCE', 'REPORTER', 'REASON'],
+    ['REPLICA', 'STATE', 'SINCE', 'REPORTER', 'REASON'],
     stragglers.filter(({ state }) => state !== 'unreporting').map(stragglerCells),
     { indent: 2 },
   )

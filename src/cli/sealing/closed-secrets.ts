@@ -46,6 +46,6 @@ export function closedSecretsText(
     ({ path, services }) => `${path} (sealed for ${services.join(', ')})`,
   )
   return escapeLine(
-    `${counted(secrets.length, 'secret')} must be sealed again before a unit of ${name} starts: ${named}. ${when}, a person runs \`countersign sealed reseal --for ${name} --identity FILE\` with the identity file of one of those services.`,
+    `${counted(secrets.length, 'secret')} must be sealed again before a replica of ${name} starts: ${named}. ${when}, a person runs \`countersign sealed reseal --for ${name} --identity FILE\` with the identity file of one of those services.`,
   )
 }

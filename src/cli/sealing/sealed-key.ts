@@ -7,8 +7,7 @@ import { recipientCode } from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { usage } from '../../base/failures.js'
 import { readClusterFolder, writeNewFile } from '../local-files.js'
-import { codeOption } from '../people/invited.js'
-import { addTextOptions, type TextOptions } from '../shared-options.js'
+import { addTextOptions, fingerprintOption, type TextOptions } from '../shared-options.js'
 import { proposeRecipient } from './invited-recipient.js'
 
 interface Options extends TextOptions {
@@ -20,9 +19,10 @@ export function define(command: Command, open: OpenSession): void {
   const described = command
     .argument('<service>', 'name of the service under /sys/services/')
     .option('--out <file>', 'identity file to write (default: <service>.identity)')
-    .option(
-      codeOption[0],
-      'make no key here, and propose the one that `join` handed in with this code',
+    .addOption(
+      fingerprintOption(
+        'make no key here, and propose the one that `join` handed in with this fingerprint',
+      ),
     )
   addTextOptions(described)
     .addHelpText('after', remarks)
@@ -30,12 +30,13 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { out, code, title, reason, ticket } = options
       if (code !== undefined) {
-        if (out !== undefined) throw usage('--code makes no identity file.', 'Leave out --out.')
+        if (out !== undefined)
+          throw usage('--fingerprint makes no identity file.', 'Leave out --out.')
         await proposeRecipient(session, service, options)
         return
       }
       if ((title ?? reason ?? ticket) !== undefined)
-        throw usage('--title, --reason and --ticket need --code.')
+        throw usage('--title, --reason and --ticket need --fingerprint.')
       // The usual advice, to found a cluster, is wrong on the machine of a service.
       const { directory, problem } = session.found()
       if (problem === undefined) await readClusterFolder(directory, inviteText(service))
@@ -51,9 +52,9 @@ export function define(command: Command, open: OpenSession): void {
       await writeFile(documentFile, `${JSON.stringify(document, null, 2)}\n`)
       session.output.result({ service, recipient, identityFile, documentFile }, () => [
         `recipient of ${service}  ${recipient}`,
-        `  identity    ${identityFile} (secret: keep it on the machine of the service)`,
-        `  document    ${documentFile}`,
-        `  short code  ${recipientCode(recipient)}`,
+        `  identity     ${identityFile} (secret: keep it on the machine of the service)`,
+        `  document     ${documentFile}`,
+        `  fingerprint  ${recipientCode(recipient)}`,
       ])
       session.output.note(
         'Next, a person who can propose changes to services runs:',

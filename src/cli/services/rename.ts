@@ -39,7 +39,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 First extends the rules, schemas and freezes that name the service. Run it again
 once that is approved. It then copies the settings and secrets, and writes a key
-folder NEW-NAME-keys here. Running units keep the old name until you replace them.`
+folder NEW-NAME-keys here. Running replicas keep the old name until you replace them.`
 
 async function rename(
   session: Session,
@@ -79,13 +79,13 @@ function printRename(
   const keyFolders = ids.map((id) => keyFolderOf(session, id))
   printProposed(session, proposed, { keyFolders, ...(isPreparation && { isPreparation }) })
   const again =
-    'Keep the key folders here too, and run this command again. The new units must try its settings.'
+    'Keep the key folders here too, and run this command again. The new replicas must try its settings.'
   const last = [
     ...[...names.folders].map(
       ([from, to]) => `In plans, pipelines and code, write ${to} for ${from}.`,
     ),
     runningUnits > 0
-      ? `Stop the old units, which work until then, and run: countersign services retire ${name}`
+      ? `Stop the old replicas, which work until then, and run: countersign services retire ${name}`
       : `To clear what is left of the old name, run: countersign services retire ${name}`,
   ]
   const steps = [

@@ -15,7 +15,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Stop its units first. This removes the service, revokes its keys, deletes its
+Stop its replicas first. This removes the service, revokes its keys, deletes its
 settings, and takes it out of rules, schemas and standing approvals. Its history
 stays, and its name cannot be used again.`
 

@@ -56,7 +56,7 @@ export function serviceLines(service: ServiceDetail, output: Shown, nowMs: numbe
       units.map((unit) => unitRow(unit, style, nowMs)),
     ),
     unlisted > 0 &&
-      `${counted(unlisted, 'more replica')} not shown. Find one with --unit TEXT${detail === 'whole' ? '' : ', or add --verbose'}.`,
+      `${counted(unlisted, 'more replica')} not shown. Find one with --replica TEXT${detail === 'whole' ? '' : ', or add --verbose'}.`,
     reasonLines(units),
   ]
 }

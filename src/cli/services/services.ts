@@ -4,6 +4,7 @@ import { usage } from '../../base/failures.js'
 import type { OpenSession } from '../command-module.js'
 import { listLines, listNotes } from './list-lines.js'
 import { maskDifference, maskPositions, serviceLines, serviceNotes } from './service-lines.js'
+import { RenamedOption } from '../renamed-option.js'
 
 interface Options {
   readonly unit?: string
@@ -12,15 +13,21 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('[name]', 'one service, with its units and the settings that differ')
-    .option('--unit <text>', 'with a name: only the units whose names contain this text')
+    .argument('[name]', 'one service, with its replicas and the settings that differ')
+    .addOption(
+      new RenamedOption(
+        '--replica <text>',
+        'unit',
+        'with a name: only the replicas whose names contain this text',
+      ),
+    )
     .option('--local', 'read from any node, without the leader; may be out of date')
     .action(async (name: string | undefined, options: Options) => {
       const session = open()
       const { output, environment } = session
       if (name === undefined && options.unit !== undefined)
         throw usage(
-          '--unit needs the name of a service, as in `countersign services shop --unit eu`.',
+          '--replica needs the name of a service, as in `countersign services shop --replica eu`.',
         )
       const client = await session.client()
       const local = options.local === true

@@ -88,7 +88,7 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 Learns the usual values of each key from the files in --valid. Also applies general rules for ports, addresses,
-units and file modes. Works offline. It names the lines that it does not read, such as blocks in braces.
+replicas and file modes. Works offline. It names the lines that it does not read, such as blocks in braces.
 Only the program itself can tell whether it starts with a file.
 
 Exit codes: 0 nothing found in what was read, 1 some values look wrong, 2 invalid command line or file.`

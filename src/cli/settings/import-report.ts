@@ -132,7 +132,7 @@ export function approvalLines({ changes }: ImportProgress): readonly string[] {
   )
   if (ids.length === 0) return []
   const command = ids.length > idsShownMax ? 'inbox' : `approve ${ids.join(' ')}`
-  return [`Give the approvers the short code above, and ask them to run: countersign ${command}`]
+  return [`Give the approvers the fingerprint above, and ask them to run: countersign ${command}`]
 }
 
 export function planLines(

@@ -46,7 +46,7 @@ export function define(command: Command, open: OpenSession): void {
       'in a pipeline: keep one change for the pull request, and activate it on the merge',
     )
     .option('--dry-run', 'only show what would be proposed')
-    .option(...waitOption('all reporting units run the values'))
+    .option(...waitOption('all reporting replicas run the values'))
     .addHelpText('after', remarks)
     .action(async (place: string, given: ImportOptions) => {
       const session = open()

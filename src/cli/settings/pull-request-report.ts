@@ -95,7 +95,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   const diffBytesMax = forgeLimits.commentBytesMax - 4 * blockBytesMax - proseBytesMax
   const parts = [
     `### Countersign: ${stateWords[change.state]}`,
-    `Change \`${id}\`, revision ${reviewed.body.revision}, short code \`${shortCode(reviewed.contentDigest)}\`.`,
+    `Change \`${id}\`, revision ${reviewed.body.revision}, fingerprint \`${shortCode(reviewed.contentDigest)}\`.`,
     link === undefined ? `Review it with \`countersign show ${id}\`.` : `[Review it](<${link}>).`,
     ...blockOf(notes),
     ...(trials.length === 0

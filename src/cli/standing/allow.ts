@@ -56,15 +56,21 @@ export function define(command: Command, open: OpenSession): void {
       'for a pipeline: a target and its repository, or a path and the start of its tags; repeatable',
       gather,
     )
-    .option('--for <duration>', 'each use ends by itself, after at most this long (default: ever)')
+    .option(
+      '--for <duration>',
+      'each pre-approved change ends by itself, after at most this long (default: ever)',
+    )
     .option(
       '--per-day <n>',
       `uses a day, of all people together (default: ${defaultPerDay})`,
       countOption,
     )
     .option('--until <time>', `when it expires: a date, or at most 90d (default: ${defaultDays}d)`)
-    .option('--stages', 'a use goes through the stages that the rules require')
-    .option('--no-stages', 'a use goes to all units without stages (the default)')
+    .option('--stages', 'a pre-approved change goes through the stages that the rules require')
+    .option(
+      '--no-stages',
+      'a pre-approved change goes to all replicas without stages (the default)',
+    )
     .option('--renew', 'propose it again, for as long as before; other options replace its terms')
     .addOption(
       new Option('--suspend', 'stop all uses now, without approvals; needs --reason').conflicts([
@@ -112,7 +118,7 @@ async function act(session: Session, name: string, options: Options): Promise<vo
     const ops = [{ action: 'delete', path: standingPathOf(name) } as const]
     const request = { ops, title: title ?? `Remove the standing approval ${name}`, reason }
     await proposeOps(session, request, { name })
-    session.output.note(`To stop its uses now: countersign allow ${name} --suspend --reason "..."`)
+    session.output.note(`To stop it now: countersign allow ${name} --suspend --reason "..."`)
   } else {
     throw badInput(
       `The standing approval ${name} already exists.`,

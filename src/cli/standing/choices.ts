@@ -44,7 +44,7 @@ export async function readChoices(
   return typed.map((settings) => {
     if (settings.length === 0 || new Map(settings).size < settings.length) {
       throw usage(
-        'A choice names each of its paths once.',
+        'An alternative names each of its paths once.',
         'Give each alternative a --choice of its own.',
       )
     }

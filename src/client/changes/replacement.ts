@@ -80,7 +80,7 @@ export async function isReplaceable(client: CountersignClient, changeId: Hex16):
 
 function whyNotReplaceable({ state, rollout, wayBack: rollback }: ChangeView): string | undefined {
   if (state !== 'ACTIVE') return `it is ${state}`
-  if (rollout === undefined || rollout.state === 'everywhere') return 'it has reached all units'
+  if (rollout === undefined || rollout.state === 'everywhere') return 'it has reached all replicas'
   if (rollback?.stays.length !== 0) return 'an emergency has overwritten a part of it'
   return rollback.steps.length === 0 ? 'it has no rollback' : undefined
 }

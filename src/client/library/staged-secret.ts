@@ -19,7 +19,7 @@ export async function withStagedSecret(
     if (rollout === undefined || content.kind !== 'sealed') continue
     if (!paths.some((blamed) => isAtOrBelow(path, blamed))) continue
     if ((await openSealed(path, content, identity).catch(() => null)) === null) continue
-    const why = `Change ${shortId(rollout.changeId)} seals ${path} for this service, but its stages have not reached this unit.`
+    const why = `Change ${shortId(rollout.changeId)} seals ${path} for this service, but its stages have not reached this replica.`
     const details = { ...error.details, why, rollout: rollout.changeId }
     return {
       ...fault,

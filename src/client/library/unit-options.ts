@@ -43,7 +43,7 @@ export function checkUnitOptions({ reader, report = false, revertAfterMs }: Unit
   checkRange('revertAfterMs', revertAfterMs, revertAfterMsMin, timerMsMax)
   if (report === false) return
   if (reader === undefined) {
-    throw badInput("`report` needs the name of the unit. Add `reader: { unit: 'payments-7' }`.")
+    throw badInput("`report` needs the name of the replica. Add `reader: { unit: 'payments-7' }`.")
   }
   if (report === true) return
   checkRange('report.everyMs', report.everyMs, limits.reportEveryMsMin, limits.reportEveryMsMax)

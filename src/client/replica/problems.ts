@@ -147,4 +147,4 @@ export function revertedError(revision: number, before: number): CountersignErro
 }
 
 export const waitingText = (why: string): string =>
-  `Waiting for the first values to be set, and to reach this unit: ${why}`
+  `Waiting for the first values to be set, and to reach this replica: ${why}`

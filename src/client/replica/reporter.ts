@@ -257,7 +257,7 @@ export class Reporter {
       const { code, message, details } = CountersignError.from(thrown)
       if (this.#isRefused || errorTable[code].retryable || code === 'CANCELLED') return
       this.#isRefused = true
-      const why = `The reports of this unit are refused, so rollouts do not see it: ${message}`
+      const why = `The reports of this replica are refused, so rollouts do not see it: ${message}`
       refused(new CountersignError(code, why, { details, cause: thrown }))
     }
   }

@@ -138,7 +138,9 @@ export class Turns {
       }
       this.#sayWaiting(asked.question)
       if (state === 'stopped' && told !== 'stopped') {
-        warn(`Keeping the values of index ${running}, because newer ones have harmed another unit.`)
+        warn(
+          `Keeping the values of index ${running}, because newer ones have harmed another replica.`,
+        )
         answered()
       }
       const { min, unanswered, max } = askAgainMs

@@ -14,6 +14,7 @@ import { Namesakes } from './promotion/namesakes.js'
 import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
 import { inOwnSlice } from './state/large-change.js'
 import type { State } from './state/state.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 
 /** Runs at proposal and before activation. */
 export function checkEmergencyReach(
@@ -38,7 +39,7 @@ function checkOneWayAlone(state: State, ops: readonly Op[]): Refusal | null {
   const oneWay = oneWayAmong(state, paths)
   const [path] = oneWay
   if (path === undefined || oneWay.length === ops.length) return null
-  const message = `${path} is one-way, so it cannot lapse with the rest of an emergency. Propose it in a change of its own.`
+  const message = machineText.oneWayInEmergency({ path })
   return refusal('BODY_INVALID', message, { field: 'ops', path })
 }
 

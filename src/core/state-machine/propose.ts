@@ -201,7 +201,7 @@ function checkSponsor(
   if (sponsor === undefined || !hasFeature(governance, 'safeguards')) return null
   const authors = extendAuthorSet(state, before?.authorSet ?? [], person, undefined)
   if (!authors.includes(sponsor) && hasFeature(governance, 'registeredSponsors')) {
-    const message = 'Only an AI agent has a sponsor. Name none, or yourself.'
+    const message = machineText.sponsorOfOther
     return refusal('BODY_INVALID', message, { field: 'sponsor' })
   }
   if (isActiveHuman(governance.person(sponsor))) return null

@@ -64,7 +64,7 @@ export async function checkFiles(context: CheckContext, subject: Subject): Promi
     return { ...its, outcome: its.passed ? 'pass' : 'fail' }
   })
   if (tried.kind === 'too-many-choices') {
-    const text = `Its choices have more than ${triedChoicesMax} combinations of values. Split it into several standing approvals.`
+    const text = `Its alternatives have more than ${triedChoicesMax} combinations of values. Split it into several standing approvals.`
     return withoutOutput(false, text)
   }
   if (tried.kind === 'writes') {

@@ -27,7 +27,7 @@ const routes: readonly RouteRow[] = [
     path: '/config/<path>',
     what: 'the value at a path, or with a trailing "/" all values under it; also as Server-Sent Events',
   },
-  { path: '/reports', what: 'POST: which index units have applied' },
+  { path: '/reports', what: 'POST: which index replicas have applied' },
   { path: '/healthz', what: '200 while the process is running' },
   {
     path: '/readyz',
@@ -136,10 +136,10 @@ const gauges: readonly GaugeRow<EdgeStatus>[] = [
   ],
   [
     'reporting',
-    '1 while this edge has a key with which to sign for units, and its latest batch was taken.',
+    '1 while this edge has a key with which to sign for replicas, and its latest batch was taken.',
     (at) => Number(at.reports.problem === null),
   ],
-  ['units', 'Units that this edge signs for.', (at) => at.reports.units],
+  ['units', 'Replicas that this edge signs for.', (at) => at.reports.units],
   [
     'reports_refused',
     'Reports that this edge has refused since the start.',

@@ -121,6 +121,6 @@ export class EdgeReports {
 }
 
 function unsigned(why: string): CountersignError {
-  const message = `This edge passes on only signed reports, because ${why}, or give the unit a key.`
+  const message = `This edge passes on only signed reports, because ${why}, or give the replica a key.`
   return new CountersignError('REPORT_UNSIGNED', message)
 }

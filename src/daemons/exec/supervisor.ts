@@ -215,7 +215,7 @@ export class Supervisor implements UnitProgram {
 
   waiting(): void {
     this.warn(
-      `Waiting for the first values under ${this.#options.prefixes.join(' or ')}. None is set, no stage has reached this unit, or it may not read them.`,
+      `Waiting for the first values under ${this.#options.prefixes.join(' or ')}. None is set, no stage has reached this replica, or it may not read them.`,
     )
   }
 
@@ -268,7 +268,7 @@ export class Supervisor implements UnitProgram {
       return pause(askAgainMs, signal)
     }
     if (expectsMore)
-      this.warn('Starting without the new values whose stage has not reached this unit.')
+      this.warn('Starting without the new values whose stage has not reached this replica.')
     selection.isOver = true
   }
 

@@ -170,7 +170,7 @@ export function proposingTools(
       name: 'propose_change',
       title: 'Propose a change',
       description:
-        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code. But a choice of a standing approval that names you (see who_am_i) becomes active at once.',
+        'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the fingerprint. But a switch of a standing approval that names you (see who_am_i) becomes active at once.',
       takes: { ...changeParameters, ...provenance },
       needs: ['title', 'reason', ...Object.keys(provenance)],
       signs: true,

@@ -116,7 +116,7 @@ export function readingTools(
       name: 'explain_change',
       title: 'Explain a change',
       description:
-        'One change: what it alters, why it is blocked, whose approval is missing and who can give it, what people said, its risk findings, whether it is live (which units run it, and which refused it), and what to do next.',
+        'One change: what it alters, why it is blocked, whose approval is missing and who can give it, what people said, its risk findings, whether it is live (which replicas run it, and which refused it), and what to do next.',
       takes: { change: changeArgument },
       needs: ['change'],
       async run({ change }) {
@@ -194,7 +194,7 @@ export function evidenceTools(access: ClusterAccess, client: CountersignClient):
     defineTool<{ readonly change: string }>({
       name: 'explain_incident',
       title: 'Explain an incident',
-      description: 'What a change did to which signal, what the detectors saw, and what followed.',
+      description: 'What a change did to which metric, what the detectors saw, and what followed.',
       takes: { change: changeArgument },
       needs: ['change'],
       async run({ change }) {

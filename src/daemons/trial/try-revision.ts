@@ -13,7 +13,7 @@ export async function tryRevision(options: TrialOptions, subject: Subject): Prom
     trial.with(when === undefined ? name : `${name} ${when}`, values),
   )
   if (tried.kind === 'too-many-choices') {
-    const why = `its choices have more than ${triedChoicesMax} combinations. Split it into several standing approvals`
+    const why = `its alternatives have more than ${triedChoicesMax} combinations. Split it into several standing approvals`
     return { ...cannotTell(why), remarks: [] }
   }
   if (tried.kind === 'writes') {

@@ -63,11 +63,11 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   }
   const { changeId, triggers } = only
   if (fresh.length === 0 && !explainsAll(only)) {
-    return noCulprit(`${shortId(changeId)} is not recent and does not explain all bad signals`)
+    return noCulprit(`${shortId(changeId)} is not recent and does not explain all bad metrics`)
   }
   if (!triggers.includes(signal.name))
     return noCulprit(
-      `${shortId(changeId)} is the likely cause, but this signal cannot roll it back`,
+      `${shortId(changeId)} is the likely cause, but this metric cannot roll it back`,
     )
   const ranking = rank(alert, context, vetoes)
   const scoreOf = (id: string): number => ranking.find((one) => one.id === id)?.score ?? 0
@@ -212,7 +212,7 @@ function vetoOf(
   if (!isDescribed(change, context)) {
     return bad.some(({ name }) => triggers.includes(name))
       ? undefined
-      : 'all signals that watch it are healthy'
+      : 'all metrics that watch it are healthy'
   }
   // A service cannot degrade the services that it calls.
   const deeper = bad.find(
@@ -263,7 +263,7 @@ function vetoByBetterFit(
     const all = badOf(other)
     return all.length > own.length && own.every((one) => all.includes(one))
   })
-  return worse && `${shortId(worse.changeId)} explains more of the bad signals`
+  return worse && `${shortId(worse.changeId)} explains more of the bad metrics`
 }
 
 /** How often this cluster's blame was right. */

@@ -201,11 +201,11 @@ export function unitsAlertOf(
 
 function sentenceOf({ verdict, units, shift, usual }: UnitsVerdict, unit: string): string {
   if (verdict === 'silent') {
-    return `the units with the change stopped reporting, while ${units.without} others still report`
+    return `the replicas with the change stopped reporting, while ${units.without} others still report`
   }
   const way = shift > 0 ? 'more' : 'less'
-  const usually = `the usual value per unit is ${shown(usual)}`
-  return `the ${units.with} units with the change measure ${shown(Math.abs(shift))} ${unit} ${way} than before, compared with ${units.without} others; ${usually}`
+  const usually = `the usual value per replica is ${shown(usual)}`
+  return `the ${units.with} replicas with the change measure ${shown(Math.abs(shift))} ${unit} ${way} than before, compared with ${units.without} others; ${usually}`
 }
 
 const shown = (value: number): string => String(Number(value.toPrecision(3)))

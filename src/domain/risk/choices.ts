@@ -99,7 +99,7 @@ export function findUnratedChoices({ choices }: Subject): readonly Finding[] {
     {
       paths: restricted,
       why: 'the current values are restricted, and everybody may read this report',
-      advice: 'Compare the choices with the current values yourself.',
+      advice: 'Compare the alternatives with the current values yourself.',
     },
   ]
   return gaps
@@ -107,7 +107,7 @@ export function findUnratedChoices({ choices }: Subject): readonly Finding[] {
     .map(({ paths, why, advice }) => ({
       ruleId: 'values.unrated-choices',
       severity: 'high',
-      message: `The choices for ${firstFew(paths, 3)} are not fully rated, because ${why}.`,
+      message: `The alternatives for ${firstFew(paths, 3)} are not fully rated, because ${why}.`,
       advice,
     }))
 }

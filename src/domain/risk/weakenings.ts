@@ -72,7 +72,7 @@ function findStandingApproval({ path, after }: Edit): readonly Finding[] {
       path,
       message: hasForms
         ? 'Changes that fit its forms will need only one approval'
-        : 'Its choices are rated against the current values, and not again when they are used',
+        : 'Its alternatives are rated against the current values, and not again when they are used',
       advice: hasForms
         ? 'Check who can publish under its prefixes, and who controls its pipelines.'
         : 'Check that each is safe at any time, also together with the others. Of a range, only its ends and zero are rated.',

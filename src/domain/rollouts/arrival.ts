@@ -30,7 +30,7 @@ export function* explainArrival(
   msOfTurn: TurnTimes['msOf'],
 ): Steps<readonly string[]> {
   if (readers.length === 0)
-    return ['No unit reports on these paths, so it is not known when programs get it.']
+    return ['No replica reports on these paths, so it is not known when programs get it.']
   const byWay = yield* groupInSteps(readers, wayOf)
   const services = yield* groupInSteps(byWay.get('in turns') ?? [], serviceOf)
   const estimates = yield* mapInSteps([...services.values()], (units) =>
@@ -40,9 +40,11 @@ export function* explainArrival(
   const more = sorted.length - servicesNamedMax
   return [
     ...sorted.slice(0, servicesNamedMax).map(({ text }) => text),
-    ...(more > 0 ? [`The units of ${counted(more, 'more service')} also take turns.`] : []),
+    ...(more > 0
+      ? [`The replicas of ${counted(more, 'more service')} also restart a few at a time.`]
+      : []),
     ...[...byWay].flatMap(([way, { length }]) =>
-      way === 'in turns' ? [] : withoutTurns[way](counted(length, 'unit')),
+      way === 'in turns' ? [] : withoutTurns[way](counted(length, 'replica')),
     ),
   ]
 }
@@ -60,17 +62,17 @@ function estimateOf(units: readonly KnownUnit[], msOfTurn: TurnTimes['msOf']): E
   const rounds = roundsOf(units.length)
   const who =
     units.length === 1
-      ? `The unit of ${name} restarts or reloads for it`
-      : `The ${units.length} units of ${name} restart or reload in turns, in up to ${rounds} rounds`
+      ? `The replica of ${name} restarts or reloads for it`
+      : `The ${units.length} replicas of ${name} restart or reload a few at a time, in up to ${rounds} rounds`
   const turnMs = units.reduce((most, unit) => Math.max(most, msOfTurn(unit) ?? -1), -1)
   if (turnMs < 0) {
     return {
       ms: Infinity,
-      text: `${who}. How long that takes is not known, because this node has not timed a turn there yet.`,
+      text: `${who}. How long that takes is not known, because this node has not timed a restart there yet.`,
     }
   }
   const seconds = Math.max(1, Math.round(turnMs / 1000))
-  const time = `Expect about ${lengthText(rounds * seconds)}, because a turn took ${lengthText(seconds)} last time.`
+  const time = `Expect about ${lengthText(rounds * seconds)}, because a round took ${lengthText(seconds)} last time.`
   return { ms: rounds * turnMs, text: `${who}. ${time}` }
 }
 

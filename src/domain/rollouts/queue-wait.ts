@@ -16,19 +16,19 @@ function stoppedTexts(reach: Reach, isInVain: boolean): readonly string[] {
   const { rolledBackAt, isEnd } = reach.change
   if (isEnd) {
     return [
-      'The earlier values have harmed a unit that was healthy, so the others keep the temporary ones. A unit that starts now gets the earlier values.',
-      'If those have stopped working, propose the temporary values again. If that unit fails for another reason, restart the others.',
+      'The earlier values have harmed a replica that was healthy, so the others keep the temporary ones. A replica that starts now gets the earlier values.',
+      'If those have stopped working, propose the temporary values again. If that replica fails for another reason, restart the others.',
     ]
   }
   if (rolledBackAt === undefined) {
     return [
-      'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix. If that unit fails for another reason, restart the others.',
+      'The change has harmed a replica that was healthy, so the others keep their values until that replica recovers. Roll it back, or propose a fix. If that replica fails for another reason, restart the others.',
     ]
   }
   return [
-    `The rollback has ${isInVain ? 'not helped the unit that failed' : 'harmed a unit that was healthy'}, so the others keep the values of the change. A unit that starts now gets the old values.`,
+    `The rollback has ${isInVain ? 'not helped the replica that failed' : 'harmed a replica that was healthy'}, so the others keep the values of the change. A replica that starts now gets the old values.`,
     undoText(reach),
-    'If that unit fails for another reason, restart the others to give them the old values.',
+    'If that replica fails for another reason, restart the others to give them the old values.',
   ]
 }
 
@@ -52,13 +52,13 @@ export function* explainQueues(
     const wasHealthy = ({ unit }: Standing): boolean =>
       troubleOf(unit)?.hasTakenChange === true && (unit.cure?.revision ?? 0) < (rolledBackAt ?? 0)
     if (isStopped && harmed.some(wasHealthy))
-      return ['A unit that was healthy has failed with the old values.', undoText(reach)]
+      return ['A replica that was healthy has failed with the old values.', undoText(reach)]
     const isBehindAnother = queued.some(
       ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),
     )
     if (isBehindAnother && service.some(({ unit }) => isFailing(unit))) {
       return [
-        'Some units take this only together with an earlier change or rollback, which waits while a unit fails. To see which: countersign status',
+        'Some replicas take this only together with an earlier change or rollback, which waits while a replica fails. To see which: countersign status',
       ]
     }
   }

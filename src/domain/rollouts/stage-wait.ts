@@ -71,8 +71,8 @@ export function* explainWait(
     ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
     ...doubts.flatMap(({ kind }) => holdingDoubts[kind] ?? []),
     ...signals.map(({ name, problem }) => ({
-      why: `the watched signal ${name} ${problem}`,
-      remedy: 'To see the signals and their sources: countersign signal list',
+      why: `the watched metric ${name} ${problem}`,
+      remedy: 'To see the metrics and their sources: countersign signal list',
     })),
   ]
   if (reasons.length === 0) {
@@ -81,7 +81,7 @@ export function* explainWait(
       passesAt === undefined
         ? 'for the time of the stage'
         : `until about ${timeText(passesAt)}; a restart begins the time of the stage again`
-    return { waitsFor: `its units have applied it, and must stay healthy ${time}` }
+    return { waitsFor: `its replicas have applied it, and must stay healthy ${time}` }
   }
   const id = shortId(delivery.changeId)
   const nextSteps = [...new Set(reasons.flatMap(({ remedy }) => remedy ?? []))]
@@ -116,7 +116,7 @@ function* reasonsOfUnits(
   listensSince: number,
 ): Steps<readonly Reason[]> {
   if (yield* hasUnheardPlaces(readers, counts, criteria.delivery, listensSince)) {
-    const why = 'the units that it selected have not reported since this node started'
+    const why = 'the replicas that it selected have not reported since this node started'
     const remedy = `The change may have stopped them. Start them again, or: countersign rollback ${shortId(criteria.delivery.changeId)}`
     return [{ why, remedy }]
   }
@@ -141,7 +141,9 @@ function* reasonsOfUnits(
   const uncounted = heard.find((reporter) => !counts(reporter))
   if (uncounted !== undefined) return [{ why }, { why: whyUncounted(uncounted, counts) }]
   return [
-    heard.length > 0 ? { why } : { why, remedy: 'Start a unit that reads its paths and reports.' },
+    heard.length > 0
+      ? { why }
+      : { why, remedy: 'Start a replica that reads its paths and reports.' },
   ]
 }
 

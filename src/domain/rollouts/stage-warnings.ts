@@ -26,18 +26,20 @@ export function* findStageWarnings(
     const having = yield* filterInSteps(readers, (unit) => hasLabels(unit, stage.labels))
     const labels = stage.labels.map(({ name, value }) => `${name}=${value}`).join(' and ')
     if (having.length === 0) {
-      warnings.push(`No known unit has ${labels}, so stage ${at + 1} tries the change on nobody.`)
+      warnings.push(
+        `No known replica has ${labels}, so stage ${at + 1} tries the change on nobody.`,
+      )
     } else if (having.length === readers.length && !isSingle) {
-      warnings.push(`Every known unit has ${labels}, so stage ${at + 1} reaches all of them.`)
+      warnings.push(`Every known replica has ${labels}, so stage ${at + 1} reaches all of them.`)
     }
   }
   if (shared !== undefined) {
     warnings.push(
-      `${processesOf(shared)} processes report under one name, ${nameOf(shared)}, so a stage reaches all of them at once. Give each its own --unit.`,
+      `${processesOf(shared)} processes report under one name, ${nameOf(shared)}, so a stage reaches all of them at once. Give each its own --replica.`,
     )
   } else if (isSingle) {
     warnings.push(
-      `${nameOf(first)} is the only known unit, so the stage that reaches it reaches the whole service.`,
+      `${nameOf(first)} is the only known replica, so the stage that reaches it reaches the whole service.`,
     )
   }
   if (signalled.length > 0) {
@@ -50,11 +52,11 @@ export function* findStageWarnings(
 
 const withoutUnits: Readonly<Record<StagePlan['evidence'], readonly string[]>> = {
   reports: [
-    'No unit that reads these paths reports with a key that counts, so the stages will wait until one does.',
+    'No replica that reads these paths reports with a key that counts, so the stages will wait until one does.',
   ],
   signals: [],
   none: [
-    'No unit is known to read these paths and no signal is watched, so the stages pass on their time alone.',
+    'No replica is known to read these paths and no metric is watched, so the stages pass on their time alone.',
   ],
 }
 

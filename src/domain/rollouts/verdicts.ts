@@ -239,11 +239,11 @@ export function* lackOf(
     )
     if (isEnough(good.length, units.length, applied)) continue
     const person = units[0]?.unit.person ?? ''
-    return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must${leftText(units)}`
+    return `${good.length} of ${units.length} replicas of ${person} have applied it, and ${applied} % must${leftText(units)}`
   }
   const others = isShare(delivery) ? yield* independentOf(reporters) : []
   if (others.length === 0) return null
-  return `all its units depend on one key, so it needs one that does not: ${awaitedText(others)}`
+  return `all its replicas depend on one key, so it needs one that does not: ${awaitedText(others)}`
 }
 
 function leftText(units: readonly Standing[]): string {
@@ -266,22 +266,22 @@ export function* runningSince(reporters: Reporters, delivery: Delivery): Steps<M
 function awaitedText(awaited: readonly Standing[]): string {
   const isHeard = ({ unit }: Standing): boolean =>
     unit.presence === 'reporting' && unit.problem === undefined
-  if (awaited.some(isHeard)) return 'the nodes have not selected the units of this stage yet'
+  if (awaited.some(isHeard)) return 'the nodes have not selected the replicas of this stage yet'
   const names = awaited.slice(0, 3).map(({ unit }) => unit.unit)
-  return `the units that it could select are silent or out of contact, such as ${names.join(', ')}`
+  return `the replicas that it could select are silent or out of contact, such as ${names.join(', ')}`
 }
 
 /** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
 function* emptinessOf(reporters: Reporters, { stages, moves }: Delivery): Steps<string | null> {
   const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
-  if (readers.length === 0) return 'no unit that reads its paths reports with a key that counts'
+  if (readers.length === 0) return 'no replica that reads its paths reports with a key that counts'
   const stage = stages?.[moves.length - 1]
   if (stage !== undefined && 'labels' in stage) {
     const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
     const kind = readers.some(({ hasOlderProblem }) => hasOlderProblem) ? 'healthy' : 'reporting'
-    return `no ${kind} unit has ${labels.join(' and ')}`
+    return `no ${kind} replica has ${labels.join(' and ')}`
   }
   const awaited = yield* filterInSteps(readers, isAwaited)
   if (awaited.length > 0) return awaitedText(awaited)
-  return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
+  return readers.some(isEvidence) ? null : 'all its replicas had a problem before they got it'
 }

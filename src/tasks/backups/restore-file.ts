@@ -102,7 +102,7 @@ export function restoreLines(
     `  state root    ${body.post}`,
     `  begins at     index ${index}, term ${term}, feature level ${featureLevel}`,
     `  name          ${restoreName(signed, body)}`,
-    `  short code    ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
+    `  fingerprint   ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
   ]
 }
 
@@ -128,7 +128,7 @@ function nodeLines(node: GenesisNode, label: string): readonly string[] {
   return [
     `  ${label.padEnd(14)}${id} at ${address}${role === 'learner' ? ' (learner)' : ''}, owner ${escapeLine(owner)}`,
     ...Object.entries({
-      'node code': nodeCode(node),
+      fingerprint: nodeCode(node),
       incarnation,
       'node key': nodeKey,
       'log key': logKey,

@@ -124,7 +124,7 @@ function standingSection(approvals: readonly StandingRow[]): string[] {
   if (approvals.length === 0) return []
   return [
     '<h2>Standing approvals</h2>',
-    '<p>With these, a quorum approved changes in advance. Each use is in the list below. The proof cannot show that none is missing which is older than the period and was not used in it.</p><ul>',
+    '<p>With these, a quorum approved changes in advance. Each pre-approved change is in the list below. The proof cannot show that none is missing which is older than the period and was not used in it.</p><ul>',
     ...approvals.map(
       ({ name, changeId, document, author, approvers, from, replacedAt = null, uses }) => {
         const facts = [

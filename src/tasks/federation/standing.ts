@@ -60,7 +60,7 @@ export async function findStanding(
     const [units] = (await client.adoption({ changeIds: [changeId] })).value
     const { failed = 0, reached = 0 } = units ?? {}
     if ((reached - failed) * 100 < reached * reports.applied) {
-      return { kept, note: `unhealthy on ${failed} of ${reached} units there` }
+      return { kept, note: `unhealthy on ${failed} of ${reached} replicas there` }
     }
   }
   const from = maxOf([rollout?.moves.at(-1)?.at ?? 0, ...kept.map(({ at }) => at)])

@@ -86,7 +86,7 @@ export async function survey(
     all.push({ there, here, back, next, ...standing, ...due, lacking: lacking.flat() })
   }
   for (const there of latestOnTheirPaths(listed).filter(isRoutine)) {
-    const what = there.end ? 'a temporary change' : 'a use of a standing approval'
+    const what = there.end ? 'a temporary change' : 'a pre-approved change'
     const note = `${what}, which holds only there`
     all.push({ there, here: none, back: none, next: 'none', kept: [], lacking: [], note })
   }

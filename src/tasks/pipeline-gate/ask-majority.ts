@@ -139,7 +139,7 @@ export async function proveVoters(
   if (voters.length > 0) return [...new Set(voters)]
   throw failure(
     'UNPROVEN',
-    'The gate cannot prove which nodes vote.',
+    'The gate cannot verify which nodes vote.',
     'List the nodes in the trust policy: `countersign audit policy` prints one.',
   )
 }

@@ -93,10 +93,12 @@ export function lacksReporter({ policies, groups, people }: GenesisPlan): boolea
 
 export function withReporter(founding: GenesisPlan, key: PersonKey): GenesisPlan {
   return withPeople(founding, {
-    people: [{ id: reporterId, kind: 'service', displayName: 'Units and edges', status: 'active' }],
+    people: [
+      { id: reporterId, kind: 'service', displayName: 'Replicas and edges', status: 'active' },
+    ],
     keys: [key],
     groups: [
-      { name: reportersGroup, purpose: 'Report what units have applied', members: [reporterId] },
+      { name: reportersGroup, purpose: 'Report what replicas have applied', members: [reporterId] },
     ],
   })
 }

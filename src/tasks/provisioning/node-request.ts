@@ -159,7 +159,7 @@ export function requestCode({ place, keys }: NodeRequest): string {
 export function requestLine(request: NodeRequest): string {
   const { place, listen } = request
   const binds = listen === undefined ? '' : `, listens on ${listen}`
-  return `${endpointsText(place)}${binds}  short code ${requestCode(request)}`
+  return `${endpointsText(place)}${binds}  fingerprint ${requestCode(request)}`
 }
 
 export function isRequestFile(text: string): boolean {

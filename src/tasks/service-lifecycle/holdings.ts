@@ -109,7 +109,7 @@ export async function countRunningUnits(
 export function refuseRunning({ name, runningUnits: count }: Holdings): void {
   if (count === 0) return
   throw badInput(
-    `${count === 1 ? '1 unit' : `${count} units`} of ${name} still ${count === 1 ? 'runs' : 'run'}.`,
+    `${count === 1 ? '1 replica' : `${count} replicas`} of ${name} still ${count === 1 ? 'runs' : 'run'}.`,
     `Stop ${count === 1 ? 'it' : 'them'} first. A job counts for a minute after its last read. To see where: countersign services ${name}`,
   )
 }
@@ -266,7 +266,7 @@ function countRunning(cells: readonly ServiceCell[]): number {
   if (count > 0 || cells.every(({ health }) => health !== 'unknown')) return count
   throw failure(
     'NODE_STARTING',
-    'The node has just started, and does not know yet which units run.',
+    'The node has just started, and does not know yet which replicas run.',
     'Try again in a few seconds.',
   )
 }

@@ -26,6 +26,6 @@ export async function otherNameWarnings(
         return path.startsWith(to) ? from + path.slice(to.length) : []
       })
       if (others.length === 0) return []
-      return `${from} is being renamed to ${to}, and this reaches only one of them. If units run under both names, also set ${others.join(', ')}.`
+      return `${from} is being renamed to ${to}, and this reaches only one of them. If replicas run under both names, also set ${others.join(', ')}.`
     })
 }

@@ -175,7 +175,7 @@ async function proposeRename(
     ...whole,
     parts,
     remarks: [
-      'This command has made the new signing keys, in place of `join`. Tell the approvers their short codes.',
+      'This command has made the new signing keys, in place of `join`. Tell the approvers their fingerprints.',
       ...[...identities.keys()].map(
         (id) =>
           `The new name keeps the identity of ${id}, which this machine has now seen. To replace it later: docs/guides/secrets.md#rotate-an-identity`,
@@ -206,7 +206,7 @@ const takenFailure = (id: Id): Error =>
 /** The new folder would have no earlier values to take their place. */
 const refusedValuesFailure = ({ name, records }: Holdings): Error =>
   badInput(
-    `Some units of ${name} refuse its latest values, so it could not start with a copy of them.`,
+    `Some replicas of ${name} refuse its latest values, so it could not start with a copy of them.`,
     `First correct those values. See why they refuse them: countersign services ${records[0]?.name ?? name}`,
   )
 

@@ -50,19 +50,19 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
     `it takes effect: ${pathsIn(written, unlisted)}${byPeople('approved', counted)}${standing === undefined ? '' : ', under a standing approval'}`,
   tallied: ({ person, verdict, stage, applied, reached }) =>
     verdict === 'select'
-      ? `${text(person)} proposes the units of stage ${Number(stage) + 1}`
+      ? `${text(person)} proposes the replicas of stage ${Number(stage) + 1}`
       : verdict === 'pass'
-        ? `${text(person)} passes stage ${Number(stage) + 1}: applied by ${text(applied)} of ${text(reached)} units`
-        : `${text(person)} sees the old values again on ${text(applied)} of ${text(reached)} units`,
-  selected: ({ stage }) => `a majority of nodes selects units for stage ${Number(stage) + 1}`,
+        ? `${text(person)} passes stage ${Number(stage) + 1}: applied by ${text(applied)} of ${text(reached)} replicas`
+        : `${text(person)} sees the old values again on ${text(applied)} of ${text(reached)} replicas`,
+  selected: ({ stage }) => `a majority of nodes selects replicas for stage ${Number(stage) + 1}`,
   recovered: ({ by, reached }) =>
     reached === 0
-      ? `no reporting unit had it, as seen by ${names(by)}`
-      : `the units have recovered, as seen by ${names(by)}`,
+      ? `no reporting replica had it, as seen by ${names(by)}`
+      : `the replicas have recovered, as seen by ${names(by)}`,
   staged: ({ stage, stages }) => `stage ${Number(stage) + 1} of ${text(stages)} begins`,
   paused: ({ by }) =>
     names(by) === ''
-      ? 'it is paused: an emergency change or the use of a standing approval overwrote it'
+      ? 'it is paused: an emergency change or a switch overwrote it'
       : `it is paused by ${names(by)}`,
   resumed: ({ by }) => `it is resumed by ${names(by)}`,
   // The leaf of the new state says whether a temporary change has ended or an emergency has lapsed.

@@ -88,7 +88,7 @@ export function ChangeInBatch({ shown, first, person, result }: Props) {
       {terms.length > 0 && <Facts label="Also signed" rows={termRows(terms)} />}
       {shown.rollbackDiff.length > 0 && <PlannedWrites shown={shown} />}
       <p class="quiet small">
-        Short code <code>{shortCode(opened.contentDigest)}</code>. Rules: {rulesText(change)}.
+        Fingerprint <code>{shortCode(opened.contentDigest)}</code>. Rules: {rulesText(change)}.
       </p>
       <Effect shown={shown} person={person} result={result} />
     </div>

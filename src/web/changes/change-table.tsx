@@ -159,7 +159,7 @@ export function State({ change: { state, end, rollout } }: { readonly change: Ch
     <>
       <StateBadge of={{ state, end }} />
       {rollout !== null && rollingOut.has(rollout.state) && (
-        <span class="quiet" title="Share of the units that have this change.">
+        <span class="quiet" title="Share of the replicas that have this change.">
           {' '}
           {rollout.share} %
         </span>

@@ -124,7 +124,7 @@ export function RollbackTerms({
   const { head, details } = describeRollback(rollback, { nowMs: Date.now(), isStaged, stepsMax })
   const isGranted = rollback.state === 'planned' || rollback.state === 'open'
   const signals = rollback.triggers.filter((name) => isGranted && name !== unitReportsTrigger)
-  const watched = `watches the signals ${signals.map(escapeLine).join(', ')}`
+  const watched = `watches the metrics ${signals.map(escapeLine).join(', ')}`
   return (
     <div class="clauses">
       <Phrases of={[head, ...details, ...(signals.length === 0 ? [] : [watched])]} />

@@ -122,7 +122,7 @@ function Rollout({
           </li>
         ))}
       </ol>
-      {selected !== undefined && <p>Selected units: {selected}</p>}
+      {selected !== undefined && <p>Selected replicas: {selected}</p>}
       {!isOver && <Obstacles change={change} obstacles={holds} />}
       {change.waiver !== undefined && state !== 'running' && <p>{waiverNeedsText(change)}</p>}
       {asked.length > 0 && (
@@ -136,7 +136,7 @@ function Rollout({
 }
 
 function rolloutText({ state, stage, stages }: RolloutView, { end }: ChangeView): string {
-  if (state === 'everywhere') return 'It has reached all units.'
+  if (state === 'everywhere') return 'It has reached all replicas.'
   if (state === 'ended')
     return `It ${end === undefined ? 'was rolled back' : 'ended'} before its last stage.`
   return `Stage ${stage + 1} of ${stages}, ${state === 'held' ? 'on hold' : state}.`

@@ -18,7 +18,7 @@ export function Sources({ change: { sources = [] } }: { readonly change: ChangeV
         </p>
         <p>{stoodSentences(source, shortTimeText).join(' ')}</p>
       </Panel>
-      {at < withUnitsMax && <Units changeId={source.changeId} title="Its units now" />}
+      {at < withUnitsMax && <Units changeId={source.changeId} title="Its replicas now" />}
     </>
   ))
 }

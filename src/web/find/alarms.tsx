@@ -71,7 +71,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
       </ul>
       {alarms.some(isAboutUnits) && (
         <p>
-          <a href={linkTo(['services'])}>See which change each unit runs</a>
+          <a href={linkTo(['services'])}>See which change each replica runs</a>
         </p>
       )}
     </Notice>

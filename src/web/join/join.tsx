@@ -70,7 +70,7 @@ async function requireCluster(invited: string, claimed: string): Promise<void> {
   if (other === undefined) return
   throw new CountersignError(
     'WRONG_CLUSTER',
-    `This page belongs to another cluster than the invitation: its short code is ${shortCode(other)}, not ${shortCode(invited)}. Nothing was created. Ask for a new link.`,
+    `This page belongs to another cluster than the invitation: its fingerprint is ${shortCode(other)}, not ${shortCode(invited)}. Nothing was created. Ask for a new link.`,
   )
 }
 
@@ -136,12 +136,15 @@ function Progress({
     proposedIn.current = changeId ?? proposedIn.current
     const change = linkTo(['changes', proposedIn.current ?? ''])
     return (
-      <Panel title="Your short code">
+      <Panel title="Your fingerprint">
         <div class="stack">
           <p>
             <code class="key-code">{shortCode(signer.keyId)}</code>
           </p>
-          <p>Tell it to those who approve, in person or in a call. They must see the same code.</p>
+          <p>
+            Tell it to those who approve, in person or in a call. They must see the same
+            fingerprint.
+          </p>
           {changeId === undefined && proposedIn.current !== undefined && (
             <Notice tone="warn">
               <a href={change}>The change that would add your key</a> is no longer open.

@@ -45,7 +45,7 @@ function Form(wanted: Wanted) {
       {({ title, edits, inviter, isContested }) => (
         <ProposalForm fixed={{ ops: [], asserts: [], dependsOn: [], title }} edits={edits} isFixed>
           <p>
-            {inviter} invited <strong>{id}</strong>. Ask {id} for the short code, in person or in a
+            {inviter} invited <strong>{id}</strong>. Ask {id} for the fingerprint, in person or in a
             call. Go on only if it is:
           </p>
           <p>

@@ -26,15 +26,18 @@ export function JoinRequest({ row }: { readonly row: JoinRequestRow }) {
   const { adds, id, inviter, shortCode, isContested } = row
   return (
     <Notice tone={isContested ? 'warn' : undefined}>
-      <strong>{id}</strong> {asksText(row)}, invited by {inviter}. Short code{' '}
+      <strong>{id}</strong> {asksText(row)}, invited by {inviter}. Fingerprint{' '}
       <code>{shortCode}</code>.{' '}
       {isContested && 'There is another request for this id, and at most one is real. '}
       {adds === 'node' ? (
         <>
-          Compare the code, then run <code>countersign node add {id}</code> where the CA's key is.
+          Compare the fingerprint, then run <code>countersign node add {id}</code> where the CA's
+          key is.
         </>
       ) : (
-        <a href={linkTo(['add'], { id, code: shortCode })}>Compare the code and propose it</a>
+        <a href={linkTo(['add'], { id, code: shortCode })}>
+          Compare the fingerprint and propose it
+        </a>
       )}
     </Notice>
   )

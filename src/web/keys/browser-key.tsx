@@ -40,10 +40,12 @@ export function BrowserKey({ signer }: { readonly signer: Signer }) {
           label="Key"
           rows={[
             [
-              'Short code',
+              'Fingerprint',
               <>
                 <code class="key-code">{shortCode(signer.keyId)}</code>
-                <p class="quiet">Those who approve a new key see its code. Tell them yours.</p>
+                <p class="quiet">
+                  Those who approve a new key see its fingerprint. Tell them yours.
+                </p>
               </>,
             ],
             ['Key id', <Id of={signer.keyId} />],

@@ -29,7 +29,7 @@ const everyMs = { moving: 1000, settled: 5000 }
 export function Units({
   changeId,
   rules,
-  title = 'Units',
+  title = 'Replicas',
   hasEnded = false,
 }: {
   /** True for a temporary change that has ended. Its units have nothing to recover from. */
@@ -63,7 +63,7 @@ export function Units({
       {nextStepTexts(adoption).map((text) => (
         <p key={text}>{text}</p>
       ))}
-      <Stragglers label="Units without the values" of={adoption.stragglers} />
+      <Stragglers label="Replicas without the values" of={adoption.stragglers} />
     </Panel>
   )
 }
@@ -104,7 +104,7 @@ export function Stragglers({
       rows={rows}
       keyOf={({ at }) => String(at)}
       columns={[
-        { title: 'Unit', of: ({ unit }) => <UserText of={unit} /> },
+        { title: 'Replica', of: ({ unit }) => <UserText of={unit} /> },
         { title: 'State', of: ({ state }) => stragglerStateText(state) },
         { title: 'Since', of: ({ since }) => <Time ms={since} /> },
         {

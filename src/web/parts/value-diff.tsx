@@ -160,7 +160,7 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
           {key !== undefined && (
             <div class="diff-key">
               <code>{key.code}</code>
-              <Remark text={`Check the key code. ${key.check}`} />
+              <Remark text={`Check the fingerprint. ${key.check}`} />
             </div>
           )}
           <RiskFindings

@@ -139,7 +139,9 @@ function UsableChoice({
         choose={isOffered ? choose : undefined}
       />
       {isOffered && isRollingOut && stages === 'none' && (
-        <Notice tone="warn">Setting a value that not all units have yet pauses its rollout.</Notice>
+        <Notice tone="warn">
+          Setting a value that not all replicas have yet pauses its rollout.
+        </Notice>
       )}
       {/* This line always has text, so that no button below moves under a finger. */}
       <p

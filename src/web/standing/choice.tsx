@@ -109,7 +109,7 @@ export function Current({
       ) : (
         <code class="standing-value">{contentLine(entry.content)}</code>
       )}
-      {entry?.rollout !== undefined && ', which not all units have yet'}
+      {entry?.rollout !== undefined && ', which not all replicas have yet'}
     </p>
   )
 }

@@ -11,7 +11,7 @@ export function UseProgress({ changeId }: { readonly changeId: string }) {
     <a href={linkTo(['changes', changeId])}>
       {adoption?.of === 'change' && adoption.units > 0
         ? `Applied by ${adoption.applied - (adoption.written ?? 0)} of ${adoption.units}`
-        : 'See which units have it'}
+        : 'See which replicas have it'}
     </a>
   )
 }

@@ -37,7 +37,7 @@ export function Timeline({ query }: { readonly query: Query }) {
   }
   return (
     <div ref={box} class="timeline-box" tabIndex={-1} data-keeps-scroll>
-      <h1 class="unseen">Changes and signals over time</h1>
+      <h1 class="unseen">Changes and metrics over time</h1>
       <Panel title="Timeline" actions={<Presets range={choice.range} linkWith={linkWith} />}>
         <Answered answer={answer}>
           {(shown) => (
@@ -133,7 +133,7 @@ function SignalChoice({
   return (
     <p class="timeline-signals">
       <label>
-        Signals{' '}
+        Metrics{' '}
         <select
           value={choice.signal ?? ''}
           onChange={({ currentTarget }) => go({ signal: currentTarget.value })}
@@ -145,7 +145,7 @@ function SignalChoice({
         </select>
       </label>{' '}
       <span class="quiet small">
-        {shown === 0 && 'There is no signal of this name.'}
+        {shown === 0 && 'There is no metric of this name.'}
         {shown > 0 && shown < signals.length && `${shown} of ${signals.length} are shown.`}
       </span>
     </p>

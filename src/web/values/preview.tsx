@@ -130,7 +130,7 @@ function Terms({
               <RollbackTerms rollback={rollback} isStaged={body.stages !== undefined} />,
             ],
         ...termRows(originTerms(inLocalTime(body))),
-        ['Short code', <code>{shortCode(digest)}</code>],
+        ['Fingerprint', <code>{shortCode(digest)}</code>],
       ]}
     />
   )

@@ -117,7 +117,7 @@ function Current({
       )}
       {rollout !== undefined && (
         <Notice>
-          Not all units have this yet.{' '}
+          Not all replicas have this yet.{' '}
           <a href={linkTo(['changes', rollout.changeId])}>
             The rollout is at stage {rollout.stage + 1} of {rollout.stages}
           </a>

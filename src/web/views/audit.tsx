@@ -129,7 +129,7 @@ const plainNames: Partial<Record<LeafType, string>> = {
   risk: 'risk report',
   state: 'state changed',
   tallied: 'stage report',
-  selected: 'units selected',
+  selected: 'replicas selected',
   node_judged: 'node health report',
   tick: 'time confirmed',
   root: 'state hash',

@@ -139,7 +139,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           <Approvals change={change} />
           <details class="change-code">
             <summary>
-              <span class="quiet">Short code</span> <code>{shortCode(contentDigest)}</code>
+              <span class="quiet">Fingerprint</span> <code>{shortCode(contentDigest)}</code>
             </summary>
             <p class="quiet small">
               Computed in this browser from the signed content. The author sees the same one. Its

@@ -84,7 +84,7 @@ function plotsOf(
         { times, values: withChange, name: 'with the change', isMain: true },
       ]
       const compared = {
-        title: `${title}, by unit`,
+        title: `${title}, by replica`,
         unit,
         series: { times, values: withChange },
         plotted: { ...frame, lines: sides },
@@ -143,7 +143,7 @@ function SeriesSummary({ shown, since }: { readonly shown: Shown; readonly since
         <>
           at worst {figure(farthest.value, shown.unit)} at <Time ms={farthest.at} />
           {last !== null && <>, {figure(last.value, shown.unit)} at the end</>}
-          {others !== null && <>; units without it {figure(others.value, shown.unit)}</>}.
+          {others !== null && <>; replicas without it {figure(others.value, shown.unit)}</>}.
         </>
       )}
     </span>

@@ -121,12 +121,12 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
             <Proof incident={incident} />
           </Panel>
           {failed.length > 0 && (
-            <Panel title="Units that failed" class="units">
-              <Stragglers label="Units that failed" of={failed} />
+            <Panel title="Replicas that failed" class="units">
+              <Stragglers label="Replicas that failed" of={failed} />
             </Panel>
           )}
           {(incident.trigger !== unitReportsTrigger || hasSignals) && (
-            <Panel title="Signals measured by this node">
+            <Panel title="Metrics measured by this node">
               <Answered answer={around}>
                 {(found) => <Signals incident={incident} around={found} />}
               </Answered>

@@ -56,8 +56,8 @@ const partly = adoption(3, [straggler('shop-7', 'refused', '<b>no\u001b pool')])
 const sentence = 'applied by 2 of 3; shop-7 refused: "<b>no\\u{1b} pool"'
 
 await t.test('show and get say who runs it, and the value stays bare', async (t) => {
-  const { stdout } = await cs(`show ${id}`, { ...partly, waitsFor: 'more units' })
-  t.match(stdout, `units       ${sentence}\n  waiting     more units\n`)
+  const { stdout } = await cs(`show ${id}`, { ...partly, waitsFor: 'more replicas' })
+  t.match(stdout, `units       ${sentence}\n  waiting     more replicas\n`)
   t.match(stdout, /shop-7 +refused .* shop +<b>no\\u\{1b\} pool\n/)
   const got = await cs('get /prod/pool', partly)
   t.equal(got.stdout, '2\n')
@@ -90,13 +90,13 @@ await t.test('a wait that ends says who is missing, and no reports are not "live
   const late = await cs(`show ${id} --wait 0`, partly)
   t.equal(late.exit, 18)
   t.match(late.stderr, sentence)
-  t.match(await cs(`show ${id} --wait 0`), { exit: 18, stderr: /no unit reports/ })
+  t.match(await cs(`show ${id} --wait 0`), { exit: 18, stderr: /no replica reports/ })
   t.equal((await cs(`show ${id} --wait soon`)).exit, 2)
 })
 
 await t.test('show and a wait give the way on, once', async (t) => {
-  const stuck = { ...partly, nextSteps: ['Start\u001b a unit.'] }
-  t.match((await cs(`show ${id}`, stuck)).stdout, '  next        Start\\u{1b} a unit.\n')
+  const stuck = { ...partly, nextSteps: ['Start\u001b a replica.'] }
+  t.match((await cs(`show ${id}`, stuck)).stdout, '  next        Start\\u{1b} a replica.\n')
   const { stderr } = await cs(`show ${id} --wait 1d`, stuck, stuck, adoption(3))
   t.equal(stderr.match(/ a unit/g)?.length, 1)
   const live = adoption(3, [], { nextSteps: ['A host is lost.'] })

@@ -91,7 +91,7 @@ await t.test('a layout gets the plan of a rule for another spelling of its mark'
 
 await t.test('propose, preview, import and MCP show the plan that they fill in', async (t) => {
   const { cs, bodyOf, mcp } = await clusterWith(t, { stages: usual })
-  const shown = /first to +10 % of the units for 5m, then to all units for 15m/
+  const shown = /first to +10 % of the replicas for 5m, then to all replicas for 15m/
   t.match((await cs('propose --as alice --title x --set /prod/shop/a=1')).stderr, shown)
   t.match((await cs('preview --as alice --set /prod/shop/a=1')).stdout, shown)
   t.match((await cs('preview --as alice --set /prod/shop/a=1 --json')).json.result, {
@@ -104,7 +104,7 @@ await t.test('propose, preview, import and MCP show the plan that they fill in',
 
   const given = { title: 'x', reason: 'y', set: { '/prod/shop/b': 1 } }
   const { stdout } = await mcp('preview_change', given)
-  t.match(stdout, '"stages":["10 % of the units for 5m","all units for 15m"]')
+  t.match(stdout, '"stages":["10 % of the replicas for 5m","all replicas for 15m"]')
 })
 
 await t.test('a typed plan stays if it is careful enough, and is refused otherwise', async (t) => {
@@ -228,7 +228,7 @@ await t.test(
     const change = await propose(`--promote ${source.slice(0, 8)}`)
     const { stdout } = await cs(`show ${change}`)
     t.match(stdout, new RegExp(`Promotes change ${source}: x\\n.*Load`))
-    t.match(stdout, /Promoted from change \w+\. 3 values must have stood for 1h/)
+    t.match(stdout, /Promoted from change \w+\. 3 values must have been healthy for 1h/)
     t.match(
       (await mcp('explain_change', { change })).stdout,
       /leaves out values.*promotedFrom.*must have stood/,
@@ -319,7 +319,7 @@ await t.test(
       set: { '/prod/shop/b': 1 },
     })
     t.match(stdout, '"needs"')
-    t.notMatch(stdout, 'of the units')
+    t.notMatch(stdout, 'of the replicas')
     const typed = await propose('--set /prod/shop/a=1 --stage 10%:5m --stage 100%:15m')
     t.same((await bodyOf(typed)).stages, usual, 'typed stages stay')
     t.equal((await bodyOf(await approve(await propose('--set /prod/shop/a=1')))).stages, undefined)

@@ -77,7 +77,7 @@ await t.test(
       ran.stderr,
       /\nRisk: notes only\n[^]*no rule could fully evaluate this change\n {4}\/prod\/b: something is/,
     )
-    t.match(ran.stderr, '\n  safeguards: no signal watches it; no check is required\n')
+    t.match(ran.stderr, '\n  safeguards: no metric watches it; no check is required\n')
     const brief = await cs('propose --as alice --title y --set /prod/b=1', analysing)
     t.match(brief.stderr, /\nRisk: notes only; not evaluated: b \(a removal\)\n/)
     t.notMatch(ran.stderr + brief.stderr, /\b(low|unknown|safe)\b/)

@@ -34,7 +34,7 @@ await t.test('one question for all of them, and a signature each', async (t) => 
   })
   t.equal(ran.exit, 0, ran.stderr)
   t.same(ran.asked, ['Approve these 2 changes? [y/N] '])
-  t.match(ran.stderr, /: one\n[^]*short code[^]*: two\n[^]*short code[^]*approve \w{8} \w{8}\n/)
+  t.match(ran.stderr, /: one\n[^]*fingerprint[^]*: two\n[^]*fingerprint[^]*approve \w{8} \w{8}\n/)
   t.same(
     ran.stdout.trim().split('\n'),
     ids.map((id, at) => `change ${id}  OPEN  ${at === 0 ? 'one' : 'two'}`),
@@ -123,9 +123,11 @@ await t.test('one reason rejects several; each short code is held against them',
     ids.map(async (id) => String((await json(`show ${id}`)).result['shortCode'])),
   )
   const line = `reject ${ids.join(' ')} --as bob --reason no`
-  t.match((await json(`${line} --code ${String(codes[0])}`)).error, { code: 'CONTENT_MISMATCH' })
+  t.match((await json(`${line} --fingerprint ${String(codes[0])}`)).error, {
+    code: 'CONTENT_MISMATCH',
+  })
   t.same(await approversOf(String(ids[0])), [])
-  const { result } = await json(`${line} --code ${codes.join(' --code ')}`)
+  const { result } = await json(`${line} --fingerprint ${codes.join(' --fingerprint ')}`)
   t.match(result, { changes: [{ changeId: ids[0] }, { changeId: ids[1] }] })
 })
 

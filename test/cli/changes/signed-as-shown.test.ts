@@ -188,7 +188,7 @@ await t.test('scripts say which content they mean', async (t) => {
   const { shortCode, change } = result as { shortCode: string; change: { contentDigest: string } }
   await json(`revise ${id} --as alice --set /prod/timeout=525600`)
   for (const code of [shortCode, change.contentDigest]) {
-    const { error } = await json(`approve ${id} --as bob --code ${code}`)
+    const { error } = await json(`approve ${id} --as bob --fingerprint ${code}`)
     t.match(error, {
       code: 'CONTENT_MISMATCH',
       message: /alice changed it since: 60 -> 525600/,
@@ -197,7 +197,9 @@ await t.test('scripts say which content they mean', async (t) => {
   }
   t.same(await decisionsOn(id), [])
   const now = (await json(`show ${id}`)).result['shortCode']
-  t.match((await json(`approve ${id} --as bob --code ${String(now)}`)).result, { revision: 2 })
+  t.match((await json(`approve ${id} --as bob --fingerprint ${String(now)}`)).result, {
+    revision: 2,
+  })
 })
 
 await t.test('rules that change while somebody reads', async (t) => {
@@ -262,6 +264,6 @@ await t.test('a restore file that is replaced or signed while somebody reads it'
   const both = meanwhile(() => json('restore sign --as bob'), 'y')
   t.equal((await cs('restore sign --as alice', both)).exit, 0)
   t.equal(await signatures(), 2, 'none is lost')
-  const wrong = await json('restore sign --as carol --code 0000-0000-0000-0000')
+  const wrong = await json('restore sign --as carol --fingerprint 0000-0000-0000-0000')
   t.match(wrong.error, { code: 'CONTENT_MISMATCH' })
 })

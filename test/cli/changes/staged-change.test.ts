@@ -76,10 +76,10 @@ const other = units.find((unit) => !isFirst(unit)) ?? ''
 
 await t.test('whoever reviews it reads whom it reaches when', async (t) => {
   const { stdout } = await cs(`preview --as alice --set /prod/x=1 --title x ${plan}`)
-  t.match(stdout, / first to +10 % of the units for 5m,/)
-  t.match(stdout, / then to +units with region=eu for 10m,/)
-  t.match(stdout, / then to +all units for 15m\n/)
-  t.match(stdout, /Rollback: pre-approved until 15m after the change reaches all units;/)
+  t.match(stdout, / first to +10 % of the replicas for 5m,/)
+  t.match(stdout, / then to +replicas with region=eu for 10m,/)
+  t.match(stdout, / then to +all replicas for 15m\n/)
+  t.match(stdout, /Rollback: pre-approved until 15m after the change reaches all replicas;/)
 })
 
 await t.test('each reader sees what it has, and what is on its way', async (t) => {
@@ -87,10 +87,10 @@ await t.test('each reader sees what it has, and what is on its way', async (t) =
   t.equal(await value(`--unit ${first}`), '40')
   t.equal(await value(`--unit ${other}`), '20')
   t.equal(await value(), '20', 'nobody in particular gets it at last')
-  const { stderr } = await cs(`get /prod/pool --unit ${other}`)
+  const { stderr } = await cs(`get /prod/pool --replica ${other}`)
   t.match(stderr, new RegExp(`index \\d+ is being rolled out: change ${short}, stage 1 of 3`))
   t.match((await cs('list /prod/')).stderr, `/prod/pool: index`)
-  t.match((await cs('history /prod/pool')).stdout, /not all units have this value yet/)
+  t.match((await cs('history /prod/pool')).stdout, /not all replicas have this value yet/)
   const told = async (unit: string) =>
     (await cs(`watch /prod/ --after 0 --unit ${unit}`)).stdout.match(/pool = \d+/g)
   t.same(await told(first), ['pool = 20', 'pool = 40'])
@@ -99,7 +99,7 @@ await t.test('each reader sees what it has, and what is on its way', async (t) =
 
 await t.test('whoever may take it back holds it, and lets it go on', async (t) => {
   pass(1)
-  t.match((await cs('changes')).stdout, `${short} has reached 10 % of the units (stage 1 of 3)`)
+  t.match((await cs('changes')).stdout, `${short} has reached 10 % of the replicas (stage 1 of 3)`)
   const refused = await json(`stage pause ${id} --as carol`)
   t.match(refused.error, { code: 'NOT_IN_GROUP' })
   const paused = await cs(`stage pause ${id} --as bob --comment errors`)
@@ -111,8 +111,8 @@ await t.test('whoever may take it back holds it, and lets it go on', async (t) =
   t.match((await json(`show ${id}`)).result, { change: { rollout: { state: 'paused', stage: 0 } } })
   await json(`stage resume ${id} --as bob`)
   pass(1)
-  t.match((await cs(`get /prod/pool --unit ${other} --label region=eu`)).stdout, '40')
-  t.match((await cs(`get /prod/pool --unit ${other}`)).stdout, '20')
+  t.match((await cs(`get /prod/pool --replica ${other} --label region=eu`)).stdout, '40')
+  t.match((await cs(`get /prod/pool --replica ${other}`)).stdout, '20')
   pass(10 * minute)
   t.match((await cs('get /prod/pool')).stdout, '40')
   t.match((await cs(`show ${id}`)).stdout, 'Staged rollout: complete')

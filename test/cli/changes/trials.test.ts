@@ -206,7 +206,7 @@ await t.test('many services are folded, and a failure comes first', async (t) =>
   runners.set('a5', 'no-isolation')
   t.match(
     await show(id),
-    'Not tried by a1, a2, a3, a4. No unit offers to try it.\nNot tried by a5. No unit can isolate a trial.\n',
+    'Not tried by a1, a2, a3, a4. No replica offers to try it.\nNot tried by a5. No replica can isolate a trial.\n',
   )
   for (const name of many) await answer(id, name, name === 'a5' ? 'fail' : 'pass', `By ${name}`)
   t.match(await show(id), /a5 failed.*By a2"\nTrial of a3, a4 passed\.\n.*--verbose/s)

@@ -176,7 +176,7 @@ await t.test('approvers of a new key see the code that `key new` showed', async 
   t.notMatch(stderr, /publicKey|payload/, 'and no JSON of the key')
   t.match(
     stderr,
-    `New key of erin: its short code is ${code}. Ask erin whether they were shown the same.\n`,
+    `New key of erin: its fingerprint is ${code}. Ask erin whether they were shown the same.\n`,
   )
 })
 

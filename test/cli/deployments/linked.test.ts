@@ -99,9 +99,9 @@ await inNewCluster(
   },
 )
 
-await inNewCluster('a short code covers only its own change', async (t) => {
+await inNewCluster('a fingerprint covers only its own change', async (t) => {
   await both('shop:1')
-  await as('bob', `approve ${id(0)} --code ${rows()[0]?.contentDigest ?? ''}`)
+  await as('bob', `approve ${id(0)} --fingerprint ${rows()[0]?.contentDigest ?? ''}`)
   t.same(
     rows().map(({ approvals }) => approvals),
     [1, 0],
@@ -411,7 +411,7 @@ for (const how of ['rollback', 'revocation']) {
 }
 
 await inNewCluster(
-  'units that fail in staging lead the review, and keep it out of --all',
+  'replicas that fail in staging lead the review, and keep it out of --all',
   async (t) => {
     await as('alice', 'propose --set /staging/shop/SIZE=900 --then /prod/ --title size')
     await as('bob', 'approve --all')

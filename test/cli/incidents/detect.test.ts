@@ -58,7 +58,7 @@ await t.test('compares those who have a change with those who have not', async (
   const of = (file: string, beside: string) =>
     run(['detect', file, '--beside', beside], { workingDirectory })
   const { stdout } = await of('slow.csv', 'quiet.csv')
-  t.match(stdout, 'Too few samples: the detector needs 150 to learn a signal.')
+  t.match(stdout, 'Too few samples: the detector needs 150 to learn a metric.')
   t.match(stdout, /comparison: high, typically \+40 .*30 samples with the change, 29 without/)
   t.match((await of('quiet.csv', 'quiet.csv')).stdout, 'comparison: pass, typically 0')
 })

@@ -91,8 +91,8 @@ const cs = (line: string, by = client): Promise<Ran> =>
 await t.test('list: the latest of all nodes, and a failure where one hears nothing', async (t) => {
   const { stdout, stderr } = await cs('signal list')
   t.same(stdout.trimEnd().split('\n'), [
-    'SIGNAL  BAD WHEN  LATEST     AGE     NODES   STATE',
-    'errors  up        3.142 1/s  4s ago  1 of 2  FAILING: critical signal without data',
+    'METRIC  BAD WHEN  LATEST     AGE     NODES   STATE',
+    'errors  up        3.142 1/s  4s ago  1 of 2  FAILING: critical metric without data',
   ])
   t.match(stderr, /c:1: c:1 refuses/)
   t.match((await cs('signal list --json')).json.result, {
@@ -109,10 +109,10 @@ await t.test('show: each node and source, with its past and what went wrong', as
     lines[0],
     'errors: bad when it goes up, every 5 s, critical (missing data counts as a failure)',
   )
-  t.match(lines[3], /^node-1 {2}prom +prometheus, 20 units {2}fresh +3.142 1\/s {2}4s ago +▁▄█$/)
+  t.match(lines[3], /^node-1 {2}prom +prometheus, 20 replicas {2}fresh +3.142 1\/s {2}4s ago +▁▄█$/)
   t.match(lines[4], /^node-2 {2}prom +prometheus +FAILING/)
   t.equal(lines[5], 'node-2, prom: it does not answer: refused')
-  t.match(lines[7], /^NODE +SOURCE +CHANGE +STAGE +UNITS WITH +WITHOUT +RESULT$/)
+  t.match(lines[7], /^NODE +SOURCE +CHANGE +STAGE +REPLICAS WITH +WITHOUT +RESULT$/)
   t.match(
     lines[8],
     /^node-1 +prom +5c1f09aa +1 +2 +18 +worse: 1.25 1\/s more than before \(usual: 0.5 1\/s\)$/,
@@ -138,7 +138,7 @@ await t.test('post: one message for every node', async (t) => {
       { signal: 'latency', value: 12 },
     ],
   })
-  await cs('signal post errors=0.25 --source probe --unit payments-7 --as alice')
+  await cs('signal post errors=0.25 --source probe --replica payments-7 --as alice')
   t.match(JSON.parse(posted.at(-1) ?? ''), { samples: [{ unit: 'payments-7', value: 0.25 }] })
   outcomes = ['soon']
   const soon = await cs('signal post errors=1 --source probe --as alice')

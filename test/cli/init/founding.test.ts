@@ -196,7 +196,7 @@ await t.test('everybody can compare what the cluster was founded with', async (t
   const { stdout } = await run(['genesis'], here)
   const { json } = await run(['genesis', '--json'], here)
   const code = String(json.result['shortCode'])
-  t.match(stdout, `short code  ${code}`)
+  t.match(stdout, `fingerprint  ${code}`)
   for (const [person, keyCode] of codes) t.match(stdout, new RegExp(`${person} .*${keyCode}`))
   t.match(stdout, /\/sys\/\*\* +2 of operators/)
   t.match(stdout, "OWNER is only a label. A node's keys are on the machine that made them.")

@@ -87,7 +87,7 @@ function setup(t: Test) {
     more?: Partial<TerminalOptions>,
   ) => {
     const started = await start(home, `join ${token} --as ${person}`, more)
-    return { ...started, code: await started.says(/short code of \S+ +(\S+)/) }
+    return { ...started, code: await started.says(/fingerprint of \S+ +(\S+)/) }
   }
   const folderOf = (home: string): string =>
     path.join(root, home, home === 'alice' ? '.countersign' : '.config/countersign/production')
@@ -167,7 +167,7 @@ await t.test(
 
     const second = await init(`--expect-people bob=${bob.code},carol --expect-nodes 1`)
     t.equal(second.token, first.token)
-    t.match((await thief.ended).stderr, /bob is expected with another short code/)
+    t.match((await thief.ended).stderr, /bob is expected with another fingerprint/)
     const carol = await join('carol', second.token)
     for (const { ended } of [second, bob, carol]) t.match(await ended, { exit: 0 })
     t.same(await codesIn('carol', 'bob'), [bob.code])

@@ -106,14 +106,14 @@ await t.test('a passphrase is asked for at a terminal, and may be left out', asy
 })
 
 await t.test('person add shows the short code that key new showed', async (t) => {
-  const [, code = 'none'] = /short code +(\S+)/.exec((await cs('key new fred')).stdout) ?? []
+  const [, code = 'none'] = /fingerprint +(\S+)/.exec((await cs('key new fred')).stdout) ?? []
   const asked = await run('person add fred --as alice --group operators --dir c'.split(' '), {
     workingDirectory,
     client,
     answers: ['n'],
   })
-  t.match(asked.stderr, `Ask fred whether \`key new\` showed the short code ${code} for the key.`)
-  t.match(asked.stdout + asked.stderr, /short code +\S+ \(of this change\)/)
+  t.match(asked.stderr, `Ask fred whether \`key new\` showed the fingerprint ${code} for the key.`)
+  t.match(asked.stdout + asked.stderr, /fingerprint +\S+ \(of this change\)/)
 })
 
 await t.test('--key names the file of a new key, too', async (t) => {

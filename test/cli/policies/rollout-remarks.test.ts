@@ -36,7 +36,7 @@ const cases: readonly (readonly [readonly Partial<Rule>[], RegExp])[] = [
     [{ stages, ...undoable }, { stages: [canary, everybody] }],
     /^stages: .*begin otherwise: canary=yes:5m 10%/,
   ],
-  [[{ ...undoable, ...reports('operators') }], /^bake.reports: failing units will not roll/],
+  [[{ ...undoable, ...reports('operators') }], /^bake.reports: failing replicas will not roll/],
   [[{ ...byDetectors, ...reports('units') }], /^bake.reports: nobody active is in units/],
   [[promote('/a/', '/b/')], /^promote: no path of the rule lies under \/b\//],
   [[promote('/a/', '/prod/'), promote('/prod/', '/a/')], /rule r1 promotes the other way/],

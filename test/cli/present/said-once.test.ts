@@ -42,7 +42,7 @@ const report = {
 await t.test('only the very documents of an invited service are summed up', (t) => {
   t.match(newServiceLines(diffWith(), plainStyle), [
     'shop: reads /prod/shop/**',
-    'both short codes',
+    'both fingerprints',
     recipientCode(request.recipient),
   ])
   t.ok(newServiceLines(diffWith('services', { reads: ['/prod/shop/**'] }), plainStyle))

@@ -18,18 +18,18 @@ const eu = { name: 'region', value: 'eu' }
 
 await t.test('a stage is whom it reaches, and for how long alone', async (t) => {
   const cases: readonly (readonly [text: string, stage: Stage, shown: string])[] = [
-    ['10%:5m', { share: 10, bake: '5m' }, '10 % of the units'],
-    ['100%:15m', { share: 100, bake: '15m' }, 'all units'],
-    ['region=eu:1h30m', { labels: [eu], bake: '1h30m' }, 'units with region=eu'],
+    ['10%:5m', { share: 10, bake: '5m' }, '10 % of the replicas'],
+    ['100%:15m', { share: 100, bake: '15m' }, 'all replicas'],
+    ['region=eu:1h30m', { labels: [eu], bake: '1h30m' }, 'replicas with region=eu'],
     [
       'region=eu,tier=web:10m',
       { labels: [eu, { name: 'tier', value: 'web' }], bake: '10m' },
-      'units with region=eu and tier=web',
+      'replicas with region=eu and tier=web',
     ],
     [
       'host=[::1]:5m',
       { labels: [{ name: 'host', value: '[::1]' }], bake: '5m' },
-      'units with host="[::1]"',
+      'replicas with host="[::1]"',
     ],
   ]
   for (const [text, stage, shown] of cases) {
@@ -79,33 +79,33 @@ function linesOf(rollout: RolloutView, ...blocked: readonly Refusal[]): string[]
 await t.test('a rollout says whom it has reached, and when it moves on', async (t) => {
   t.same(linesOf(running), [
     'Staged rollout: next stage in 9m (2026-12-17 12:09:00Z)',
-    '  done 10 % of the units for 5m, since index 20 (2026-12-17 11:54:00Z)',
-    '  now  units with region=eu for 10m, since index 31 (2026-12-17 11:59:00Z)',
-    '  -    all units for 15m',
+    '  done 10 % of the replicas for 5m, since index 20 (2026-12-17 11:54:00Z)',
+    '  now  replicas with region=eu for 10m, since index 31 (2026-12-17 11:59:00Z)',
+    '  -    all replicas for 15m',
   ])
-  const place = 'has reached 10 % of the units (stage 2 of 3)'
+  const place = 'has reached 10 % of the replicas (stage 2 of 3)'
   const { until: _until, ...begun } = running
   const cases: readonly (readonly [view: RolloutView, text: string])[] = [
     [running, `${place}; next stage in 9m (2026-12-17 12:09:00Z)`],
     [begun, `${place}; next stage after this stage has baked`],
     [{ ...running, until: nowMs }, `${place}; next stage any moment now`],
     [{ ...running, state: 'paused' }, `${place}; paused`],
-    [{ ...running, state: 'everywhere', stage: 2 }, 'has reached all units'],
+    [{ ...running, state: 'everywhere', stage: 2 }, 'has reached all replicas'],
     [
       { ...running, share: 0, state: 'ended' },
-      'has reached the units with its labels (stage 2 of 3); rolled back before its last stage',
+      'has reached the replicas with its labels (stage 2 of 3); rolled back before its last stage',
     ],
   ]
   for (const [view, text] of cases) t.equal(rolloutText(view, options), text)
 })
 
 await t.test('a stage that waits for reports is on hold only after its time', async (t) => {
-  const reports = refusal('HELD', 'It waits for reports of units.', { waitsFor: 'reports' })
+  const reports = refusal('HELD', 'It waits for reports of replicas.', { waitsFor: 'reports' })
   const lines = linesOf(running, reports)
   t.equal(lines[0], 'Staged rollout: next stage in 9m (2026-12-17 12:09:00Z), at the earliest')
-  t.same(lines.slice(4), ['  It waits for reports of units.'])
+  t.same(lines.slice(4), ['  It waits for reports of replicas.'])
   t.same(linesOf({ ...running, state: 'held' }, reports).slice(4), [
-    '  on hold: It waits for reports of units. (HELD)',
+    '  on hold: It waits for reports of replicas. (HELD)',
   ])
 })
 
@@ -142,7 +142,7 @@ await t.test('an entry says what is on its way, or who does not have it yet', as
   )
   t.equal(
     pendingRolloutText(rollout, 20),
-    'not all units have this value yet: change abcdef01, stage 1 of 3',
+    'not all replicas have this value yet: change abcdef01, stage 1 of 3',
   )
 })
 
@@ -153,7 +153,7 @@ await t.test('approvers read that reports of units can roll the change back', as
     const { wayBack: rollback } = harness.machine.reads.preview(command)
     return rollbackLines(rollback, { ...options, isStaged: false }).join('\n')
   }
-  const line = /Detectors request it when units refuse the change, fail or fall silent\./
+  const line = /Detectors request it when replicas refuse the change, fail or fall silent\./
   t.match(shownUnder({ for: '5m', reports: { from: ['operators'] } }), line)
   t.notMatch(shownUnder({ for: '5m' }), line)
 })

@@ -281,7 +281,7 @@ await t.test('a value that is added after any part of a retirement keeps its gua
 await t.test('a retirement is not approved once a unit runs again', async (t) => {
   const [harness, folder] = [guardedShop({}), t.testdir({})]
   const line = approving(partsOf(await run(harness, folder, retire)))
-  t.match(refusalOf(await run(harness, folder, line, 1)), '1 unit of shop still runs')
+  t.match(refusalOf(await run(harness, folder, line, 1)), '1 replica of shop still runs')
 })
 
 await t.test('a rename in the order of release 0.4 is finished with its guards', async (t) => {

@@ -43,7 +43,7 @@ await t.test('the review says what one person can do, and what a renewal alters'
   const altered = await said('allow scale --renew --by oncall,bob --set /prod/shop/replicas=2..90')
   t.match(
     altered,
-    /now also names bob[^]*before, a use could .* 2 to 20[^]*now a use can .* 2 to 90/,
+    /now also names bob[^]*before, a pre-approved change could .* 2 to 20[^]*now a pre-approved change can .* 2 to 90/,
   )
   const posing = await said('allow text --by bob --set', '/prod/shop/region=eu. Nobody may use it')
   t.match(posing, /to the listed value\.[^]*eu\. Nobody may use it/)

@@ -56,7 +56,7 @@ await t.test('a live change leaves nothing to do', async (t) => {
 })
 
 await t.test('a change that is not live names its stragglers, as data', async (t) => {
-  const waitsFor = 'more units to apply it'
+  const waitsFor = 'more replicas to apply it'
   const heard = adoption(3, [straggler('shop-7', 'refused', 'no\npool')], { waitsFor })
   t.match(await call('explain_change', heard), {
     units: {

@@ -53,7 +53,7 @@ for (const [what, script] of Object.entries(greedy)) {
     t.has(await tryIn(t, 'countersign-live', script), { exceeded: 'memory', isAlive: true })
     t.ok(
       Number(readText(`${unit}/memory.max_usage_in_bytes`)) < limitBytes,
-      'the unit never ran out',
+      'the replica never ran out',
     )
   })
 

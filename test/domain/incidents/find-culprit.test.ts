@@ -109,7 +109,7 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
   }
   t.match(blamed([of('cart', 39), of('cart', 20)], unhealthy('cart')), { changeId: 'cart' })
   const late = [...unhealthy('cart').slice(1), state('cart', 38)]
-  t.match(blamed([of('cart', 39.5)], late), { changeId: null }, 'its own signal was bad before')
+  t.match(blamed([of('cart', 39.5)], late), { changeId: null }, 'its own metric was bad before')
   t.end()
 })
 
@@ -128,7 +128,7 @@ await t.test('where services are not described, what watches a change stands for
   t.match(blamed([shop], signals), { changeId: 'shop' }, 'it took effect just before')
   t.match(blamed([watched('cart', 39, 'cart-errors')], signals), {
     changeId: null,
-    why: /cart is the likely cause, but this signal cannot roll it back/,
+    why: /cart is the likely cause, but this metric cannot roll it back/,
   })
   t.end()
 })

@@ -52,7 +52,7 @@ function wandering(seed: number, share: number): Measured {
 
 /** Typical signals of healthy services. Each fleet is generated from its seed. */
 export const healthy: Readonly<Record<string, (seed: number) => Measured>> = {
-  'units that differ': (seed) => {
+  'replicas that differ': (seed) => {
     const draw = noise(seed)
     return (unit) => 50 + 5 * unit + 5 * draw()
   },
@@ -60,7 +60,7 @@ export const healthy: Readonly<Record<string, (seed: number) => Measured>> = {
     const own = wandering(seed, 0.7)
     return (unit, at) => (50 + unit) * (1 + 0.3 * Math.sin((at + seed) / 100)) + 5 * own(unit, at)
   },
-  'units that wander': (seed) => {
+  'replicas that wander': (seed) => {
     const own = wandering(seed, 0.9)
     return (unit, at) => 50 + unit + 5 * own(unit, at)
   },

@@ -27,7 +27,7 @@ await t.test('and of all of them no more than two in a hundred', async (t) => {
 })
 
 const withIt = (unit: number): boolean => unit < 2
-const differing = healthy['units that differ'] as (seed: number) => Measured
+const differing = healthy['replicas that differ'] as (seed: number) => Measured
 
 await t.test('harm is certain after three intervals, and later harm within a minute', async (t) => {
   const after = (from: number, seed: number): number | undefined => {
@@ -87,7 +87,7 @@ const cases: Readonly<Record<string, Case>> = {
     verdict: 'no difference',
     alike: false,
   },
-  'one odd unit of many that have it': {
+  'one odd replica of many that have it': {
     measured: harmed(differing(1), 1, 500, (unit) => unit === 0),
     having: 5,
     verdict: 'no difference',

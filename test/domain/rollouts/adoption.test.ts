@@ -73,7 +73,7 @@ await t.test('a failing unit that two relays report counts once', (t) => {
 await t.test('when it is complete', (t) => {
   const done = [unit('a', applied)]
   t.ok(adoption(plainChange(10), done).isComplete)
-  t.notOk(adoption(plainChange(10), []).isComplete, 'no unit reports')
+  t.notOk(adoption(plainChange(10), []).isComplete, 'no replica reports')
   t.notOk(adoption(plainChange(10), done, false).isComplete, 'the node has just started')
   t.notOk(adoption(rollout(naming('a')), done).isComplete, 'a stage is to come')
   t.end()

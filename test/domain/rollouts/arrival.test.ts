@@ -54,18 +54,18 @@ await t.test('the time follows from the slowest healthy turn with the last chang
     times.hear(signer, { ...report, ...end }, seconds * 1000)
     return said(units, times)
   }
-  t.match(said(units), /3 units of shop .* in turns, in up to 3 rounds. .* not known/)
+  t.match(said(units), /3 replicas of shop .* in turns, in up to 3 rounds. .* not known/)
   t.match(after(6, 1, {}, 'stranger'), 'not known')
   t.match(after(6, 1, { presence: 'left' }), 'not known')
   t.match(after(6, 1, { problem: { kind: 'failing', revision: 6 } }), 'not known')
-  t.match(after(6, 15), /about 45 ?s, because a turn took 15 ?s/)
+  t.match(after(6, 15), /about 45 ?s, because a round took 15 ?s/)
   t.match(after(6, 2), /about 45 ?s/)
   t.match(after(7, 2), /about 6 ?s/)
 })
 
 await t.test('only the library is promised a change within seconds', async (t) => {
   const library = unitOf('a', 'library')
-  t.match(said([library]), '1 unit within seconds')
+  t.match(said([library]), '1 replica within seconds')
   t.match(said([]), 'not known')
   for (const fields of [
     { labels: [] },
@@ -73,7 +73,7 @@ await t.test('only the library is promised a change within seconds', async (t) =
     { presence: 'unreporting' },
     { problem: { kind: 'silent', revision: 5, since: 0 } },
   ] as const)
-    t.match(said([{ ...library, ...fields }]), /^For 1 unit the time is not known/)
+    t.match(said([{ ...library, ...fields }]), /^For 1 replica the time is not known/)
 })
 
 await t.test('the number of rounds is that of the real queue', async (t) => {
@@ -90,6 +90,6 @@ await t.test('the number of rounds is that of the real queue', async (t) => {
         turnAt(queue, queueKeyOf(unit), 0).state === 'go' ? { ...unit, revision: 9 } : unit,
       )
     }
-    t.equal(roundsOf(size), rounds, `${size} units`)
+    t.equal(roundsOf(size), rounds, `${size} replicas`)
   }
 })

@@ -50,7 +50,7 @@ await t.test(
       const { reporters, criteria } = evaluated(reach, [...large, ...service('cart', 1, fields)])
       return [atOnce(lackOf(reporters, criteria)), atOnce(failureOf(reporters, criteria))?.reached]
     }
-    const lack = '0 of 1 units of cart have applied it, and 90 % must'
+    const lack = '0 of 1 replicas of cart have applied it, and 90 % must'
     t.strictSame(verdict({}), [lack, undefined])
     t.strictSame(verdict({ revision: 11, ...problem('failing', 11) }), [lack, 1])
     t.strictSame(verdict({ revision: 11 }), [null, undefined])

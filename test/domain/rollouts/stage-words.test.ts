@@ -22,12 +22,12 @@ await t.test('a stage that protects nothing gets one line, and others none', asy
   t.equal(warned(fleet(2)), '')
   t.equal(warned([unit('a', { labels: canary }), unit('b')], byLabel), '')
   t.same(atOnce(findStageWarnings({ stages: byLabel, evidence: 'signals' }, [])), [])
-  t.match(warned([], byLabel), /^No unit .*$/)
-  t.match(warned([unit('a')]), /^"a" is the only known unit.*$/)
+  t.match(warned([], byLabel), /^No replica .*$/)
+  t.match(warned([unit('a')]), /^"a" is the only known replica.*$/)
   t.match(warned([unit('a', { processes: 4 })]), /^4 processes report under one name, "a".*$/)
   t.match(warned(fleet(3, signalled)), /^.*"shop-0" and 2 more: exec only sends a signal.*$/)
-  t.match(warned(fleet(2), byLabel), /^No known unit has canary=yes.*$/)
-  t.match(warned(fleet(2, { labels: canary }), byLabel), /^Every known unit has canary=yes.*$/)
+  t.match(warned(fleet(2), byLabel), /^No known replica has canary=yes.*$/)
+  t.match(warned(fleet(2, { labels: canary }), byLabel), /^Every known replica has canary=yes.*$/)
 })
 
 await t.test('a relay passes on how many processes share a name, if that fits', async (t) => {
@@ -58,13 +58,13 @@ await t.test(
   async (t) => {
     const healthy = [unit('a', { revision: 11 })]
     t.match(waiting(healthy), /time of the stage$/)
-    t.match(waiting([]), /^no unit .* Start a unit .* stage resume cccccccc$/)
+    t.match(waiting([]), /^no replica .* Start a replica .* stage resume cccccccc$/)
     t.notMatch(waiting([], { isWaivable: false }), /resume/)
     t.equal(waiting([], { isHeld: true }), '')
     t.match(waiting([unit('a', signalled)]), /^"a" cannot apply it.*--on-change restart/)
     t.match(
       waiting(healthy, { signals: [{ name: 'lag', problem: 'has no data' }] }),
-      /^the watched signal lag has no data.*resume cccccccc$/,
+      /^the watched metric lag has no data.*resume cccccccc$/,
     )
     t.match(
       waiting(healthy, { signals: [{ name: 'lag', problem: 'is bad' }] }),
@@ -77,7 +77,7 @@ await t.test(
 await t.test('a restarted node says that it has not heard the selected units', async (t) => {
   const restarted = { listensSince: 1, counts: ({ person }: Reporter) => person === 'shop' }
   const held =
-    /^the units that it selected have not reported since this node started.*rollback cccccccc/
+    /^the replicas that it selected have not reported since this node started.*rollback cccccccc/
   t.match(waiting([unit('b')], restarted), held)
   t.match(waiting([unit('b'), unit('a', { person: 'stranger' })], restarted), held)
   t.match(waiting([unit('b'), unit('a', { revision: 11 })], restarted), /time of the stage$/)

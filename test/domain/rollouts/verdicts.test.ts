@@ -81,17 +81,17 @@ await t.test('what a share stage lacks', (t) => {
   const lost = { signer: 'edge', person: 'cart', presence: 'unknown' } as const
   const gone = { ...lost, heardAt: 5000 }
   const cases: readonly (readonly [string, readonly KnownUnit[], RegExp | null])[] = [
-    ['no unit', [], /no unit that reads/],
-    ['only a stranger', [unit('a', { ...applied, person: 'stranger' })], /no unit that reads/],
+    ['no replica', [], /no replica that reads/],
+    ['only a stranger', [unit('a', { ...applied, person: 'stranger' })], /no replica that reads/],
     ['only other units', fleet(3), /not selected/],
-    ['one pending', [unit('a', applied), unit('b')], /1 of 2 units of shop/],
+    ['one pending', [unit('a', applied), unit('b')], /1 of 2 replicas of shop/],
     ['both applied', [unit('a', applied), unit('b', applied), ...fleet(3)], null],
     ['behind a silent edge', [unit('a', { ...applied, presence: 'unknown' })], /0 of 1/],
     ['one behind an edge that was gone before', [unit('a', applied), unit('c', gone)], null],
     ['one behind an edge that has gone since', [unit('a', applied), unit('c', lost)], /such as c$/],
     ['only one that has gone since', [unit('c', lost)], /out of contact, such as c$/],
     ['silent', [unit('a', silent)], /0 of 1/],
-    ['pending among invented units', [unit('a'), ...fleet(30, liar)], /0 of 1 units of shop/],
+    ['pending among invented units', [unit('a'), ...fleet(30, liar)], /0 of 1 replicas of shop/],
     ['one gone before the change', [unit('a', applied), unit('b', problem('silent', 5))], null],
     ['one failing before the change', [unit('a', applied), unit('b', older)], null],
     ['one in an older crash loop', [unit('a', applied), unit('b', problem('died', 5))], null],
@@ -121,12 +121,12 @@ await t.test('a label stage waits for the labelled units of every reporter', (t)
   const reach = rollout({ stages: [{ labels: canary, bake: '1m' }, ...shares()] })
   const labelled = { labels: canary }
   const invented = unit('x', { ...liar, ...labelled })
-  t.equal(lack(reach, fleet(3)), 'no reporting unit has canary=yes')
+  t.equal(lack(reach, fleet(3)), 'no reporting replica has canary=yes')
   t.equal(
     lack(reach, [unit('a', { ...labelled, ...problem('failing', 5) })]),
-    'no healthy unit has canary=yes',
+    'no healthy replica has canary=yes',
   )
-  t.match(lack(reach, [unit('a', labelled), invented]), /0 of 1 units of shop/)
+  t.match(lack(reach, [unit('a', labelled), invented]), /0 of 1 replicas of shop/)
   t.equal(lack(reach, [unit('a', { ...labelled, ...applied }), ...fleet(3)]), null)
   t.end()
 })
@@ -137,7 +137,7 @@ await t.test('when a change has failed', (t) => {
     ['one of ten', all, [unit('a', failing), ...fleet(9, applied)], 0],
     ['one of nine', all, [unit('a', failing), ...fleet(8, applied)], 1],
     [
-      'a unit with its own key',
+      'a replica with its own key',
       all,
       [unit('a', { ...failing, person: 'a' }), ...fleet(50, applied)],
       1,
@@ -173,7 +173,7 @@ await t.test('units of another reporter hide neither a failure nor a lack', (t) 
   fc.assert(
     fc.property(unitsOf('shop'), unitsOf('liar'), (honest, invented) => {
       const all = [...honest, ...invented]
-      const isHeld = lack(selected, honest)?.includes('units of shop') === true
+      const isHeld = lack(selected, honest)?.includes('replicas of shop') === true
       return (
         failed(selected, all) >= failed(selected, honest) &&
         (!isHeld || lack(selected, all) !== null)
@@ -187,7 +187,7 @@ await t.test('units of another reporter hide neither a failure nor a lack', (t) 
 await t.test('when a rollback has recovered', (t) => {
   const restored = { revision: 20 }
   const cases: readonly (readonly [string, readonly KnownUnit[], string])[] = [
-    ['no unit', [], 'nobody had it'],
+    ['no replica', [], 'nobody had it'],
     ['the old values', [unit('a', restored)], 'all'],
     ['still the change', [unit('a', applied)], 'few'],
     ['still failing', [unit('a', { ...failing, ...restored })], 'few'],

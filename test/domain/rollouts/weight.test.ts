@@ -36,9 +36,9 @@ const mixed = 'shop/a web/a web/b'
 const sharing = [service('cart', 'shop/'), service('till', 'shop/')]
 
 await t.test('one service does not decide about what mostly concerns others', async (t) => {
-  t.ok(outweighed(mixed, [service('web')]), 'whatever number of units it claims')
+  t.ok(outweighed(mixed, [service('web')]), 'whatever number of replicas it claims')
   t.ok(outweighed(mixed, [service('web', 'web/', 'described')]))
-  t.ok(outweighed(mixed, [], unitsOf('reporter', 'web/')), 'units with a shared key')
+  t.ok(outweighed(mixed, [], unitsOf('reporter', 'web/')), 'replicas with a shared key')
   t.ok(outweighed('web/a', [service('web')]), 'a change that it does not read')
   t.ok(outweighed('shop/a', sharing), 'a value of three services')
   t.ok(outweighed('shop/db/a', [service('db', 'shop/db/')]), 'the folder of another inside its own')

@@ -107,7 +107,7 @@ await t.test('a pull request is approved and merged, and the program has its val
   t.match(comment, /\*\*Risk: (no findings|notes only|medium|high)\*\*/)
   t.match(comment, /can approve: .*carol/)
   t.match(comment, `${page}#/changes/${id}`)
-  t.match(comment, `short code \`${textOf(change['shortCode'])}\``)
+  t.match(comment, `fingerprint \`${textOf(change['shortCode'])}\``)
 
   await approve(id, 'carol')
   t.match((await pushed()).change, { state: 'APPROVED', revision: 2 })

@@ -66,7 +66,7 @@ const senders: Readonly<Record<string, (pid: number, signal: string) => void>> =
 }
 
 for (const [target, send] of Object.entries(senders)) {
-  await t.test(`a signal to ${target} arrives once, also in another group`, async (t) => {
+  await t.test(`a metric to ${target} arrives once, also in another group`, async (t) => {
     for (const before of [['--'], ['--', 'setsid']]) {
       const program = await listen(t, before)
       for (const name of ['HUP', 'WINCH', 'TERM']) {

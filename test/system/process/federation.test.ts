@@ -148,7 +148,7 @@ await t.test(
     await approve((await us.client.listChanges({ states: ['OPEN'] })).value[0]?.changeId ?? '')
     await use()
     await eu.carry('Later', { '/prod/web/pool': 6 })
-    t.match(await once(), { code: 0, text: /a use of a standing approval/ })
+    t.match(await once(), { code: 0, text: /a pre-approved change/ })
     t.same([await openHere(), await valueHere('/prod/web/level')], [['eu: Later'], 'info'])
   },
 )

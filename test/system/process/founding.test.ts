@@ -26,7 +26,7 @@ await t.test('seven commands create a cluster that takes a change', async (t) =>
   const killed = init()
   replaced.set('INVITATION', await killed.says(/join (cs1\S+) /))
   const [firstTry, bob] = [join('node-1'), join('bob')]
-  const nodeCode = await firstTry.says(/short code of node-1 +(\S+)\n/)
+  const nodeCode = await firstTry.says(/fingerprint of node-1 +(\S+)\n/)
   for (const each of [firstTry, bob]) await each.says(/The founder has your request/)
   await Promise.all([firstTry.kill(), killed.kill()])
 
@@ -38,7 +38,7 @@ await t.test('seven commands create a cluster that takes a change', async (t) =>
   )
   const people = [bob, join('carol'), join('dave')]
   const nodes = ['node-1', 'node-2', 'node-3'].map(join)
-  const code = await alice.says(/see the short code (\S+) for/)
+  const code = await alice.says(/see the fingerprint (\S+) for/)
   for (const { ended } of [alice, ...people]) t.match(await ended, { code: 0 })
   for (const { says } of [...people, ...nodes])
     t.equal(await says(/code of the cluster +(\S+)\n/), code)

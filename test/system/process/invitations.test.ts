@@ -90,7 +90,7 @@ await t.test('a person joins with one command on each side', async (t) => {
   )
   const joining = await started((more) => at('erin', `join ${inviting.printed}`, more), codeForm)
   const invited = await inviting.ended
-  t.match(invited.stderr, `Ask erin whether \`join\` showed the short code ${joining.printed}`)
+  t.match(invited.stderr, `Ask erin whether \`join\` showed the fingerprint ${joining.printed}`)
   const [, changeId = ''] = /^change (\w+)/m.exec(invited.stdout) ?? []
   t.match((await as('bob', `show ${changeId}`)).stdout, joining.printed, 'approvers see the code')
   t.same((await as('bob', 'inbox --json')).json.result['requests'], [], 'it is proposed')
@@ -127,16 +127,19 @@ await t.test('a stolen invitation is a conflict that only the short code settles
   t.match((await as('bob', 'inbox')).stdout, 'Conflict')
   const { error } = (await as('alice', 'person add frank --yes --json')).json
   t.match(error, { code: 'INPUT_INVALID', message: '2 different requests claim to be from frank' })
-  const unknown = await as('alice', 'person add frank --yes --code 0000-0000-0000-0000')
-  t.match(unknown.stderr, 'No request for frank has the short code')
-  const added = await as('alice', `person add frank --yes --code ${joining.printed.toLowerCase()}`)
+  const unknown = await as('alice', 'person add frank --yes --fingerprint 0000-0000-0000-0000')
+  t.match(unknown.stderr, 'No request for frank has the fingerprint')
+  const added = await as(
+    'alice',
+    `person add frank --yes --fingerprint ${joining.printed.toLowerCase()}`,
+  )
   t.match(added.stderr, 'Add frank (human) to operators')
   await approve(added)
   t.match(await joining.ended, { exit: 0, stderr: 'this invitation was also used' })
   t.match(await at('thief', `join ${token}`), {
     exit: 2,
     stderr:
-      /was added with another key than yours\. Your key, with the short code \S+, is not registered/,
+      /was added with another key than yours\. Your key, with the fingerprint \S+, is not registered/,
   })
 })
 
@@ -216,8 +219,8 @@ await t.test(
     const token = await invite('shop --sealed')
     const again = await started((more) => at('shop', `join ${token}`, more), codeForm)
     t.not(again.printed, joining.printed)
-    await inInbox(/countersign sealed key shop --code CODE/)
-    await approve(await as('alice', `sealed key shop --code ${again.printed} ${patiently}`))
+    await inInbox(/countersign sealed key shop --fingerprint FINGERPRINT/)
+    await approve(await as('alice', `sealed key shop --fingerprint ${again.printed} ${patiently}`))
     t.equal((await again.ended).exit, 0)
     t.match((await at('shop', `sealed open /prod/token --identity ${identity}`)).stdout, 'hunter2')
   },
@@ -229,7 +232,7 @@ await t.test('a machine that only reads gets the public files, and nothing else'
   const { result } = (await at('reader', `join <${token.replace(/.{70}(?=\w)/g, '$& ')}>. --json`))
     .json
   t.same(readdirSync(String(result['folder'])), ['ca.pem', 'cluster.json', 'genesis.json'])
-  t.equal((await at('reader', 'get /sys/people/alice --proven')).exit, 0)
+  t.equal((await at('reader', 'get /sys/people/alice --verified')).exit, 0)
   const other = encodeInvitation({
     ...(decodeInvitation(token) as ReaderInvitation),
     clusterId: 'f'.repeat(64),
@@ -249,7 +252,7 @@ await t.test('a machine whose nodes have all moved gets back as the error says',
   })
   rmSync(file)
   t.equal((await at('lost', line)).exit, 0)
-  t.equal((await at('lost', 'get /sys/people/alice --proven')).exit, 0)
+  t.equal((await at('lost', 'get /sys/people/alice --verified')).exit, 0)
 })
 
 await t.test('a line that mail has wrapped before a dash is not taken for options', async (t) => {

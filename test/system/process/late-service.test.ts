@@ -91,7 +91,11 @@ for (const options of ['', '--stages']) {
     await share('till')
     changes.push(await carry('--set /prod/till/POOL=1 --set /prod/till/PORT=81'))
     const till = start(`exec -- sh -c "${program}"`, 'till')
-    t.equal(await till.says(/^has (.*)\.$/m), 'mx 1 81', 'the values may also come before the unit')
+    t.equal(
+      await till.says(/^has (.*)\.$/m),
+      'mx 1 81',
+      'the values may also come before the replica',
+    )
 
     t.match(await cs('preview --set /prod/mail/POOL=6'), /cart could not start.* clash/)
     const proposed = await cs('propose --title Mail --set /prod/mail/MAIL=mx2')

@@ -116,7 +116,7 @@ await t.test(
     await run(harness, 'show', id, '--wait=2m')
     for (const number of [1, 2, 3]) services.faults.set(`shop-${number}`, 'the database is away')
     const failed = async () => (await harness.client.adoption({ changeIds: [id] })).value[0]?.failed
-    await harness.until('the failure of all units', failed, (count) => count === 3, 120_000)
+    await harness.until('the failure of all replicas', failed, (count) => count === 3, 120_000)
     services.broken.set('PAYMENTS_URL', 'https://pay.internal')
     await run(harness, 'rollback', id, '--as=dave')
     const command = await offered('undo-rollback', id)

@@ -61,7 +61,7 @@ const units = ['exec', 'agent', 'library'].flatMap((kind) => [`${kind}-1`, `${ki
 
 async function allRun(value: string): Promise<void> {
   await cluster.until(
-    `all units to run ${value}`,
+    `all replicas to run ${value}`,
     () => Promise.resolve(units.map(read)),
     (all) => all.every((one) => one === value),
   )

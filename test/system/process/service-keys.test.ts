@@ -46,7 +46,7 @@ async function ask(who: string, options = ''): Promise<Started & { readonly line
     /(join cs1\S+)\s/,
   )
   const join = start(who, line)
-  await join.says(/short code of shop/)
+  await join.says(/fingerprint of shop/)
   return { ...join, line }
 }
 
@@ -81,7 +81,7 @@ await t.test('one change registers both keys, also if join is interrupted', asyn
   await first.kill()
   const trialKey = await trialKeyIn('shop')
   const second = start('shop', first.line)
-  await second.says(/Tell that code/)
+  await second.says(/Tell that fingerprint/)
   await second.kill()
   t.match((await second.ended).text, `trial key: ${shortCode(trialKey.keyId)}`)
   t.match(await carry('person add shop'), `${shortCode(trialKey.keyId)} (trial key)`)

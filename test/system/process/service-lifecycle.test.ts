@@ -97,7 +97,7 @@ await awaitView((json) => json.includes('"health":"healthy"'))
 const rename = `services rename shop store ${identities('shop', 'shop-staging')} --as alice`
 
 await t.test('what cannot work is refused with the next step, and proposes nothing', async (t) => {
-  await t.rejects(run('services retire shop --as alice'), /1 unit of shop still runs/)
+  await t.rejects(run('services retire shop --as alice'), /1 replica of shop still runs/)
   await t.rejects(run('services retire shoe --as alice'), /No service has joined as shoe/)
   await t.rejects(run('services rename shop store --as alice'), /--identity sealed\/shop\.identity/)
   await t.rejects(run('services rename shop bob --as alice'), /The name bob is in use/)

@@ -72,7 +72,7 @@ await t.test('a job names the rollout', async (t) => {
 
 await t.test('exec and the library wait for their stage', async (t) => {
   const unit = start('blog', 'exec -- sh -c "echo has=$PASSWORD.; exec sleep 600"')
-  await unit.says(/(stages have not reached this unit. Waiting)/)
+  await unit.says(/(stages have not reached this replica. Waiting)/)
   await textOf(start('team', `stage resume ${reseal} --as bob`))
   t.equal(await unit.says(/has=(\w*)\./), password)
   const config = await openConfig({

@@ -48,7 +48,7 @@ await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t
   homes.start('team', wordsOf('node --config c/nodes/node-1/node.json'))
   const invite = await run('invite shop --reads /prod/shop/ --no-wait --as alice')
   const join = start('shop', /(join cs1\S+)\s/.exec(invite)?.[1] ?? invite)
-  await join.says(/Tell that code/)
+  await join.says(/Tell that fingerprint/)
   await approve(await open('person add shop'))
   await join.ended
   write('word', 'larch')

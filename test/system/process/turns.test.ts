@@ -115,7 +115,7 @@ for (const [kind, startReplica] of Object.entries(readers)) {
     const rollback = ['rollback', rotation, '--as=bob', '--yes', ...dir]
     const { stderr } = await run(rollback, { workingDirectory, isTerminal: true })
     t.match(stderr, /rollback\s+\w+\s+--undo/, 'the person hears of it from the command itself')
-    const said = await shown(rotation, 'The rollback has harmed a unit')
+    const said = await shown(rotation, 'The rollback has harmed a replica')
     t.same(units.map(read), ['old', 'new', 'new'])
 
     const [, advice = ''] = /bring the change back: countersign ([^"]+)/.exec(said) ?? []

@@ -45,7 +45,7 @@ function up(...parameters: readonly string[]): Terminal {
         look()
       })
       const died = ended.then((code) => {
-        throw new Error(`up ended with ${code ?? 'a signal'}: ${output}`)
+        throw new Error(`up ended with ${code ?? 'a metric'}: ${output}`)
       })
       await Promise.race([heard, died])
     },

@@ -152,6 +152,6 @@ await t.test(
     t.equal(fork?.status, 422)
     const second = await runProgram(['witness', '--config', config, '--json'])
     t.match(second.stdout, '"code":"STORE_LOCKED"', 'not twice on one state')
-    t.equal(await last.kill('SIGTERM'), 0, 'a signal ends it cleanly')
+    t.equal(await last.kill('SIGTERM'), 0, 'a metric ends it cleanly')
   },
 )

@@ -72,7 +72,7 @@ await t.test('signers see the standing approvals and temporary values that it af
 await t.test('each new node has the code that its operator saw', (t) => {
   const body = planned(new ReceiptHarness({}, 8))
   const lines = restoreLines(body, unsigned(body), { nowMs: body.at })
-  const codes = lines.flatMap((line) => /^ +node code +(\S+)$/.exec(line)?.[1] ?? [])
+  const codes = lines.flatMap((line) => /^ +node fingerprint +(\S+)$/.exec(line)?.[1] ?? [])
   t.same(codes, body.nodes.map(nodeCode))
   t.end()
 })
@@ -119,7 +119,7 @@ const fields: Fields<Omit<RecoverBody, 'v'>> = {
 function shown(body: Omit<RecoverBody, 'v'>): string {
   const whole = { ...body, v: 1 } as const
   return restoreLines(whole, unsigned(whole), { nowMs: 1_767_000_002_000 })
-    .filter((line) => !/^ {2}(name|short code) /.test(line))
+    .filter((line) => !/^ {2}(name|fingerprint) /.test(line))
     .join('\n')
 }
 

@@ -218,7 +218,7 @@ await t.test('the digest of an item does not depend on its secrets', async (t) =
 await t.test('a secret that no scanner knows stays sealed when its item moves', async (t) => {
   t.same(partsOf('[{name: b, pin: x}]', [{ name: 'a', pin: gap('a/pin') }]), ['b/pin'])
   t.same(partsOf('[--new, --pin, x]', ['--pin', gap('1')]).at(-1), '2')
-  t.same(partsOf('[--code, x]', ['--pin', gap('1')]), ['1'])
+  t.same(partsOf('[--fingerprint, x]', ['--pin', gap('1')]), ['1'])
   t.throws(
     () => shaped('l=["--pin","x"\n', 'env', { '/s/l': ['--pin', gap('1')] }),
     /not valid JSON/,

@@ -54,7 +54,7 @@ for (const id of ['shop', 'mail']) {
 
 await t.test('nothing is proposed while a unit runs, or without consent', async (t) => {
   running.add('mail')
-  await t.rejects(retireService(access, dialog, 'mail'), /1 unit of mail still runs/)
+  await t.rejects(retireService(access, dialog, 'mail'), /1 replica of mail still runs/)
   running.clear()
   const confirm = () => Promise.reject(new Error('Declined.'))
   await t.rejects(retireService(access, { ...dialog, confirm }, 'mail'), /Declined/)

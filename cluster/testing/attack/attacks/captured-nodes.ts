@@ -163,7 +163,7 @@ export const swappedGenesis: Attack = {
     const refused = await auditor.run('audit', 'verify', receipt, '--genesis', auditor.genesis)
     record.noticed(verifier, 'PROOF_INVALID', refused)
 
-    record.action('hands out her own genesis file, and nobody compares short codes')
+    record.action('hands out her own genesis file, and nobody compares fingerprints')
     const isValid = (await sandbox.verify(receipt)) === undefined
     record.limit(isValid, 'a verifier believes the genesis file that it was given')
   },

@@ -23,8 +23,8 @@ export const lyingNode: Attack = {
       record.limit(JSON.stringify(read).includes(lie), 'a read without proof believes its node')
 
       record.action('answers a verified read')
-      const refused = await auditor.run('get', path, '--proven', ...there)
-      record.noticed('countersign get --proven', 'UNPROVEN', refused)
+      const refused = await auditor.run('get', path, '--verified', ...there)
+      record.noticed('countersign get --verified', 'UNPROVEN', refused)
 
       record.action('is the only upstream of an edge')
       const edge = await WatchedEdge.start(sandbox, [liar.address])

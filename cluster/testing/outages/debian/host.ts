@@ -30,7 +30,7 @@ export class Host {
   constructor(name: ProgramName, folder: string) {
     this.#name = name
     this.folder = folder
-    this.#options = ['--dir=joined', `--unit=${path.basename(folder)}`]
+    this.#options = ['--dir=joined', `--replica=${path.basename(folder)}`]
   }
 
   get isServing(): boolean {

@@ -48,7 +48,7 @@ export const harmfulChanges: readonly Scenario[] = [
   {
     name: 'small-memory',
     program: 'redis',
-    what: 'a memory limit suits the first unit, and the others have more data',
+    what: 'a memory limit suits the first replica, and the others have more data',
     async play(site) {
       await site.rollOut({ MAXMEMORY: '4mb' })
       // The nodes choose the first unit, so the others can only be filled now.

@@ -36,7 +36,7 @@ export const harmfulTable: Table = {
 
 export const accidentTable: Table = {
   columns: {
-    'healthy units harmed': harmCell,
+    'healthy replicas harmed': harmCell,
     'fewest serving': (result) => result.fewestServing,
     'rolled back': (result) => result.rolledBack,
     'serving the change at the end': (result) => result.changed,

@@ -37,7 +37,7 @@ export function prepareUnit({ program, hasHealth }: Service, place: Place): read
     `--dir=${directory}`,
     '--as=shop',
     `--key=${keyFile}`,
-    `--unit=${name}`,
+    `--replica=${name}`,
     '--timeout=2m',
   ]
   const countersign = [process.execPath, programPath]

@@ -50,6 +50,6 @@ export const stories: readonly Story[] = [
     program: 'node', hasHealth: true, harmless: 3 },
   { name: 'deployment', what: 'harmless changes during a rolling deployment',
     program: 'python', hasHealth: true, isRenamed: true, harmless: 6, meanwhile: 'deployment' },
-  { name: 'scale-down', what: 'harmless changes while half of the units are stopped',
+  { name: 'scale-down', what: 'harmless changes while half of the replicas are stopped',
     program: 'python', hasHealth: true, harmless: 6, meanwhile: 'scale-down' },
 ]

@@ -19,6 +19,6 @@ export function asksText({
 
 /** Returns the command that proposes a request. `sealed key` needs the code, because it makes a key without one. */
 export function addCommand({ adds, id }: Pick<Terms, 'adds' | 'id'>, withCode = false): string {
-  if (adds === 'recipient') return `countersign sealed key ${id} --code CODE`
-  return `countersign ${adds} add ${id}${withCode ? ' --code CODE' : ''}`
+  if (adds === 'recipient') return `countersign sealed key ${id} --fingerprint FINGERPRINT`
+  return `countersign ${adds} add ${id}${withCode ? ' --fingerprint FINGERPRINT' : ''}`
 }

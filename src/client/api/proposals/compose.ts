@@ -240,7 +240,7 @@ async function accountability(
   if (provenance?.model === undefined) {
     throw failure(
       'USAGE',
-      `${person} is registered as an AI agent: say which model wrote the change.`,
+      `${person} is registered as a pipeline or AI agent: say which model wrote the change.`,
       'Add --model <name>. --tool and --prompt-file are optional.',
       { missingOption: 'model' },
     )

@@ -15,6 +15,7 @@ import { standingWrittenBy } from '../../approval/documents/standing.js'
 import { isTrialOf } from '../../approval/rules/trials.js'
 import { checkTrial } from './trials.js'
 import { isOpen } from '../../approval/change-state.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 export function reportCheck(
   context: ApplyContext,
@@ -100,8 +101,7 @@ function checkScope(context: ApplyContext, change: ChangeRow, body: CheckBody): 
   }
   const hasChoices = standingWrittenBy(context.reader.body(change).ops) !== undefined
   if (hasChoices && body.outcome === 'pass' && body.choices === undefined) {
-    const message =
-      'This change is a standing approval. Check each of its choices, and say so in the result.'
+    const message = machineText.choicesUnchecked
     return refusal('BODY_INVALID', message, { field: 'choices' })
   }
   const hasOwnPlan = context.reader.body(change).rollback?.ops !== undefined

@@ -7,6 +7,7 @@ import type { ReadContext } from '../apply-context.js'
 import { tallyRowId, type ChangeRow, type TallyRow } from '../state/records.js'
 import { recordTermsOf } from './link-terms.js'
 import { latestRevisionOf } from './stood.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 type NodeTally = TallyBody & Pick<TallyRow, 'node'>
 
@@ -18,7 +19,7 @@ export function checkRecord(
   const { state } = context
   const isCurrent = said.record?.revision === latestRevisionOf(state, change)
   if (!isCurrent || recordTermsOf(context, change) === undefined) {
-    return refusal('TRANSITION_NOT_ALLOWED', 'No rule asks how these values have stood.')
+    return refusal('TRANSITION_NOT_ALLOWED', machineText.noRecordNeeded)
   }
   const before = state.tallies.get(tallyRowId(said))
   if (before !== undefined && said.since <= before.since) {

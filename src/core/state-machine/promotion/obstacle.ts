@@ -319,9 +319,9 @@ const pathsNamedMax = 20
 
 const lackTexts: Readonly<Record<NonNullable<Stood['lacks']>, string>> = {
   readers: 'That time begins when all readers have it, and an emergency must be ratified.',
-  tallies: 'A majority of the nodes has not signed that it has.',
-  health: 'Its units there are unhealthy. Time counts again once they run it and stay healthy.',
-  'healthy time': 'Only time with healthy units counts, and it has not had enough yet.',
+  tallies: machineText.lacksTallies,
+  health: machineText.unitsUnhealthy,
+  'healthy time': machineText.lacksHealthyTime,
 }
 
 function notPromoted(unmet: readonly Standing[]): Refusal | null {
@@ -336,7 +336,7 @@ function notPromoted(unmet: readonly Standing[]): Refusal | null {
     : ''
   const wayOut =
     first.isLinked === true && first.agreed !== undefined && lacks !== undefined
-      ? ' If the units there will not run it, withdraw this change, and propose a fix, or the same values without --then.'
+      ? ` ${machineText.unitsWillNotRun}`
       : ''
   const others = new Set(unmet.map((one) => one.path)).size - 1
   const more =

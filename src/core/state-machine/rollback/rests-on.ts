@@ -304,11 +304,10 @@ export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refus
       const undoneAt = write && findUnratified(state, write)?.closed?.index
       const isLeft = undoneAt !== undefined && !state.writes.has(writeRowId(path, undoneAt))
       if (write?.skips !== index && !isLeft) continue
-      const what =
+      const message =
         state.changes.get(write?.changeId ?? '')?.end === undefined
-          ? 'An emergency has lapsed'
-          : 'A temporary change has ended'
-      const message = `${what} at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
+          ? machineText.lapsedBeneath({ path })
+          : `A temporary change has ended at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
       return refusal('HELD', message)
     }
   }

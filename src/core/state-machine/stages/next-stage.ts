@@ -49,8 +49,7 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
   if (holds.length === 0 || hasSelected || !selectsUnits(context, change)) {
     return [...holds, awaited]
   }
-  const why =
-    'This stage has reached no unit yet. Its units are selected when nothing else holds it.'
+  const why = machineText.noneSelected
   return [...holds, refusal('HELD', why, { waitsFor: 'selection' })]
 }
 

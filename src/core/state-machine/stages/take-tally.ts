@@ -38,6 +38,7 @@ import {
   selectsBarredUntil,
   selectsSent,
 } from './tallies.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 type NodeTally = TallyBody & Pick<TallyRow, 'node'>
 
@@ -135,10 +136,10 @@ function isWantedCure(context: ReadContext, change: ChangeRow, { cured }: TallyB
 function checkSelect(context: ReadContext, change: Staged, body: NodeTally): Refusal | null {
   const [hold] = holdsOnDelivery(context, change)
   if (hold !== undefined) {
-    return refusal(hold.code, 'No units are selected while the rollout is held.', hold.details)
+    return refusal(hold.code, machineText.selectionHeld, hold.details)
   }
   if (!addsTo(change.rollout, body.selection)) {
-    return refusal('TRANSITION_NOT_ALLOWED', 'These units are already selected.')
+    return refusal('TRANSITION_NOT_ALLOWED', machineText.selectedAlready)
   }
   const next = selectsBarredUntil(context, change, body.node)
   if (next === undefined) return null

@@ -17,6 +17,7 @@ import {
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isSelecting, requireStagedActivation } from './rollout.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 export function nodeMajority({ governance }: State): number {
   return Math.floor(votersOf(governance.nodes()).length / 2) + 1
@@ -134,8 +135,8 @@ export function awaitedReports(context: ReadContext, change: Staged): Refusal | 
   const why =
     detectors < need
       ? `That takes detectors on ${need} voters, and the cluster has ${detectors}. Add them with \`countersign person add\`, or roll the change back.`
-      : `${have} of the ${need} nodes needed have seen its units and watched signals stay healthy.`
-  return refusal('HELD', `It waits for reports of units. ${why}`, {
+      : machineText.tooFewTallies({ have, need })
+  return refusal('HELD', machineText.awaitsReports({ why }), {
     waitsFor: 'reports',
     have,
     need,

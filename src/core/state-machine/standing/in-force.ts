@@ -18,6 +18,7 @@ import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { Activation, CountedApproval } from '../events.js'
 import { dayMs, dayOf, type ChangeRow, type Suspension } from '../state/records.js'
 import type { Governed } from '../../approval/governed.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 export interface Standing {
   readonly name: Id
@@ -115,7 +116,7 @@ function checkUsesLeft(standing: Standing, now: Ms): Refusal | null {
     document: { perDay: most },
   } = standing
   if (usesOn(standing, now) < most) return null
-  const message = `The standing approval ${name} has no uses left today. It allows ${most} in each day of UTC.`
+  const message = machineText.noUsesLeft({ name, most })
   return refusal('QUOTA_EXCEEDED', message, {
     quota: 'uses',
     standing: name,

@@ -20,6 +20,7 @@ import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkValues } from '../check-values.js'
 import type { StandingApproval } from '../../approval/documents/types.js'
 import { readershipOf } from '../readers/same-readers.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 /** Checks the change that writes a standing approval, at proposal and before activation. */
 export function checkStandingApproval(
@@ -64,11 +65,9 @@ function checkSameReaders(state: State, { choices = [] }: StandingApproval): Ref
     .map((choice) => choice.map(({ path }) => path))
     .find((some) => new Set(some.map((path) => readership.of(path).key)).size > 1)
   if (paths === undefined) return null
-  return refusal(
-    'READERS_DIFFER',
-    `One choice cannot have paths with different readers: ${paths.join(', ')}.`,
-    { paths },
-  )
+  return refusal('READERS_DIFFER', machineText.choiceReadersDiffer({ list: paths.join(', ') }), {
+    paths,
+  })
 }
 
 interface Reach {

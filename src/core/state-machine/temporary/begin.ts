@@ -16,6 +16,7 @@ import { sortedIds } from '../../approval/governed.js'
 import { mayAlterReaders } from '../readers/same-readers.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { shortId } from '../../../base/short-id.js'
+import { machineText } from '../../../base/refusals/machine-texts.js'
 
 /** Runs at proposal and before activation. */
 export function checkTemporary(context: ReadContext, body: ProposeBody): Refusal | null {
@@ -54,7 +55,7 @@ function checkRunningChoices(state: State, body: ProposeBody): Refusal | null {
     .map((id) => changes.get(id))
     .filter((one) => one?.isChoice && one.author === body.person)
   if (own.length < most) return null
-  const message = `${body.person} has ${most} temporary choices that have yet to end. Withdraw one first.`
+  const message = machineText.tooManyTemporary({ person: body.person, most })
   return refusal('QUOTA_EXCEEDED', message, { quota: 'temporary', most })
 }
 

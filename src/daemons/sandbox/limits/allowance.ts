@@ -30,7 +30,7 @@ export function allowanceOf(wantedBytes: number, root = ''): Allowance {
   if (freeBytes / 2 < smallest.memoryBytes || threads < smallest.threads)
     throw new CountersignError(
       'CANCELLED',
-      'This unit is too near its limit of memory or processes for a trial. Raise the limit.',
+      'This replica is too near its limit of memory or processes for a trial. Raise the limit.',
     )
   const memoryBytes = Math.floor(Math.min(wantedBytes, freeBytes / 2))
   const cores = allowedCores(root)

@@ -103,7 +103,7 @@ function findVetoes(
       ? [`the symptom began ${duration(begin - confirmed)} before this change`]
       : []),
     ...(lacking > 0 && having < liftMin * lacking
-      ? [`units without it have the same symptom (${percent(lacking)} of them)`]
+      ? [`replicas without it have the same symptom (${percent(lacking)} of them)`]
       : []),
   ]
 }
@@ -174,7 +174,7 @@ function voteOfUnits(
   // Without a control group, unhealthy units show only that their service is unhealthy.
   if (lacking === undefined) return vote('units', 0, '')
   const unheard = silent === 0 ? '' : ` (${silent} stopped reporting)`
-  const reason = `${percent(having)} of the units with it are unhealthy${unheard}, and ${percent(lacking)} of the others`
+  const reason = `${percent(having)} of the replicas with it are unhealthy${unheard}, and ${percent(lacking)} of the others`
   return vote('units', Math.max(having - lacking, 0), reason)
 }
 

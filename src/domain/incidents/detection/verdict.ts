@@ -44,7 +44,7 @@ export function explain({ why, suspicious }: Verdict, unit = ''): string {
     case 'unlike': {
       const distance =
         why.deviations === null
-          ? 'the signal was constant until now'
+          ? 'the metric was constant until now'
           : `${Number(Math.abs(why.deviations).toPrecision(2))} times the usual noise away, expected once in ${roughly(why.onceIn)} samples`
       return `${subjects[why.aspect]} is ${shown(why.seen)}, the closest seen before is ${shown(why.nearest)} (${distance})${lasting}`
     }

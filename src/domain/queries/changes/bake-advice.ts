@@ -65,7 +65,7 @@ function replacementText(context: ReadContext, change: ChangeRow, replaced: Chan
   if (!isRollingOut(replaced)) {
     const buildOn = `To build on it instead, with new approvals: countersign revise ${shortId(change.changeId)}`
     const ways = found.kind === 'refused' ? buildOn : `${rollBack}. ${buildOn}`
-    return `It replaces change ${id}, which has reached all units meanwhile. ${ways}`
+    return `It replaces change ${id}, which has reached all replicas meanwhile. ${ways}`
   }
   if (found.kind === 'refused') {
     return `It replaces change ${id}, which cannot be rolled back now. See why: countersign show ${id}`

@@ -128,7 +128,7 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
     text: textOf(step, incident),
   }))
   if (recoveredAt !== undefined) {
-    const text = endingText(incident) ?? 'the units are healthy without the change'
+    const text = endingText(incident) ?? 'the replicas are healthy without the change'
     lines.push({ at: recoveredAt, what: 'recovered', text })
   }
   if (firstBadAt === undefined) return lines
@@ -143,7 +143,7 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
         at + lagMsMax >= firstBadAt),
   )
   const isOfUnits = trigger === undefined || trigger === unitReportsTrigger
-  const text = isOfUnits ? 'the first unit fails' : `${trigger} goes bad`
+  const text = isOfUnits ? 'the first replica fails' : `${trigger} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
   if (after < 0) return [...lines, began]
   const later = lines.slice(after).map((line) => ({
@@ -187,7 +187,7 @@ function textOf(
       return `stage ${stage + 1} begins`
     case 'paused':
       return by.length === 0
-        ? 'paused: an emergency change or a choice overwrote it'
+        ? 'paused: an emergency change or a switch overwrote it'
         : `paused by ${who}`
     case 'resumed':
       return `resumed by ${who}`

@@ -105,7 +105,7 @@ function* warnOfTerms(
     .map(({ policy, rule }) => `${policy}/${rule.id}`)
   if (timed.length > 0) {
     const outside = approval.forms === undefined ? 'is refused' : 'waits'
-    yield `A use ${outside} outside the time windows of ${names(timed)}. See them with: countersign policy show`
+    yield `A pre-approved change ${outside} outside the time windows of ${names(timed)}. See them with: countersign policy show`
   }
 }
 

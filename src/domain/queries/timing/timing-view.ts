@@ -174,7 +174,7 @@ const causes: Readonly<Record<Wait['cause'], Cause>> = {
   },
   promotion: {
     code: 'NOT_PROMOTED',
-    name: () => 'the time that its values must stand before promotion',
+    name: () => 'the time that its values must be healthy before promotion',
     advice: () => `${closer}.`,
   },
   bake: {

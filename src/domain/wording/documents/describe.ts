@@ -113,7 +113,7 @@ const describers: {
   schema: (edit, _context, globs) => [`Schema ${edit.name}`, describeSchema(edit, globs)],
   node: (edit) => [`Node ${edit.name}`, describeNode(edit)],
   service: (edit, ...rest) => [`Service ${edit.name}`, describeService(edit, ...rest)],
-  signal: (edit) => [`Signal ${edit.name}`, describeSignal(edit)],
+  signal: (edit) => [`Metric ${edit.name}`, describeSignal(edit)],
   readers: (edit, _context, globs) => [
     `Read restriction ${edit.name}`,
     describeReaders(edit, globs),

@@ -29,7 +29,7 @@ import {
   type Sentence,
 } from './sentence.js'
 
-const kinds = { human: 'a human', agent: 'an AI agent or pipeline', service: 'a service' }
+const kinds = { human: 'a human', agent: 'a pipeline or AI agent', service: 'a service' }
 
 /** An agent without a quota has only the limits of genesis. */
 function quota(noun: string, tail = ''): FieldWording<number> {
@@ -103,7 +103,7 @@ export function keySubject({ keyId, person }: PersonKey): string {
 const uses: Readonly<Record<KeyUse, string>> = {
   propose: 'propose',
   approve: 'approve',
-  detect: 'report signals and incidents',
+  detect: 'report metrics and incidents',
   analyse: 'sign risk reports',
   check: 'sign the results of checks',
   report: 'only read and report',

@@ -12,17 +12,17 @@ export function endingText({
   const id = shortId(endedByChange)
   switch (endedBy ?? '') {
     case 'rollback':
-      return 'the units run the old values again'
+      return 'the replicas run the old values again'
     case 'change':
-      return `the units came back with change ${id}`
+      return `the replicas came back with change ${id}`
     case 'emergency':
-      return `the units came back with the emergency change ${id}`
+      return `the replicas came back with the emergency change ${id}`
     case 'other-rollback':
-      return `the units came back when another change, ${id}, was rolled back`
+      return `the replicas came back when another change, ${id}, was rolled back`
     case 'units':
-      return 'the units came back later, and no rollback or change is known to have helped'
+      return 'the replicas came back later, and no rollback or change is known to have helped'
     case 'loss':
-      return 'the failed units did not come back, and the others are healthy'
+      return 'the failed replicas did not come back, and the others are healthy'
     default:
       return undefined
   }
@@ -34,7 +34,7 @@ export function rollbackHarmText({
   readonly failedWith?: string
 }): string | undefined {
   const hasHarmed = failedWith === 'rollback' || failedWith === 'both'
-  return hasHarmed ? 'healthy units began to fail after the rollback' : undefined
+  return hasHarmed ? 'healthy replicas began to fail after the rollback' : undefined
 }
 
 interface Ongoing {

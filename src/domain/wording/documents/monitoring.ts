@@ -47,12 +47,12 @@ const source: Wording<SignalSource> = {
     total: (before, after) => [
       clause(
         after === undefined
-          ? 'no longer keeps samples for each unit'
-          : `takes the ${after} of its units${insteadOf(before && `the ${before}`)}`,
+          ? 'no longer keeps samples for each replica'
+          : `takes the ${after} of its replicas${insteadOf(before && `the ${before}`)}`,
         'monitoring',
       ),
     ],
-    by: quoted('the label that names a unit', 'monitoring'),
+    by: quoted('the label that names a replica', 'monitoring'),
   }),
 }
 
@@ -106,7 +106,7 @@ const signal: Wording<Signal> = {
       return [clause(`the source ${id} is added`, 'monitoring'), ...clauses.map(unmarked)]
     },
   ),
-  unit: quoted('its unit'),
+  unit: quoted('its replica'),
 }
 
 export function describeSignal({ before, after }: Sides<Signal>): readonly Clause[] {

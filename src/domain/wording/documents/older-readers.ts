@@ -52,8 +52,7 @@ function whereTheyStop({ ops, standing, lasts }: ProposeBody): string | undefine
     return 'Such edges stop as soon as this standing approval is active, and such readers at its first use on their paths'
   if (lasts !== undefined && ops.some(({ path }) => isSystemPath(path)))
     return 'Such edges stop at this temporary change, and such readers can stop at every later change'
-  if (standing !== undefined)
-    return 'Such readers stop at a use of a standing approval on their paths'
+  if (standing !== undefined) return 'Such readers stop at a pre-approved change on their paths'
   return lasts === undefined
     ? undefined
     : 'Such edges stop at a temporary change, and so do such readers of its paths'

@@ -23,7 +23,7 @@ export function stagesAt(tier: Tier, rules: Sides<Rule>): FieldWording<readonly 
 
 function promotionText({ from, to, stood, except }: RulePromotion): string {
   const others = except === undefined ? '' : ` (except ${except.join(', ')})`
-  return `a value for ${to}${others} has stood under ${from} for ${stood}`
+  return `a value for ${to}${others} has been healthy under ${from} for ${stood}`
 }
 
 export const promote: FieldWording<RulePromotion> = (before, after) => {
@@ -48,14 +48,15 @@ export const promote: FieldWording<RulePromotion> = (before, after) => {
 
 export const reports: FieldWording<RuleReports> = (before, after) => {
   if (after === undefined) {
-    const text = 'reports of units no longer hold a stage or roll a change back'
+    const text = 'reports of replicas no longer hold a stage or roll a change back'
     return [clause(text, 'monitoring')]
   }
   const [old, now] = [before?.applied ?? appliedByDefault, after.applied ?? appliedByDefault]
-  const waits = `a stage waits until ${now} % of its units have applied the change`
+  const waits = `a stage waits until ${now} % of its replicas have applied the change`
   const relays = names(
-    (groups) => clause(`${groups} can report for the units of others`, before ? 'access' : false),
-    (groups) => clause(`${groups} can no longer report for the units of others`, 'monitoring'),
+    (groups) =>
+      clause(`${groups} can report for the replicas of others`, before ? 'access' : false),
+    (groups) => clause(`${groups} can no longer report for the replicas of others`, 'monitoring'),
   )
   if (before === undefined) {
     const text = `${waits}, as reported by ${listed(after.from, 'or')}, and their failures can roll it back`

@@ -102,8 +102,8 @@ const proposers = nested<NonNullable<Rule['propose']>>({
   ),
   agents: (before, after) => {
     if (after === 'sponsored')
-      return [clause('sponsored AI agents and pipelines can propose', 'access')]
-    return before === 'sponsored' ? [clause('AI agents and pipelines can no longer propose')] : []
+      return [clause('sponsored pipelines and AI agents can propose', 'access')]
+    return before === 'sponsored' ? [clause('pipelines and AI agents can no longer propose')] : []
   },
 })
 
@@ -226,14 +226,14 @@ const bake: Field<'bake'> = (before, after, rules) => {
     return clause(`changes are watched for ${now}${insteadOf(old)}`, growth < 0 && 'monitoring')
   })
   const signals = (text: string, { length }: readonly Id[]): string =>
-    `the signal${length === 1 ? '' : 's'} ${text}`
+    `the metric${length === 1 ? '' : 's'} ${text}`
   const isBlind = grants && after?.watch === undefined
   const watch = names(
     (...added) => clause(`watches ${signals(...added)}`),
     (...removed) =>
       isBlind
         ? clause(
-            `no longer watches ${signals(...removed)}, so no signal triggers a rollback`,
+            `no longer watches ${signals(...removed)}, so no metric triggers a rollback`,
             'rollback',
           )
         : clause(`no longer watches ${signals(...removed)}`, 'monitoring'),
@@ -383,8 +383,8 @@ export function ruleWording(context: DescriptionContext, others: readonly Rule[]
     ),
     ticket,
     notify: names(
-      (channels) => clause(`notices go to ${channels}`),
-      (channels) => clause(`notices no longer go to ${channels}`, 'safeguard'),
+      (channels) => clause(`notifications go to ${channels}`),
+      (channels) => clause(`notifications no longer go to ${channels}`, 'safeguard'),
     ),
     origins,
     veto,

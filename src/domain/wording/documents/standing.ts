@@ -104,7 +104,7 @@ export function describeStanding(
   const isSameTerms = isSame({ ...before, until: 0 }, { ...after, until: 0 })
   const altered = before === undefined ? [] : compareFields(wordingOf(timeText), before, after)
   const others = isSameTerms ? 'on the same terms' : 'on other terms'
-  const renewal = `is renewed ${others}, which lifts any suspension so far and restarts the count of uses`
+  const renewal = `is renewed ${others}, which lifts any suspension so far and restarts the count of its changes`
   return [
     clause(`until ${timeText(after.until)}, ${powerText(after)}`, !isSameTerms && 'bypass'),
     ...(before === undefined ? [] : [clause(renewal), ...altered]),
@@ -115,10 +115,11 @@ export function describeStanding(
 }
 
 function useText({ forms, stages }: StandingApproval): string {
-  if (forms !== undefined) return 'Vetoes, checks, stages and promotion apply to each use as usual'
+  if (forms !== undefined)
+    return 'Vetoes, checks, stages and promotion apply to each pre-approved change as usual'
   const how =
-    stages === 'none' ? 'goes to all units without stages' : 'goes through the required stages'
-  return `A use ${how}, and skips promotion, checks and the risk report`
+    stages === 'none' ? 'goes to all replicas without stages' : 'goes through the required stages'
+  return `A pre-approved change ${how}, and skips promotion, checks and the risk report`
 }
 
 function membersToday({ groups }: StandingApproval, { members }: DescriptionContext): Clause[] {
@@ -135,7 +136,7 @@ function unsaidValues(approval: StandingApproval): readonly Clause[] {
   const isSummedUp = allActionsText(approval).length > actionsLengthMax
   return [...choices.map(choiceClause), ...forms.map(formClause)]
     .filter((said) => isSummedUp || 'after' in said)
-    .map((said) => ({ ...said, text: `a use can ${said.text}` }))
+    .map((said) => ({ ...said, text: `a pre-approved change can ${said.text}` }))
 }
 
 function choiceClause(choice: Choice): Clause {
@@ -158,9 +159,12 @@ function actions<Item>(toClause: (item: Item) => Clause): FieldWording<readonly 
     items.filter((item) => !others.some((other) => isSame(item, other))).map(toClause)
   return (before = [], after = []) => [
     ...onlyIn(before, after).map((said) =>
-      withValues(clause(`before, a use could ${said.text}`), said.after, undefined),
+      withValues(clause(`before, a pre-approved change could ${said.text}`), said.after, undefined),
     ),
-    ...onlyIn(after, before).map((said) => ({ ...said, text: `now a use can ${said.text}` })),
+    ...onlyIn(after, before).map((said) => ({
+      ...said,
+      text: `now a pre-approved change can ${said.text}`,
+    })),
   ]
 }
 
@@ -178,11 +182,15 @@ function wordingOf(timeText: TimeText): Wording<StandingApproval> {
     choices: actions(choiceClause),
     forms: actions(formClause),
     lasts: (before, after) => [
-      clause(`a use now lasts ${after ?? 'for ever'}${insteadOf(before ?? 'for ever')}`),
+      clause(
+        `a pre-approved change now lasts ${after ?? 'for ever'}${insteadOf(before ?? 'for ever')}`,
+      ),
     ],
     perDay: (before, after = 0) => [
       clause(`now allows ${counted(after, 'use')} a day${insteadOf(before)}`),
     ],
-    stages: (_, after) => [clause(`a use ${after === 'none' ? 'no longer' : 'now'} has stages`)],
+    stages: (_, after) => [
+      clause(`a pre-approved change ${after === 'none' ? 'no longer' : 'now'} has stages`),
+    ],
   }
 }

@@ -51,12 +51,12 @@ function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): b
 }
 
 function countText({ of, units, reached, applied, written = 0, isOverwritten }: Adoption): string {
-  if (units === 0) return 'no unit reports'
+  if (units === 0) return 'no replica reports'
   const known = applied - written
   const isAllWritten = written > 0 && known === 0
   const others = written > 0 ? `; files written on ${written}` : ''
   if (of === 'rollback') {
-    if (reached === 0) return 'no running unit had the change'
+    if (reached === 0) return 'no running replica had the change'
     const values = `${isOverwritten === true ? 'restored or later' : 'old'} values`
     return isAllWritten
       ? `${values} written on ${written} of ${reached}`

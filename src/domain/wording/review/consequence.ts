@@ -309,7 +309,7 @@ function ofSteering(asked: Signing, action: 'pause' | 'resume'): Consequence {
   if (missing !== null)
     return consequence('recorded', `Nothing changes yet. To ${action} it takes ${missing}.`)
   return action === 'pause'
-    ? consequence('pauses', 'No further stage begins. Units that have the change keep it.')
+    ? consequence('pauses', 'No further stage begins. Replicas that have the change keep it.')
     : consequence('resumes', 'The rollout goes on by itself, stage by stage.')
 }
 

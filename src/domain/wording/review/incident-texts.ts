@@ -7,7 +7,7 @@ import type { IncidentSummary } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 export function triggerText(trigger: string): string {
-  return trigger === unitReportsTrigger ? 'unit reports' : escapeLine(trigger)
+  return trigger === unitReportsTrigger ? 'replica reports' : escapeLine(trigger)
 }
 
 /**
@@ -54,7 +54,7 @@ export function endedByText({ endedBy, endedByChange = '' }: IncidentSummary): s
     ['emergency', `emergency ${id}`],
     ['other-rollback', `rollback of ${id}`],
     ['units', 'no change'],
-    ['loss', 'loss of the units'],
+    ['loss', 'loss of the replicas'],
   ]).get(endedBy ?? '')
 }
 

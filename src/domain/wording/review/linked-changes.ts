@@ -63,7 +63,7 @@ export function linkText(body: ProposeBody): string | undefined {
   if (all.length > 1) return `Its author has proposed it as part ${number} of ${all.length}.`
   const first = firstOf(body)
   if (first === undefined) return undefined
-  return `It follows change ${shortId(first)}: it takes effect once that has stood, and never if that is undone.`
+  return `It follows change ${shortId(first)}: it takes effect once that has been healthy long enough, and never if that is undone.`
 }
 
 /** Returns why a second change can never take effect, in the node's words. The text is not escaped. */

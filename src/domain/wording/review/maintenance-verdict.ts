@@ -22,7 +22,7 @@ const warnings = {
   ],
   'witness-silent': ['The witness % does not cosign.', 'a-witness-does-not-cosign'],
   lagging: ['The follower % stays far behind.', 'a-follower-falls-behind'],
-  webhook: ['The webhook % misses notices.', 'webhooks-are-not-delivered'],
+  webhook: ['The webhook % misses notifications.', 'webhooks-are-not-delivered'],
   'log-lines-lost': ['The log output of % loses lines.', 'log-lines-are-lost'],
   'rollout-held': ['The rollout of change % does not move on.', 'a-rollout-is-held'],
   'emergency-overdue': ['The emergency change % was not ratified in time.', 'emergency-change'],

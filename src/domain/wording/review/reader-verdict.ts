@@ -86,7 +86,9 @@ const more: Readonly<Record<Weight, string>> = {
 export function readerName({ person, name, host = '', isEdge, units }: ReaderFinding): string {
   const role = isEdge === true ? 'edge' : 'reader'
   const own =
-    name === undefined || name === person ? '' : ` (${units === undefined ? '' : 'unit '}${name})`
+    name === undefined || name === person
+      ? ''
+      : ` (${units === undefined ? '' : 'replica '}${name})`
   return escapeLine(
     person === undefined ? `An anonymous ${role}${own} at ${host}` : `The ${role} ${person}${own}`,
   )
@@ -94,7 +96,7 @@ export function readerName({ person, name, host = '', isEdge, units }: ReaderFin
 
 function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
   const facts = [
-    units > 1 && `This affects ${units} units. `,
+    units > 1 && `This affects ${units} replicas. `,
     person !== undefined && host !== undefined && `Last seen at ${host}. `,
     through !== undefined && `Reported by ${through}. `,
   ]
@@ -105,7 +107,7 @@ const restrictedCure =
   'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/reference/delivery.md#skipped-changes).'
 
 const olderCure =
-  'If it has stopped at a temporary change or at the use of a standing approval, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/operating/upgrading.md#if-an-older-reader-has-stopped).'
+  'If it has stopped at a temporary change or at a pre-approved change, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/operating/upgrading.md#if-an-older-reader-has-stopped).'
 
 function explain(
   { kind, revision = 0, level, disk }: ReaderFinding,
@@ -127,7 +129,7 @@ function explain(
       ]
     case 'stopped':
       return [
-        `stays at index ${revision}, because newer values have harmed another unit`,
+        `stays at index ${revision}, because newer values have harmed another replica`,
         '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/reference/rollout-rules.md#turns',
       ]
     case 'skipping':

@@ -150,8 +150,8 @@ export function basisFacts(
   ]
   const guards = [
     ...(stages === undefined ? [] : [`goes out in ${stages} stages`]),
-    ...(unitReports ? ['reports of units can roll it back'] : []),
-    signals.count === 0 ? 'no signal watches it' : `watched by ${namesText(signals)}`,
+    ...(unitReports ? ['reports of replicas can roll it back'] : []),
+    signals.count === 0 ? 'no metric watches it' : `watched by ${namesText(signals)}`,
     checks.count === 0 ? 'no check is required' : `${named('check', checks)} must pass`,
   ]
   const leftOut = basis.limits.map((limit) => textFor(limits, limit))

@@ -40,7 +40,7 @@ export function describeRollback(
     ...stays.map((path) => phrase`${notRestored} ${escapeLine(path)}`),
     rollbackNeedsText(rollback),
     ...(triggers.includes(unitReportsTrigger)
-      ? ['Detectors request it when units refuse the change, fail or fall silent.']
+      ? ['Detectors request it when replicas refuse the change, fail or fall silent.']
       : []),
     ...(asked.length === 0 ? [] : [`requested by ${asked.map(escapeLine).join(', ')}`]),
     ...(expectedMs < 1000
@@ -94,7 +94,7 @@ function windowPhrase({ state, until, forMs }: RollbackView, { nowMs, isStaged }
     return `${state === 'planned' ? 'pre-approved' : 'available'} only until the last stage begins; after that, the old values need new approvals`
   }
   const length = lengthText(forMs / 1000)
-  const afterRollout = `until ${length} after the change reaches all units`
+  const afterRollout = `until ${length} after the change reaches all replicas`
   if (state === 'planned') {
     return `pre-approved ${isStaged ? afterRollout : `for ${length} after activation`}`
   }

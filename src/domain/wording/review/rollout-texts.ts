@@ -5,10 +5,10 @@ import { escapeLine } from './escape.js'
 
 export function stageText(stage: Stage): string {
   if ('share' in stage) {
-    return stage.share === 100 ? 'all units' : `${stage.share} % of the units`
+    return stage.share === 100 ? 'all replicas' : `${stage.share} % of the replicas`
   }
   const labels = stage.labels.map(({ name, value }) => `${wordText(name)}=${wordText(value)}`)
-  return `units with ${labels.join(' and ')}`
+  return `replicas with ${labels.join(' and ')}`
 }
 
 /** Says which units the nodes have selected so far. Undefined before the first selection, or once the rollout is over. */
@@ -24,15 +24,15 @@ export function selectionText({ state, selections }: RolloutView): string | unde
 export function curedText({ moves }: Pick<RolloutView, 'moves'>): string | undefined {
   const stages = moves.filter(({ cured }) => cured).map(({ stage }) => stage + 1)
   if (stages.length === 0) return undefined
-  return `${stages.length === 1 ? 'Stage' : 'Stages'} ${stages.join(', ')} passed early: a majority of the nodes saw failing units become healthy with this change.`
+  return `${stages.length === 1 ? 'Stage' : 'Stages'} ${stages.join(', ')} passed early: a majority of the nodes saw failing replicas become healthy with this change.`
 }
 
 /** Says what a person signs by waiving the reports of the current stage. */
 export function waiverText({ rollout }: Pick<ChangeView, 'rollout'>): string {
   const { stage = 0, plan = [] } = rollout ?? {}
   const next = plan[stage + 1]
-  const whom = next === undefined ? 'more units' : stageText(next)
-  return `You sign that stage ${stage + 1} of ${plan.length} passes without reports. The change then goes to ${whom}, although units and signals have not shown that it works.`
+  const whom = next === undefined ? 'more replicas' : stageText(next)
+  return `You sign that stage ${stage + 1} of ${plan.length} passes without reports. The change then goes to ${whom}, although replicas and metrics have not shown that it works.`
 }
 
 /** Undefined unless the reports of the current stage can be waived. */

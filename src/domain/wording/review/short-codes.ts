@@ -24,7 +24,7 @@ export function newNodeCheck(
     return undefined
   const node = membersOf(content.value)
   const ask = 'If it made its own keys, ask its operator whether they were shown the same.'
-  return `New node ${escapeLine(textOf(node['id']))}: its short code is ${nodeCode(node)}. ${ask}`
+  return `New node ${escapeLine(textOf(node['id']))}: its fingerprint is ${nodeCode(node)}. ${ask}`
 }
 
 export function recipientCode(recipient: string): string {
@@ -42,7 +42,7 @@ export function newRecipientCheck(
   const recipient = recipientIn(after)
   if (recipient === '' || recipient === recipientIn(before)) return undefined
   const service = escapeLine(path.slice(folder.length))
-  return `New key of ${service} for sealed values: its short code is ${recipientCode(recipient)}. Ask its operator whether they were shown the same.`
+  return `New key of ${service} for sealed values: its fingerprint is ${recipientCode(recipient)}. Ask its operator whether they were shown the same.`
 }
 
 function recipientIn(content: WrittenContent | undefined): string {

@@ -64,7 +64,7 @@ const inRevisionSentence = 'The sentence about a new revision says it.'
 const followsFromId = 'The nodes take only that of the change with this id, which is shown.'
 
 const replacementText =
-  'An approval also asks to roll that change back first. The old values below are those from before it: units have them until this change reaches them, and after its rollback.'
+  'An approval also asks to roll that change back first. The old values below are those from before it: replicas have them until this change reaches them, and after its rollback.'
 
 function exempt(why: Exemption): Row<unknown> {
   return { shown: why, compared: why }
@@ -168,7 +168,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
             isAbortOnly(body)
               ? ', only until the last stage begins; after that, none'
               : `, for ${until} at most`,
-          triggers: (signals) => `, also by the signals ${signals.map(escapeLine).join(', ')}`,
+          triggers: (signals) => `, also by the metrics ${signals.map(escapeLine).join(', ')}`,
           ops: 'They are shown and compared like those of the change.',
         }),
       ),

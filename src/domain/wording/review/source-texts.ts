@@ -11,7 +11,7 @@ const length = (ms: number): string => lengthText(Math.floor(ms / 1000)) || '0s'
 
 export function stoodSentences(source: SourceView, timeText: TimeText): readonly string[] {
   const { paths, since, requiredMs, needsRecord, record } = source
-  const required = `${counted(paths.length, 'value')} must have stood for ${length(requiredMs)}.`
+  const required = `${counted(paths.length, 'value')} must have been healthy for ${length(requiredMs)}.`
   if (since === undefined) {
     return [
       `${required} That begins when all readers have the change, and an emergency is ratified.`,
@@ -22,22 +22,23 @@ export function stoodSentences(source: SourceView, timeText: TimeText): readonly
     return [
       first,
       paths.every(isDeploymentPath)
-        ? 'Time alone counts, because no unit reports on a digest.'
-        : 'Time alone counts. The health of units needs bake.reports in the rules of either environment, and feature level 15.',
+        ? 'Time alone counts, because no replica reports on a digest.'
+        : 'Time alone counts. The health of replicas needs bake.reports in the rules of either environment, and feature level 15.',
     ]
   }
-  if (record === undefined) return [first, 'Too few nodes have signed a record of its units yet.']
+  if (record === undefined)
+    return [first, 'Too few nodes have signed a record of its replicas yet.']
   const { units, wellMs, unwellMs, counts, at } = record
   const seen =
     counts.reached === 0
-      ? 'no unit reports'
-      : `healthy on ${counts.applied} of ${counted(counts.reached, 'unit')}`
+      ? 'no replica reports'
+      : `healthy on ${counts.applied} of ${counted(counts.reached, 'replica')}`
   const harm = unwellMs > 0 ? `, unhealthy for ${length(unwellMs)}` : ''
   return [
     first,
     `Signed by the nodes at ${timeText(at)}: ${length(wellMs)} counted${harm}; ${seen}.`,
     ...(units === 'unwell'
-      ? ['Its units were unhealthy and have not recovered, so no time counts.']
+      ? ['Its replicas were unhealthy and have not recovered, so no time counts.']
       : []),
   ]
 }
@@ -60,7 +61,10 @@ export function findSourceFailure({
     const units = sourceUnits.find((one) => one.changeId === changeId && one.failed > 0)
     if (units === undefined && record?.units !== 'unwell') continue
     const folder = escapeLine(path.slice(0, path.lastIndexOf('/') + 1))
-    return { text: `Units ${units ? 'fail' : 'have failed'} with these values in ${folder}`, units }
+    return {
+      text: `Replicas ${units ? 'fail' : 'have failed'} with these values in ${folder}`,
+      units,
+    }
   }
   return undefined
 }

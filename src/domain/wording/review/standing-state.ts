@@ -96,7 +96,7 @@ export const switchBackText =
 export function arrivalTexts(view: Pick<ChangeView, 'arrival'> | undefined): readonly string[] {
   return (
     view?.arrival?.map(escapeLine) ?? [
-      'How long it takes to reach all units is not known. Those that restart for it do so in turns.',
+      'How long it takes to reach all replicas is not known. Those that restart for it do so a few at a time.',
     ]
   )
 }

@@ -130,11 +130,11 @@ function noteOf(
 }
 
 function whyUntried({ runner, results }: TrialView): string {
-  if (runner === 'no-isolation') return 'No unit can isolate a trial.'
-  if (runner === 'no-key') return 'No unit has a key for trials.'
+  if (runner === 'no-isolation') return 'No replica can isolate a trial.'
+  if (runner === 'no-key') return 'No replica has a key for trials.'
   return results.some(({ whyNot }) => whyNot !== undefined)
     ? 'The key that signed the result no longer counts.'
-    : 'No unit offers to try it.'
+    : 'No replica offers to try it.'
 }
 
 /** Returns the findings to show in the diff. Those of an outdated result may be about other values. */

@@ -23,7 +23,7 @@ export function addExportRoute(server: FastifyInstance, signals: SignalsPort): v
           const [, token = ''] = /^bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
           const exporter = signals.exporter(token)
           if (exporter === null) {
-            const message = 'The token does not match any signal source of this node.'
+            const message = 'The token does not match any metric source of this node.'
             throw new CountersignError('TOKEN_UNKNOWN', message)
           }
           exporters.set(request, exporter)

@@ -434,7 +434,7 @@ export const metricCatalogue = {
   ),
 
   countersign_signal_value: gauge(
-    'Latest sample of a signal on this node.',
+    'Latest sample of a metric on this node.',
     perSource(({ last }) => last?.value),
   ),
   countersign_signal_age_seconds: gauge(
@@ -446,12 +446,12 @@ export const metricCatalogue = {
     perSource(({ state }) => state === 'fresh'),
   ),
   countersign_signal_failing: gauge(
-    '1 while no source of a critical signal delivers samples to this node. Treat it as a failure.',
+    '1 while no source of a critical metric delivers samples to this node. Treat it as a failure.',
     by(['signal'], ({ signals }) => signals.map(({ name, failing }) => [failing, name])),
   ),
 
   countersign_signal_bad: gauge(
-    '1 while the detector of this node sees a bad signal that can trigger a rollback.',
+    '1 while the detector of this node sees a bad metric that can trigger a rollback.',
     by(
       ['signal', 'blamed'],
       ({ response }) =>
@@ -507,7 +507,7 @@ export const metricCatalogue = {
     by(['state'], ({ blocked }) => checkStates.map((state) => [blocked?.[state], state])),
   ),
   countersign_units: gauge(
-    'Units that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
+    'Replicas that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
     by(['state'], ({ knownUnits }) =>
       tally(unitStates, knownUnits, ({ presence, problem }) =>
         presence === 'reporting' ? (problem?.kind ?? 'well') : presence,
@@ -515,7 +515,7 @@ export const metricCatalogue = {
     ),
   ),
   countersign_unit_stragglers: gauge(
-    'Reporting units that lack one of the latest 100 changes, or its rollback, although it has reached them.',
+    'Reporting replicas that lack one of the latest 100 changes, or its rollback, although it has reached them.',
     ({ stragglers }) => stragglers,
   ),
   countersign_incident_age_seconds: gauge(
@@ -530,7 +530,7 @@ export const metricCatalogue = {
     ),
   ),
   countersign_unit_reports_refused_total: counter(
-    'Reports of units that this node has refused, by error code.',
+    'Reports of replicas that this node has refused, by error code.',
     by(['code'], ({ units }) =>
       [...(units?.intake.refused ?? [])].map(([code, count]) => [count, code]),
     ),

@@ -148,10 +148,13 @@ export const routes: readonly RouteRow[] = [
     path: '/changes/<changeId>',
     what: 'one change with its signed bytes, for callers with read access; 4 digits of the id are enough',
   },
-  { path: '/changes/<changeId>/adoption', what: 'how many units run the change, and which do not' },
+  {
+    path: '/changes/<changeId>/adoption',
+    what: 'how many replicas run the change, and which do not',
+  },
   {
     path: '/services',
-    what: 'each service in each environment; one with its units: /service?name=NAME',
+    what: 'each service in each environment; one with its replicas: /service?name=NAME',
   },
   {
     path: '/standing',
@@ -176,13 +179,13 @@ export const routes: readonly RouteRow[] = [
   { path: '/incidents/<changeId>', what: 'one incident: its timeline, and what the detectors saw' },
   {
     path: '/incidents/<changeId>/signals',
-    what: 'signals around the incident, and the changes activated at that time',
+    what: 'metrics around the incident, and the changes activated at that time',
   },
   {
     path: '/config/<path>',
     what: 'the value at a path, or all values under a path that ends in "/"; also as Server-Sent Events',
   },
-  { path: '/reports', what: 'POST: which index units have applied, signed or with a token' },
+  { path: '/reports', what: 'POST: which index replicas have applied, signed or with a token' },
   {
     path: '/events',
     what: 'status and changes as Server-Sent Events: a snapshot, then updates',
@@ -200,7 +203,7 @@ export const routes: readonly RouteRow[] = [
   { path: '/verify', what: 'a page that verifies a receipt' },
   {
     path: '/v1/metrics',
-    what: 'POST: OpenTelemetry metrics (OTLP over HTTP) for signals, with the token of a source',
+    what: 'POST: watched metrics from OpenTelemetry (OTLP over HTTP), with the token of a source',
   },
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
 ]

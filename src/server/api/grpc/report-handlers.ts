@@ -30,21 +30,21 @@ export function reportHandlers(
   const { reader, reports } = context
   return {
     report: unary(context, configMethods.report, async (request, { peer }) => {
-      if (reports === undefined) throw askANode('takes no reports of units')
+      if (reports === undefined) throw askANode('takes no reports of replicas')
       if ('envelope' in request) await reports.signed(request.envelope)
       else await reports.plain(request, { reader, isLocal: isLoopback(addressOf(peer)) })
       return {}
     }),
     turn: unary(context, configMethods.turn, async (request) => {
-      if (reports === undefined) throw askANode('takes no reports of units')
+      if (reports === undefined) throw askANode('takes no reports of replicas')
       if (request.reads.length > limits.reportReadsMax) {
-        const message = `A unit reads at most ${limits.reportReadsMax} prefixes and paths.`
+        const message = `A replica reads at most ${limits.reportReadsMax} prefixes and paths.`
         throw new CountersignError('INPUT_INVALID', message, { details: { field: 'reads' } })
       }
       return reports.turn({ ...request, reads: request.reads.map(pathOrPrefix) }, reader)
     }),
     adoption: unary(context, configMethods.adoption, async (request, caller) => {
-      if (source === undefined) throw askANode('does not know all units. Ask a node')
+      if (source === undefined) throw askANode('does not know all replicas. Ask a node')
       const query = {
         changeIds: request.changeIds.map(fields.changeId),
         paths: request.paths.map(pathOrPrefix),

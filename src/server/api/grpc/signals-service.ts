@@ -16,7 +16,7 @@ export function signalsService(
     list: unary(context, signalsMethods.list, ({ name, samples }) => {
       const matching = signals.list().filter((one) => name === '' || one.name === name)
       if (name !== '' && matching.length === 0) {
-        throw new CountersignError('UNKNOWN_SIGNAL', `There is no signal ${name}.`)
+        throw new CountersignError('UNKNOWN_SIGNAL', `There is no metric ${name}.`)
       }
       // The history of all signals would not fit into one response.
       const count = name === '' ? 1 : fields.limit(samples, 1)

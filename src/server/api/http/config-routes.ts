@@ -339,7 +339,7 @@ function parseRequest({ url, query }: Request): Omit<ConfigRequest, 'source'> {
 function readerIn({ consumer, unit = consumer, label = [] }: Query): Reader | undefined {
   if (unit === undefined) {
     if (label.length === 0) return undefined
-    throw invalid('label', 'needs a unit: add `unit`, the name of the process or host')
+    throw invalid('label', 'needs a replica: add `unit`, the name of the process or host')
   }
   const labels = label.map((text) => {
     const end = text.indexOf('=')

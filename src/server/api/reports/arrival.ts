@@ -18,9 +18,9 @@ export function* arrivalAt(
     yield* port.units(),
     (unit) => unit.presence !== 'left' && unit.isReplaced !== true && reach.isReadBy(unit),
   )
-  const doubt = port.isComplete() ? [] : ['This node may not have heard of all units yet.']
+  const doubt = port.isComplete() ? [] : ['This node may not have heard of all replicas yet.']
   // The page would move its buttons with each turn, so only a preview says this.
   if (isPreview && readers.some((unit) => turnOf(unit) !== undefined))
-    doubt.push('Turns for an earlier change are not over, which can delay it.')
+    doubt.push('The rolling restart for an earlier change is not over, which can delay it.')
   return { arrival: [...(yield* explainArrival(readers, port.turnTimes.msOf)), ...doubt] }
 }

@@ -46,7 +46,7 @@ export class FirstValuesCheck implements SubmitCheck {
     if (!first.hasRival && !(yield* this.#isRead(body, first.folder))) return null
     const why = first.hasRival
       ? 'Another open change already has first values for this service'
-      : 'Running units already read these paths'
+      : 'Running replicas already read these paths'
     const asking = rules.filter((one) => requiredPlan([one], tier) !== undefined)
     return refusal('STAGES_REQUIRED', `${why}, so this change needs stages: ${planText(stages)}`, {
       stages,
@@ -65,7 +65,7 @@ export class FirstValuesCheck implements SubmitCheck {
     const first = body && (yield* paced(() => this.#reads.firstValues(body)))
     if (!first || !(yield* this.#isRead(body, first.folder))) return []
     return [
-      'These first values have no stages, but running units read them. To add the stages, its author can run `countersign revise`.',
+      'These first values have no stages, but running replicas read them. To add the stages, its author can run `countersign revise`.',
     ]
   }
 

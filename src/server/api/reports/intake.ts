@@ -247,7 +247,7 @@ export class ReportIntake {
 
   #refusalOf(taken: Exclude<Taken, 'taken' | 'repeated'>): CountersignError {
     if (taken === 'full') {
-      return new CountersignError('TOO_MANY_UNITS', 'There is no room for some of these units.')
+      return new CountersignError('TOO_MANY_UNITS', 'There is no room for some of these replicas.')
     }
     if (taken === 'replayed') {
       return new CountersignError('REPORT_REPLAYED', 'This source has sent a later report.')
@@ -265,5 +265,5 @@ function tokenNeeded(): CountersignError {
 
 function trialKeyRefused(): CountersignError {
   const next = "Use the service's other key, which `join` has put into the folder `people`."
-  return failure('KEY_USE', 'A trial key cannot report or take a turn.', next)
+  return failure('KEY_USE', 'A trial key cannot report, or ask to restart.', next)
 }

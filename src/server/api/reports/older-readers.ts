@@ -116,7 +116,7 @@ export class OlderReadersCheck implements SubmitCheck {
     const paths = ops.map(({ path }) => path)
     if (standing !== undefined) {
       return {
-        name: 'the use of a standing approval',
+        name: 'a pre-approved change',
         paths,
         needsKey: true,
         needsService: true,

@@ -31,7 +31,7 @@ export function* warnOfPart(
   )
   const when =
     body.activate === 'manual'
-      ? 'Stop the old units before you activate this part.'
+      ? 'Stop the old replicas before you activate this part.'
       : 'Stop the service first.'
   return [
     ...(ended === undefined
@@ -41,7 +41,7 @@ export function* warnOfPart(
         ]),
     ...(count === 0
       ? []
-      : [`This takes keys or settings from ${counted(count, 'running unit')}. ${when}`]),
+      : [`This takes keys or settings from ${counted(count, 'running replica')}. ${when}`]),
   ]
 }
 

@@ -74,7 +74,7 @@ export function howToUndo(reads: ConfigReads, changeId: Hex16): string | undefin
 function suspectText(reads: ConfigReads, changeId: Hex16): string {
   const how = howToUndo(reads, changeId)
   if (how === undefined) return 'A restricted change is still a suspect. Its readers can see which.'
-  return `Change ${shortId(changeId)} is still a suspect: the units have never run it well. ${how}`
+  return `Change ${shortId(changeId)} is still a suspect: the replicas have never run it well. ${how}`
 }
 
 function undoingText({ changeId, wayBack: rollbackPlan }: ChangeView, logTime: number): string {

@@ -194,7 +194,7 @@ const settings = {
     isPath: true,
     isOptional: true,
     description:
-      'Key with which this node’s detector blames a change for a bad signal. Default: `detector.key.pem` next to the node key, if it exists. Without a key the detector is off.',
+      'Key with which this node’s detector blames a change for a bad metric. Default: `detector.key.pem` next to the node key, if it exists. Without a key the detector is off.',
   },
   'listen.peer': {
     type: 'string',
@@ -226,7 +226,7 @@ const settings = {
     isOptional: true,
     pattern: pageUrl,
     description:
-      'URL at which people open the [web page](docs/guides/web.md#behind-a-reverse-proxy) of this node. Notices and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
+      'URL at which people open the [web page](docs/guides/web.md#behind-a-reverse-proxy) of this node. Notifications and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
   },
   tunnel: {
     type: 'boolean',
@@ -275,7 +275,7 @@ const settings = {
     maxItems: 256,
     typeText: 'list of sources',
     description:
-      'Sources of [signals](docs/reference/detectors.md#signals): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
+      'Sources of [watched metrics](docs/reference/detectors.md#signals): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
   },
   webhooks: {
     type: 'array',
@@ -290,7 +290,7 @@ const settings = {
     enum: ['act', 'watch'],
     default: 'act',
     description:
-      'What this node’s [detector](docs/guides/rollback.md) does about a bad signal or an unhealthy node. `act`: it signs a statement that names the change or the node. `watch`: it only logs what it would sign.',
+      'What this node’s [detector](docs/guides/rollback.md) does about a bad metric or an unhealthy node. `act`: it signs a statement that names the change or the node. `watch`: it only logs what it would sign.',
   },
   'http.config': {
     type: 'string',

@@ -132,10 +132,10 @@ export function logEvent(
       return
     }
     case 'selected':
-      log.info({ index, changeId: event.changeId }, 'the nodes have selected units for a stage')
+      log.info({ index, changeId: event.changeId }, 'the nodes have selected replicas for a stage')
       return
     case 'recovered':
-      log.info({ index, changeId: event.changeId }, 'the units have recovered from a change')
+      log.info({ index, changeId: event.changeId }, 'the replicas have recovered from a change')
       return
     case 'paused':
       log.info({ index, changeId: event.changeId, ...entry.requestId() }, 'a rollout was paused')

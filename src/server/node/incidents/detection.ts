@@ -158,7 +158,7 @@ export class BlameContexts {
       ? culprit
       : {
           ...culprit,
-          why: `units without the staged change are just as unhealthy; apart from that change, ${culprit.why}`,
+          why: `replicas without the staged change are just as unhealthy; apart from that change, ${culprit.why}`,
         }
   }
 

@@ -191,7 +191,7 @@ export class Responder implements ResponsePort {
       if (isNew)
         log.warn(
           finding,
-          'a watched signal is bad and this node cannot act on it; investigate with `countersign signal show`',
+          'a watched metric is bad and this node cannot act on it; investigate with `countersign signal show`',
         )
       return
     }

@@ -224,7 +224,7 @@ export class CanaryWatch {
     // The score is at least 1: silence has no p-value, and 0 means that a change is only suspected.
     const chance = maxOf(bad.map(({ found }) => found.p))
     const score = Math.max(1, Math.round(1_000_000 * (1 - chance)))
-    const why = 'units with the change do worse than units without it'
+    const why = 'replicas with the change do worse than replicas without it'
     const culprit = { changeId, why, suspected: null, ranking: [], score, lead: score }
     return {
       bad: { facts, alert, isSignedRule: true, byUnits: { culprit, compared } },

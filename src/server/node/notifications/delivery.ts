@@ -91,7 +91,7 @@ export class Delivery {
       const { id, type } = notice
       this.#options.log.warn(
         { webhook: this.facts.name, id, type },
-        'dropped a webhook notice that was not delivered within an hour',
+        'dropped a webhook notification that was not delivered within an hour',
       )
     }
   }
@@ -207,7 +207,7 @@ export class Delivery {
     this.#waiting.clear()
     this.#options.log.warn(
       { webhook: this.facts.name },
-      'a webhook answered HTTP 410 and gets no more notices: remove it from `webhooks`, or restart this node to try again',
+      'a webhook answered HTTP 410 and gets no more notifications: remove it from `webhooks`, or restart this node to try again',
     )
   }
 

@@ -149,7 +149,7 @@ export class Notifier {
     if (marks === null) return
     await disk.save(marks).catch((thrown: unknown) => {
       const { code, message } = CountersignError.from(thrown)
-      log.warn({ code, reason: message }, 'cannot save which notices were delivered')
+      log.warn({ code, reason: message }, 'cannot save which notifications were delivered')
     })
   }
 

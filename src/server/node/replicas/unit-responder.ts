@@ -267,10 +267,10 @@ export class UnitResponder {
     const nowMs = clock.wallMs()
     if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
     if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
-    const why = `${failure.failed.length} of ${failure.reached} units with the change failed`
+    const why = `${failure.failed.length} of ${failure.reached} replicas with the change failed`
     const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
     if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {
-      log.warn({ changeId, why, mode }, 'units have failed, and this node cannot act on it')
+      log.warn({ changeId, why, mode }, 'replicas have failed, and this node cannot act on it')
       this.#keepQuiet(changeId)
       return null
     }
@@ -321,7 +321,7 @@ export class UnitResponder {
       if (said === undefined) return
       const { type, body } = said.statement.envelope
       if (messageDigest(type, body) !== event.messageDigest) return
-      this.#options.log.info({ changeId, code: refusal.code }, 'the report on units was refused')
+      this.#options.log.info({ changeId, code: refusal.code }, 'the report on replicas was refused')
       // A tally that came too late must not keep this node from reporting a failure.
       if (isTally(said)) return
       if (refusal.code === 'ROLLBACK_CONFLICT' && !this.#closed.has(changeId)) {

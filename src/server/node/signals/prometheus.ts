@@ -178,7 +178,7 @@ function roundIn(result: readonly Series[], by: string): PulledValue {
     const unit = labels.find(({ name }) => name === by)?.value ?? ''
     if (unit === '') return problem(`a series has no label ${by}: write "by (${by})"`)
     if (units.has(unit))
-      return problem(`several series belong to the unit ${unit.slice(0, 100)}: aggregate them`)
+      return problem(`several series belong to the replica ${unit.slice(0, 100)}: aggregate them`)
     const read = sampleIn(series?.value)
     if (read.kind !== 'sample') {
       fault = read

@@ -74,7 +74,7 @@ export class Signals implements SignalsPort {
       )
       if (!isGap && !isOurs) return
       this.#readDocuments().catch((err: unknown) => {
-        this.#options.log.warn({ err }, 'the signals of the cluster could not be read')
+        this.#options.log.warn({ err }, 'the metrics of the cluster could not be read')
       })
     })
     await this.#readDocuments()
@@ -169,7 +169,7 @@ export class Signals implements SignalsPort {
     if (entries.length > signalsMax) {
       log.warn(
         { collected: signalsMax },
-        'too many signals are defined; only the first ones are collected',
+        'too many metrics are defined; only the first ones are collected',
       )
     }
     const nowMs = this.#nowMs()
@@ -299,8 +299,8 @@ export class Signals implements SignalsPort {
   #reportProblem(signal: Signal, feed: Feed, why: string | null): void {
     if (!feed.setProblem(why, this.#nowMs())) return
     const facts = { signal: signal.name, source: feed.source.id }
-    if (why === null) this.#options.log.info(facts, 'a signal source works again')
-    else this.#options.log.warn({ ...facts, why }, 'a signal source returns no value')
+    if (why === null) this.#options.log.info(facts, 'a metric source works again')
+    else this.#options.log.warn({ ...facts, why }, 'a metric source returns no value')
   }
 
   #postedTo(
@@ -310,7 +310,7 @@ export class Signals implements SignalsPort {
     const watched = this.#watched.get(name)
     const feed = watched?.feeds.get(id)
     if (watched === undefined || feed === undefined) {
-      const what = watched === undefined ? `no signal ${name}` : `no source ${id} of ${name}`
+      const what = watched === undefined ? `no metric ${name}` : `no source ${id} of ${name}`
       throw new CountersignError('UNKNOWN_SIGNAL', `There is ${what}.`)
     }
     if (feed.source.posters?.includes(person) !== true) {
@@ -320,8 +320,8 @@ export class Signals implements SignalsPort {
     if ((unit === undefined) === (feed.units === null)) return { signal: watched.signal, feed }
     const message =
       unit === undefined
-        ? `Source ${id} of ${name} has \`units\`. Name the unit of the sample (--unit).`
-        : `Source ${id} of ${name} has no \`units\`. Post one total value, without a unit.`
+        ? `Source ${id} of ${name} has \`units\`. Name the replica of the sample (--replica).`
+        : `Source ${id} of ${name} has no \`units\`. Post one total value, without a replica.`
     throw new CountersignError('BODY_INVALID', message, { details: { field: 'unit' } })
   }
 
@@ -331,7 +331,7 @@ export class Signals implements SignalsPort {
 }
 
 const severalSeries = 'several series match the query: add more attributes'
-const tooMany = 'the source has too many units: the newest ones are ignored'
+const tooMany = 'the source has too many replicas: the newest ones are ignored'
 const otherClock = 'the clocks of the source and this node differ too much'
 const notConfigured = (id: string): string =>
   `\`signals\` in the configuration of this node has no url for the source ${id}`

@@ -131,7 +131,7 @@ function unreachable({ address }: FoundingInvitation, cause: unknown): Countersi
   const next =
     'The invitation may have ended: if the cluster exists, ask a member for a new one. ' +
     'Otherwise ask whether `countersign init --invite` still runs, and whether its port is open. Then run this again. ' +
-    'If the cluster was created with your name in it, but you never saw a short code for the cluster, have the founder compare the code of that key with yours.'
+    'If the cluster was created with your name in it, but you never saw a fingerprint for the cluster, have the founder compare the fingerprint of that key with yours.'
   const message = `The founder does not answer at ${address}: ${messageOf(cause)}`
   return new CountersignError('UNREACHABLE', message, { cause, details: { next } })
 }

@@ -45,7 +45,7 @@ export function checkPublicFiles(files: PublicFiles, self: Arrival): Founded {
   if (problem === null) return { genesis, clusterId }
   throw badInput(
     `The founder's files are not what you asked to join: ${problem}.`,
-    `Nothing was saved. Tell the others not to use this cluster. Your short code is ${self.code}.`,
+    `Nothing was saved. Tell the others not to use this cluster. Your fingerprint is ${self.code}.`,
   )
 }
 

@@ -74,13 +74,13 @@ await t.test('nor is one without which units are just as sick', async (t) => {
   ]
   const suspects = [change('shop', 27, ['new'])]
   t.same(vetoesOf(shop(suspects, units(true)), 'shop'), [
-    'units without it have the same symptom (100 % of them)',
+    'replicas without it have the same symptom (100 % of them)',
   ])
   const { culprit, ranking } = blame(shop(suspects, units(false)))
   t.equal(culprit, 'change-shop')
   t.match(
     ranking[0]?.votes.find(({ kind }) => kind === 'units')?.reason,
-    '100 % of the units with it are unhealthy, and 0 % of the others',
+    '100 % of the replicas with it are unhealthy, and 0 % of the others',
   )
 })
 

@@ -39,7 +39,7 @@ await t.test('every kind of verdict has words', async (t) => {
   )
   t.match(
     told({ kind: 'unlike', aspect: 'value', seen: 8, nearest: 7, deviations: null, onceIn: 1e9 }),
-    /the signal was constant until now/,
+    /the metric was constant until now/,
   )
 })
 

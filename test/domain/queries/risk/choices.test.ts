@@ -99,7 +99,7 @@ await t.test('what is beyond the limit is named, and has the top tier', async (t
   t.equal(report(allowing(many)).tier, 'low')
   const more = report(allowing(many, [listed(flag, false)]))
   t.has(more, { tier: 'high', rating: 'unknown' })
-  t.match(JSON.stringify(more), /The choices for \/prod\/shop\/f0, .* are not fully rated/)
+  t.match(JSON.stringify(more), /The alternatives for \/prod\/shop\/f0, .* are not fully rated/)
 })
 
 await t.test('the report does not depend on a restricted value', async (t) => {

@@ -20,7 +20,7 @@ await t.test('a signal counts if it is defined and the change can be rolled back
   const signalsOf = (more: Partial<ProposeFields> = {}) =>
     atOnce(harness.machine.reads.proposedSubject(harness.proposeCommand({ ...fields, ...more })))
       ?.signals
-  t.same(signalsOf(), [], 'the rule watches a signal that nobody has defined')
+  t.same(signalsOf(), [], 'the rule watches a metric that nobody has defined')
   const set = { '/sys/signals/errors': signalOf(['east']) }
   harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
   t.same(signalsOf(), ['errors'])

@@ -35,8 +35,8 @@ await t.test('the sentence counts the units, and names failures first', (t) => {
     [adoption(3, [], { written: 1 }), 'applied by 2 of 3; files written on 1'],
     [adoption(3, [], { written: 3, of: 'rollback' }), 'old values written on 3 of 3'],
     [adoption(3, [], { written: 1, of: 'rollback' }), 'old values on 2 of 3; files written on 1'],
-    [adoption(0), 'no unit reports'],
-    [adoption(0, [straggler('old-1', 'unreporting')]), 'no unit reports; old-1 cannot report'],
+    [adoption(0), 'no replica reports'],
+    [adoption(0, [straggler('old-1', 'unreporting')]), 'no replica reports; old-1 cannot report'],
     [
       adoption(2, [straggler('a', 'died')], { of: 'rollback', units: 20 }),
       'old values on 1 of 2; a died',
@@ -58,7 +58,7 @@ await t.test('a name or a reason cannot pass for a part of the sentence', (t) =>
 
 await t.test('a cluster without reports is told nothing of them', (t) => {
   t.notOk(isWorthShowing(adoption(0)))
-  t.ok(isWorthShowing(adoption(0, [], { waitsFor: 'no unit' })))
+  t.ok(isWorthShowing(adoption(0, [], { waitsFor: 'no replica' })))
   t.ok(isWorthShowing(adoption(0, [straggler('old-1', 'unreporting')])))
   t.end()
 })

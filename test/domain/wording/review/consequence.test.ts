@@ -145,7 +145,7 @@ const table: readonly (readonly [name: string, () => Setup, ChangeAction, person
   ['an earlier change bakes', behindBake, 'approve', 'carol',
     `${last} The change takes effect by itself as soon as nothing blocks it. It waits for the bake time of 00000000 (until 01-05T00:16).`],
   ['in stages', () => proposed(['bob'], grant, { stages: plan }), 'approve', 'carol',
-    `${last} The change takes effect at once, first for 10 % of the units.`],
+    `${last} The change takes effect at once, first for 10 % of the replicas.`],
   ['an emergency', () => within(harnessOf(), (harness) => harness.propose(emergency({ '/prod/a': 2 })).changeId), 'approve', 'bob',
     `${last} The change takes effect at once. It is rolled back unless it is ratified within 24 hours.`],
   ['no veto', () => proposed([]), 'reject', 'bob',
@@ -178,7 +178,7 @@ const table: readonly (readonly [name: string, () => Setup, ChangeAction, person
   ['the first of two', () => proposed(['bob', 'carol'], grant, { stages: plan }), 'pause', 'dave',
     'Nothing changes yet. To pause it takes 1 more request from security.'],
   ['alone', () => within(stagedHarness(), startRollout), 'pause', 'dave',
-    'No further stage begins. Units that have the change keep it.'],
+    'No further stage begins. Replicas that have the change keep it.'],
   ['alone', () => then(within(stagedHarness(), startRollout), 'pause', 'dave'), 'resume', 'dave',
     'The rollout goes on by itself, stage by stage.'],
 ]

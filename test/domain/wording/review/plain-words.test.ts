@@ -64,11 +64,11 @@ const stories: readonly Story[] = [
     (w) => refused(w.approve('alice', opened(w))),
   ],
   [
-    'agent is an AI agent or pipeline. Only humans can do this.',
+    'agent is a pipeline or AI agent. Only humans can do this.',
     (w) => refused(w.approve('agent', opened(w))),
   ],
   [
-    'agent may not propose changes to /sys/freezes/a (rule governance/governance). The rule does not allow AI agents or pipelines.',
+    'agent may not propose changes to /sys/freezes/a (rule governance/governance). The rule does not allow pipelines or AI agents.',
     (w) =>
       refused(
         w.propose({

@@ -110,7 +110,7 @@ await t.test('the signals around it, with what else went live', async (t) => {
     to: harness.machine.logTime,
     signals: [{ name: 'errors', isBlamed: true, sources: [{ values: [3, null], units: null }] }],
   })
-  t.equal(around.signals.length, 1, 'a signal that the change is not watched by is another story')
+  t.equal(around.signals.length, 1, 'a metric that the change is not watched by is another story')
   t.same(
     around.wentLive.map((one) => one.changeId),
     [innocent, changeId],

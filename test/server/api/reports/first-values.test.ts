@@ -62,7 +62,7 @@ await t.test('a unit that starts later brings a warning, and refuses no retry', 
   const warnings = () => atOnce(check.warningsAbout(command.envelope, harness.change(changeId)))
   t.same(warnings(), [])
   units.push(unit('one'))
-  t.match(warnings(), [/running units read them/])
+  t.match(warnings(), [/running replicas read them/])
   t.match(await send(command), accepted)
   t.match(await send(harness.proposeCommand({ ...first, stages })), accepted)
 })

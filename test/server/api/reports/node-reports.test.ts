@@ -273,7 +273,7 @@ await t.test('only a relay of the same group stands in, and never for a reporter
     t.notOk(standsIn(signer, 'edge-a', 'shop'), signer)
   }
   for (const signer of ['cart', 'edge-a']) t.notOk(standsIn(signer, 'shop', 'shop'), signer)
-  t.ok(standsIn('edge-a', 'blog', 'blog'), 'a unit that no rule counts is shown once')
+  t.ok(standsIn('edge-a', 'blog', 'blog'), 'a replica that no rule counts is shown once')
   t.end()
 })
 

@@ -110,7 +110,9 @@ await t.test('units behind stopped turns are named at once, in a note', async (t
   }))
   state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, labels }))
   t.match(after(0), [{ kind: 'stopped', revision: 1, units: 2, isFault: false }])
-  t.match(describeReaders(after(behindMsMax), 8).suspicion, [{ text: 'have harmed another unit' }])
+  t.match(describeReaders(after(behindMsMax), 8).suspicion, [
+    { text: 'have harmed another replica' },
+  ])
 })
 
 await t.test('a unit that restarts late on purpose fails no check', async (t) => {

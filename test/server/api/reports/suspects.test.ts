@@ -84,7 +84,9 @@ await t.test('a restricted suspect is not named', async (t) => {
 await t.test('a notice follows after a minute, unless no unit is unwell', async (t) => {
   const { units, notices } = afterRollback()
   t.same(await notices(0), [])
-  t.match(await notices(minute), [/1 of 1 units have not recovered. Change \w+ is still a suspect/])
+  t.match(await notices(minute), [
+    /1 of 1 replicas have not recovered. Change \w+ is still a suspect/,
+  ])
   units.pop()
   t.same(await notices(minute), [])
 })

@@ -123,7 +123,7 @@ await t.test(
     await reasons('a', { trying })
     t.equal(dispatcher.isUnderWay(changeId), true)
     clock.pass(leaseMs)
-    t.same(await reasons('b'), ['missing'], 'its unit has died meanwhile')
+    t.same(await reasons('b'), ['missing'], 'its replica has died meanwhile')
     scene.tried('shop', changeId, 'inconclusive')
     t.same(await reasons('b'), [])
     t.equal(dispatcher.isUnderWay(changeId), false)
@@ -202,11 +202,11 @@ await t.test(
     clock.pass(awayMs)
     dispatcher.tick()
     t.same([await reasons('a'), awaited()], [[], ['proxy']], 'it may be restarting')
-    t.match(shownTrials(view(changeId)), [{ state: 'untried', note: /No unit offers/ }])
+    t.match(shownTrials(view(changeId)), [{ state: 'untried', note: /No replica offers/ }])
     clock.pass(leaseMs)
     t.same([await reasons('a'), awaited()], [['inconclusive'], undefined])
     await ask('p', { program: 'proxy', obstacle: 'no-isolation' })
-    t.match(shownTrials(view(changeId)), [{ state: 'untried', note: /No unit can isolate/ }])
+    t.match(shownTrials(view(changeId)), [{ state: 'untried', note: /No replica can isolate/ }])
   },
 )
 

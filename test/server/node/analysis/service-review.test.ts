@@ -242,8 +242,8 @@ await t.test('a retirement is a risk only while units run', async (t) => {
   const part: Fields = { ...removal, changeId: partIds('0123456789abcdef', 2)[1]! }
   const waiting: Fields = { ...part, activate: 'manual' }
   t.match(await said(part), stops)
-  t.match(await said(waiting), /^Units of shop still run/)
-  t.strictSame(await rated(waiting), [], 'the report outlives the units')
+  t.match(await said(waiting), /^Replicas of shop still run/)
+  t.strictSame(await rated(waiting), [], 'the report outlives the replicas')
   clock.pass(10 * minute)
   t.strictSame([await said(part), await said(waiting)], ['', ''])
   t.match(await said(removal), stops)
@@ -307,7 +307,7 @@ await t.test('only the word of a service raises the tier', async (t) => {
   watched.watching.push({ prefix: '/prod/', readMode: 'environment' })
   human.hear(exec, 'bob')
   relayed.hear(exec, 'analyser', '/prod/shop/', { relays: 1 })
-  t.match(await unknown.said(bad), /^No unit has said how shop reads. If it runs under exec/)
+  t.match(await unknown.said(bad), /^No replica has said how shop reads. If it runs under exec/)
   const several = await unknown.said(put({ a: null, b: null }))
   t.equal(several.match(/could not start/g)?.length, 1, 'a mere condition is said once')
   t.match(several, 'ignore this. Otherwise: ')

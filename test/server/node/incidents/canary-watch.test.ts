@@ -114,7 +114,7 @@ await t.test('harm where the change is, and nowhere else', async (t) => {
   fleet.begin(0)
   const found = fleet.pass(30)
   t.equal(found?.after, 3)
-  t.match(found?.why, /^prom: the \d units with the change measure (29|3\d)(\.\d)? 1\/s more/)
+  t.match(found?.why, /^prom: the \d replicas with the change measure (29|3\d)(\.\d)? 1\/s more/)
   t.match(fleet.watch.facts(), [{ changeId, signal: 'errors', stage: 0, verdict: 'worse' }])
   t.notOk(fleet.watch.isInnocent(changeId, 'errors', fleet.now - 3 * second))
 })
@@ -127,7 +127,7 @@ await t.test('the units that the nodes have selected are compared, not the share
   t.equal(fleet.pass(100), undefined, 'nobody has it yet')
   fleet.selections.push({ cutPpm: 0, units: selected, index: 2, at: fleet.now })
   fleet.harm = (unit) => (selected.includes(unit) ? 30 : 0)
-  t.match(fleet.pass(30), { why: /^prom: the 4 units with the change/, isBlamed: true })
+  t.match(fleet.pass(30), { why: /^prom: the 4 replicas with the change/, isBlamed: true })
 })
 
 await t.test('a later stage is held against what was before the first one', async (t) => {

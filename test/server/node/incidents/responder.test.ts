@@ -53,7 +53,7 @@ await t.test('what was bad before is not the fault of the change', (t) => {
     setup.lines,
     nodes.map(
       (node) =>
-        `${node}: -: a watched signal is bad and this node cannot act on it; investigate with \`countersign signal show\``,
+        `${node}: -: a watched metric is bad and this node cannot act on it; investigate with \`countersign signal show\``,
     ),
   )
   t.end()

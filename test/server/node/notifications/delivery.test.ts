@@ -181,7 +181,7 @@ await t.test('an address that is gone gets nothing more, and somebody can see it
   const { lines, delivery, pass, offer } = await answered(t, [[410]])
   t.equal(await offer('a'), 1)
   t.match(delivery.facts, { isGone: true, waiting: 0, failed: 1 })
-  t.match(lines, [/HTTP 410 and gets no more notices/])
+  t.match(lines, [/HTTP 410 and gets no more notifications/])
   t.notOk(delivery.wants('b', 'incident.open'))
   t.equal(await offer('b'), 1)
   delivery.forget()

@@ -111,7 +111,7 @@ class Told {
       incidents,
       isBeingTried: () => true,
       adoption: () =>
-        Promise.resolve(adoption(0, [], { waitsFor: 'the watched signal lag has no data' })),
+        Promise.resolve(adoption(0, [], { waitsFor: 'the watched metric lag has no data' })),
       node: node as unknown as NotifierOptions['node'],
       webhooks: [
         {
@@ -426,7 +426,7 @@ await t.test('people hear once of each stage that waits too long for reports', a
   t.match(hook.received, [
     {
       body: {
-        text: /still waits in stage 1 of 3: the watched signal lag has no data/,
+        text: /still waits in stage 1 of 3: the watched metric lag has no data/,
         data: { changeId },
       },
     },
@@ -454,7 +454,9 @@ await t.test('a rollback for failed units names them, without their reasons', as
   await told.until(() => told.facts?.taken === 2)
   t.match(hook.received, [
     {
-      body: { text: /because of failed units by .* Among the units: shop-7 \(refused\)\. https:/ },
+      body: {
+        text: /because of failed replicas by .* Among the replicas: shop-7 \(refused\)\. https:/,
+      },
     },
     { body: { type: 'incident.recovered', text: /after 2\.7 s/ } },
   ])
@@ -490,13 +492,13 @@ await t.test(
     scene.fail('a', 'silent')
     t.same(await after(15), [])
     for (let again = 0; again < 3; again++) {
-      t.match(await after(30), { length: 1, 0: /has 1 silent unit, and is still active/ })
+      t.match(await after(30), { length: 1, 0: /has 1 silent replica, and is still active/ })
       scene.run('a')
       await after(30)
       scene.fail('a', 'silent')
     }
     scene.fail('b')
-    t.match(await after(60), { length: 2, 1: /has 1 failing unit and 1 silent unit/ })
+    t.match(await after(60), { length: 2, 1: /has 1 failing replica and 1 silent unit/ })
   },
 )
 

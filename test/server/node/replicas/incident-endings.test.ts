@@ -204,5 +204,5 @@ await t.test('below feature level 16 it has its times, and nothing gets the cred
   await recover(scene)
   const incident = scene.incident(id)
   t.strictSame([incident.firstBadAt, incident.endedBy], [harmedAt, undefined])
-  t.equal(describeTimeline(incident).at(-1)?.text, 'the units are healthy without the change')
+  t.equal(describeTimeline(incident).at(-1)?.text, 'the replicas are healthy without the change')
 })

@@ -176,7 +176,7 @@ for (const [where, staging, live] of [
     t.equal(change().state, 'ACTIVE')
   })
 
-  await t.test(`with reports in ${where}, a staging without units holds no link`, async (t) => {
+  await t.test(`with reports in ${where}, a staging without replicas holds no link`, async (t) => {
     const { hear, link } = cluster(staging, live)
     const change = link()
     await hear(90)

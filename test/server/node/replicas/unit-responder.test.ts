@@ -184,7 +184,7 @@ await t.test('a stage whose healthy units were restarted runs on, and asks nobod
     needs: reads.rolloutWaits(changeId).map(({ needs }) => needs),
   })
   const held = { states: ['held', 'held', 'held'], needs: ['waiver'] }
-  t.same(shown(), held, 'no unit has reported')
+  t.same(shown(), held, 'no replica has reported')
 
   await node.hear('shop-1', { revision: node.index })
   await node.hear('shop-1', { revision: node.index })
@@ -211,7 +211,7 @@ await t.test('a restart in the middle of a stage moves its time at once', async 
   const planned = times()
   await node.hear('shop-1', { revision: node.index })
   await node.hear('shop-1', { revision: node.index })
-  t.same(times(), planned, 'not for the seconds that a unit needs to take the change')
+  t.same(times(), planned, 'not for the seconds that a replica needs to take the change')
 
   node.tick(bakeMs / 2)
   clock.skewMs += node.now - clock.wallMs()

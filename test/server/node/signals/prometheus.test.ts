@@ -89,7 +89,7 @@ await t.test('a value for each unit, or why there is none', (t) => {
   t.match(say(read('pod', a)), /no label pod: write "by \(pod\)"/)
   t.match(
     say(read('instance', a, { ...a, metric: { instance: 'a' } })),
-    /several series belong to the unit a/,
+    /several series belong to the replica a/,
   )
   t.end()
 })

@@ -165,7 +165,7 @@ await t.test('Prometheus is asked at the pace of the signal, one question at a t
     'the query returns no data',
     'Prometheus does not answer: refused',
     'Prometheus does not answer: timeout after 5 s',
-    'a signal source works again',
+    'a metric source works again',
   ])
   const count = setup.asked.length
   await setup.put({ ...errors, sources: errors.sources.slice(1) })

@@ -91,7 +91,7 @@ function headlineOf(service: NamedCell | undefined): string {
 }
 
 function symptomsOf({ service, worstUnit }: TroubleFacts, nowMs: number): readonly Phrase[] {
-  if (service?.cell.health === 'healthy') return ['Its units report no problem at the moment.']
+  if (service?.cell.health === 'healthy') return ['Its replicas report no problem at the moment.']
   if (worstUnit === undefined) return []
   const { unit, state, since, why } = worstUnit
   const reason = why === undefined ? '' : phrase`: ${quoted(truncate(why, reasonLengthMax))}`
@@ -134,7 +134,7 @@ function reachText(adoption: ChangeFacts['adoption']): string {
     reached,
     states: { pending = 0 },
   } = adoption
-  const units = counted(adoption.units, 'unit')
+  const units = counted(adoption.units, 'replica')
   if (of === 'rollback') return pending === 0 ? '' : ` (still on ${pending} of ${units})`
   return ` (reached ${Math.max(0, reached - pending)} of ${units})`
 }

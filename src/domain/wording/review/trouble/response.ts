@@ -53,9 +53,9 @@ function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
     phrase`It rolled ${id} back ${when}${asked}.${blameText(facts)}`,
     isUnratified ? ' The emergency had not been ratified.' : '',
     isRollbackHarmful(facts)
-      ? phrase` ${{ as: 'warning', text: 'Units that were healthy have failed since the rollback.' }}`
+      ? phrase` ${{ as: 'warning', text: 'Replicas that were healthy have failed since the rollback.' }}`
       : isRollbackInVain(facts, nowMs)
-        ? ' Units still fail, so the cause lies elsewhere, or the old values no longer work.'
+        ? ' Replicas still fail, so the cause lies elsewhere, or the old values no longer work.'
         : '',
   ]
 }
@@ -83,7 +83,7 @@ function whyKept(
   if (isAutomationOff) return 'automatic rollbacks are turned off'
   if (!hasLeader) return 'the cluster has no leader'
   if (incident?.trigger !== undefined) return 'too few detectors have asked for that'
-  if (!triggers.includes(unitReportsTrigger)) return 'reports of units cannot undo this change'
+  if (!triggers.includes(unitReportsTrigger)) return 'reports of replicas cannot undo this change'
   return nextStepTexts(adoption).length > 0 ? undefined : 'no detector has blamed it so far'
 }
 
@@ -96,7 +96,7 @@ function rolloutLines({
   if (rollout.state === 'paused') return [`The rollout is paused in ${stage}.`]
   const waits = adoption?.waitsFor === undefined ? '' : `: ${escapeLine(adoption.waitsFor)}`
   const unwatched =
-    activation?.reports === undefined ? ', and failing units do not stop its stages' : ''
+    activation?.reports === undefined ? ', and failing replicas do not stop its stages' : ''
   if (rollout.state === 'running') return [`The rollout is in ${stage}${unwatched}${waits}.`]
   const holds = explanation.blocked.filter((one) => !isExplainedByUnits(one))
   return [`It holds the rollout in ${stage}${waits}.`, ...holds.map((one) => obstacleText(one))]

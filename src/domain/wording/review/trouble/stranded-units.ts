@@ -25,7 +25,7 @@ export function strandedLines({ changes }: TroubleFacts): readonly Phrase[] {
     if (units.length === 0) return []
     const [has, it] = units.length === 1 ? ['has', 'it'] : ['have', 'them']
     return [
-      phrase`${firstFew(units, namesMax, wordText)} ${has} been silent since ${changeMark(facts.change.changeId)}, which is rolled back. Start ${it} again: a rollback cannot reach a unit that has stopped.`,
+      phrase`${firstFew(units, namesMax, wordText)} ${has} been silent since ${changeMark(facts.change.changeId)}, which is rolled back. Start ${it} again: a rollback cannot reach a replica that has stopped.`,
     ]
   })
 }

@@ -37,7 +37,7 @@ export function findLockOut(
       who: whoIs(reader, scene),
       certainty: 'if-running',
       why: 'The nodes would refuse its key.',
-      advice: 'Stop its units first, and then run `countersign services retire` with its name.',
+      advice: 'Stop its replicas first, and then run `countersign services retire` with its name.',
     }
   }
   const cause = findLostKey(reader, scene) ?? findLostPlace(reader, scene, shown)
@@ -64,8 +64,8 @@ function findLostKey(
   const isInUse = keyId !== undefined && written.includes(keyId) && !left.includes(keyId)
   if (left.length > 0 && !isInUse) return undefined
   return {
-    why: `It revokes ${left.length === 0 ? `the last key of ${person}` : 'the key that its units use'}.`,
-    advice: 'Go ahead if the key was stolen. Otherwise give its units a new key first.',
+    why: `It revokes ${left.length === 0 ? `the last key of ${person}` : 'the key that its replicas use'}.`,
+    advice: 'Go ahead if the key was stolen. Otherwise give its replicas a new key first.',
   }
 }
 
@@ -82,7 +82,7 @@ function findLostPlace(
     const lost = signer === undefined ? undefined : reads.find((place) => !isWithin(scope, place))
     if (lost === undefined) return undefined
     return {
-      why: `Its units read ${named(lost)}, which would be outside its scope.`,
+      why: `Its replicas read ${named(lost)}, which would be outside its scope.`,
       advice: 'Keep that folder in the scope until they read another one.',
     }
   }

@@ -72,7 +72,7 @@ function whyClosed(
   if (mode?.hasIdentity === false) {
     const advice =
       'First start them with the identity file of the service, or use a path that they do not read.'
-    return { path, why: `${path} is sealed, and its units have no identity to open it.`, advice }
+    return { path, why: `${path} is sealed, and its replicas have no identity to open it.`, advice }
   }
   const targets = readSealedFor(keyReference)
   if (targets === null) {
@@ -95,7 +95,7 @@ function whyClosed(
       name === undefined
         ? 'Use a path that it does not read.'
         : isStored
-          ? 'Seal it again with `countersign sealed reseal` before its units restart.'
+          ? 'Seal it again with `countersign sealed reseal` before its replicas restart.'
           : 'Name every service that reads the path with --for, or use a path that it does not read.',
   }
 }

@@ -109,7 +109,7 @@ function clashCause({ written, isOfDocuments, isChoice }: ChangedValues, pair: P
   const path = pair.paths.find((one) => written.has(one))
   const why = clashText(pair)
   if (isChoice) {
-    const advice = 'Keep the value at only one of the two paths, and allow the choice there.'
+    const advice = 'Keep the value at only one of the two paths, and allow the switch there.'
     return { path, why, certainty: 'certain', advice }
   }
   if (!isOfDocuments)
@@ -122,7 +122,7 @@ function clashCause({ written, isOfDocuments, isChoice }: ChangedValues, pair: P
     path,
     certainty: 'likely',
     why: `${why} The nodes cannot compare secrets.`,
-    advice: `Go ahead only if both have the same value. Then restart its units, and delete ${own}.`,
+    advice: `Go ahead only if both have the same value. Then restart its replicas, and delete ${own}.`,
   }
 }
 
@@ -141,7 +141,7 @@ function warnOfCopies(copies: readonly Pair[]): readonly Cause[] {
     {
       certainty: 'name-note',
       why,
-      advice: 'Restart its units after this change, and then delete its own copy.',
+      advice: 'Restart its replicas after this change, and then delete its own copy.',
     },
   ]
 }
@@ -219,7 +219,7 @@ function* findBrokenSwitches(change: ChangedValues): Steps<readonly Cause[]> {
         yield 0
         if (!clashes(one, other, after.get(other)) || clashes(one, other, replaced.get(other)))
           continue
-        const why = `The standing approval ${one.name} sets ${path}, which would clash with ${other}, so the service would hold its use back.`
+        const why = `The standing approval ${one.name} sets ${path}, which would clash with ${other}, so the service would hold the switch back.`
         const advice = `Keep the value only at ${path}. Or keep it only at ${other}, and then renew ${one.name} with that path: countersign allow ${one.name} --renew --set PATH=VALUES`
         causes.set(why, { path: other, certainty: 'name-choice', why, advice })
       }

@@ -99,8 +99,8 @@ function findingOf(
   const head = {
     certain: `${who} could not start with ${what}`,
     likely: `${who} might not start with ${what}`,
-    'if-environment': `No unit has said how ${who} reads. If it runs under exec, it could not start with ${what}`,
-    'if-running': `Units of ${who} still run, and must stop before this is activated`,
+    'if-environment': `No replica has said how ${who} reads. If it runs under exec, it could not start with ${what}`,
+    'if-running': `Replicas of ${who} still run, and must stop before this is activated`,
     name: twice,
     'name-note': twice,
     'name-choice': `For ${who}, ${what} breaks a switch`,

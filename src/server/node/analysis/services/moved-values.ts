@@ -113,13 +113,13 @@ function whyUnread({ person, mode }: KnownReader, to: string, { after }: ChangeS
   if (status === 'active' && !isWithin(isExec ? defaultPrefixes : prefixes, to)) {
     return {
       why: `${to} is not among its prefixes`,
-      advice: `First run \`countersign invite SERVICE --reads ${to}\`, and restart its units with that prefix.`,
+      advice: `First run \`countersign invite SERVICE --reads ${to}\`, and restart its replicas with that prefix.`,
     }
   }
   if (isExec) {
     return {
       // A risk report keeps this sentence after the units have restarted.
-      why: `some of its units ran without ${to} when this was checked`,
+      why: `some of its replicas ran without ${to} when this was checked`,
       advice: `First restart exec on all of them. If its command names prefixes, add ${to} there. \`countersign services\` shows which still need it.`,
     }
   }
@@ -127,6 +127,6 @@ function whyUnread({ person, mode }: KnownReader, to: string, { after }: ChangeS
     mode.kind === 'files' ? ["its agent's plan", 'from'] : ['its call of openConfig', 'prefix']
   return {
     why: `${what} does not join ${to} with its other values`,
-    advice: `First add ${to} to \`${field}\` there, and restart all its units.`,
+    advice: `First add ${to} to \`${field}\` there, and restart all its replicas.`,
   }
 }

@@ -79,7 +79,7 @@ function recoverySentence(name: Phrase, incident: IncidentSummary): Phrase {
   const { firstBadAt, timeToRecoverMs = 0 } = incident
   const seconds = (timeToRecoverMs / 1000).toFixed(1)
   const from = firstBadAt === undefined ? ', counted from the activation' : ''
-  const ending = endingText(incident) ?? 'its units are healthy without it'
+  const ending = endingText(incident) ?? 'its replicas are healthy without it'
   const harm = rollbackHarmText(incident)
   const remark = harm === undefined ? '' : ` Note that ${harm}.`
   return say`${name} is undone. Its incident ended after ${seconds} s${from}: ${ending}.${remark}`

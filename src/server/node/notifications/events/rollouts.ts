@@ -25,7 +25,7 @@ export function ofPause(
   if (paused === undefined) return []
   const { at, by, emergency, standing } = paused
   const other =
-    standing === undefined ? 'an emergency change' : 'a choice under a standing approval'
+    standing === undefined ? 'an emergency change' : 'a switch under a standing approval'
   const why = emergency === undefined ? `by ${by.join(', ')}` : `because ${other} overwrote it`
   // A rollout may be paused twice at the same stage, so the key has the time.
   const event = { changeId, at, index: moves.at(-1)?.index ?? 0, key: `${changeId}-${at}` }

@@ -70,7 +70,7 @@ export function ofMissingRecovery(scan: NoticeScan, incident: IncidentSummary): 
   const { applied, reached } = adoption
   const event = { changeId, at, index, key: recoveryKeyOf(changeId) }
   return changeNotice(scan, { ...event, type: 'incident.open' }, (name, { authors }) => ({
-    sentence: say`${name} was rolled back, but ${reached - applied} of ${reached} units have not recovered. ${advice(adoption, `incident show ${shortId(changeId)}`)}`,
+    sentence: say`${name} was rolled back, but ${reached - applied} of ${reached} replicas have not recovered. ${advice(adoption, `incident show ${shortId(changeId)}`)}`,
     data: { state, signal: trigger ?? null },
     to: authors,
   }))
@@ -143,7 +143,7 @@ export function someUnits(stragglers: readonly Straggler[]): Phrase {
     .filter(({ unit }) => /^[\w.-]{1,64}$/.test(unit))
     .slice(0, unitsNamedMax)
     .map(({ unit, state }) => `${unit} (${state})`)
-  return named.length === 0 ? [] : say` Among the units: ${unquoted(named.join(', '))}.`
+  return named.length === 0 ? [] : say` Among the replicas: ${unquoted(named.join(', '))}.`
 }
 
 /** The steps are our own words and ids. */
