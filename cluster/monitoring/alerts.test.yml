@@ -422,7 +422,7 @@ tests:
         eval_time: 16m
         exp_samples: []
 
-  - name: a unit stays behind, and the reports of another are refused
+  - name: a replica stays behind, and the reports of another are refused
     interval: 15s
     input_series:
       - series: up{job="countersign", instance="a"}
@@ -454,7 +454,7 @@ tests:
         eval_time: 30m
         exp_samples: []
 
-  - name: the reports of one edge are not taken, another refuses some, and a third has no key and no units
+  - name: the reports of one edge are not taken, another refuses some, and a third has no key and no replicas
     interval: 15s
     input_series:
       - series: up{job="countersign", instance="a"}

@@ -234,7 +234,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} gets no data for the critical signal {{ $labels.signal }}'
+          summary: '{{ $labels.instance }} gets no data for the critical metric {{ $labels.signal }}'
           description: 'A bad change would go unnoticed. Run countersign signal show {{ $labels.signal }}.'
           runbook_url: 'docs/operating/runbook.md#a-critical-signal-has-no-data'
       - alert: CountersignSignalNeverSampled
@@ -299,22 +299,22 @@ groups:
           summary: 'The edge {{ $labels.instance }} refuses data from upstream'
           description: 'An upstream node or edge sent configuration without a valid receipt. above.problem in its /status has the address.'
           runbook_url: 'docs/operating/runbook.md#an-edge-refuses-upstream-data'
-      # An edge without a key also shows 0, but signs for no units.
+      # An edge without a key also shows 0, but signs for no replicas.
       - alert: CountersignEdgeCannotReport
         expr: countersign_edge_reporting{job="countersign-edge"} == 0 and countersign_edge_units{job="countersign-edge"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: 'The reports of the edge {{ $labels.instance }} are not taken'
-          description: 'The nodes do not know what its units run, and stages that wait for them are held. reports.problem in its /status says why.'
+          description: 'The nodes do not know what its replicas run, and stages that wait for them are held. reports.problem in its /status says why.'
           runbook_url: 'docs/operating/runbook.md#an-edge-does-not-pass-reports-on'
       - alert: CountersignEdgeRefusesReports
         expr: increase(countersign_edge_reports_refused{job="countersign-edge"}[5m]) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'The edge {{ $labels.instance }} refuses reports of units'
-          description: 'The nodes do not know what these units run. Each unit is told why. If the edge itself cannot sign, reports.problem in its /status says so.'
+          summary: 'The edge {{ $labels.instance }} refuses reports of replicas'
+          description: 'The nodes do not know what these replicas run. Each replica is told why. If the edge itself cannot sign, reports.problem in its /status says so.'
           runbook_url: 'docs/operating/runbook.md#an-edge-does-not-pass-reports-on'
       - alert: CountersignEdgeAlarm
         expr: countersign_edge_alarms{job="countersign-edge"} > 0
@@ -401,13 +401,13 @@ groups:
           description: 'Run countersign certificate renew FILE. The edge reloads it without a restart.'
           runbook_url: 'docs/operating/runbook.md#an-edge-certificate-expires'
 
-      # Every node knows every unit, so one alert is enough.
+      # Every node knows every replica, so one alert is enough.
       - alert: CountersignUnitsBehind
         expr: max(countersign_unit_stragglers{job="countersign"}) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} units do not run the configuration that has reached them'
+          summary: '{{ $value }} replicas do not run the configuration that has reached them'
           description: 'They have refused it, or have stopped reading. GET /changes/<id>/adoption on a node names them.'
           runbook_url: 'docs/operating/runbook.md#units-are-behind'
       - alert: CountersignReaderCannotFollow
@@ -424,13 +424,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} rollouts do not move on to their next stage'
-          description: 'The stage is due. countersign show CHANGE says what it waits for, such as the reports of units.'
+          description: 'The stage is due. countersign show CHANGE says what it waits for, such as the reports of replicas.'
           runbook_url: 'docs/operating/runbook.md#a-rollout-is-held'
       - alert: CountersignUnitReportsRefused
         expr: sum by (code) (rate(countersign_unit_reports_refused_total{job="countersign"}[5m])) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'Reports of units are refused with {{ $labels.code }}'
-          description: 'The nodes do not know what these units run, and stages that wait for them are held.'
+          summary: 'Reports of replicas are refused with {{ $labels.code }}'
+          description: 'The nodes do not know what these replicas run, and stages that wait for them are held.'
           runbook_url: 'docs/operating/runbook.md#reports-of-units-are-refused'

@@ -16,24 +16,24 @@ const sections = {
     'For `countersign audit` and for requests to a witness. The formats are in [Audit formats](docs/reference/audit-formats.md).',
   'Client port': 'See [gRPC](docs/reference/protocol.md#grpc).',
   'Peer port': 'These apply between the nodes.',
-  Signals: 'See [Signals](docs/reference/detectors.md#signals).',
+  'Watched metrics': 'See [Watched metrics](docs/reference/detectors.md#watched-metrics).',
   Trials: 'See [Trials](docs/guides/trials.md).',
-  Webhooks: 'See [notices.md](docs/operating/notices.md).',
+  Webhooks: 'See [Notifications](docs/operating/notices.md).',
   'Status port':
     'A node serves its status, its metrics and the web page on this port, over plain HTTP.',
   'Configuration over HTTP':
     'On the status port of a node and on the port of an edge. See [HTTP](docs/guides/reading-configuration.md#read-settings-over-http).',
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
-  'Reports of units': 'On all ports of a node or an edge together.',
-  'Known units': 'A unit counts once more for each 512 bytes of its name, labels and paths.',
+  'Reports of replicas': 'On all ports of a node or an edge together.',
+  'Known replicas': 'A replica counts once more for each 512 bytes of its name, labels and paths.',
   'Review of services': 'See [Trials](docs/reference/trials.md#the-review-of-services).',
-  'Edge replicas': 'The other limits of its gRPC port are those of a node.',
+  Edges: 'The other limits of its gRPC port are those of a node.',
   'Kubernetes admission':
     'The webhook keeps a copy of the approvals, which has the limits of an edge. See [Kubernetes admission](docs/operating/kubernetes-admission.md).',
   Library:
     'For `openConfig` of the [library](docs/guides/reading-configuration.md#read-settings-in-nodejs).',
   Exec: 'For [`countersign exec`](docs/guides/reading-configuration.md).',
-  'Reporting units':
+  'Reporting replicas':
     'For the library and the file agent, when they [report](docs/guides/reading-configuration.md#refuse-and-report) or return to earlier values.',
   'Applying releases': 'See [releases.md](docs/guides/releases.md#apply-it).',
   Deployments:

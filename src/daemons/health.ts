@@ -6,9 +6,9 @@ import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js
 
 /** Time for one health check. Exceeded: the check has failed. See docs/reference/limits.md#exec. */
 export const checkMsMax = 5_000
-/** Time for which the health checks of a started program may fail. Exceeded: the unit is `failing`. */
+/** Time for which the health checks of a started program may fail. Exceeded: the replica is `failing`. */
 const failingMsMax = 2_000
-/** Default time for the first program to become healthy. Exceeded: the unit is `failing`. */
+/** Default time for the first program to become healthy. Exceeded: the replica is `failing`. */
 const firstStartMs = 300_000
 /** The same at a restart or reload, or three times the last start if that is longer. Exceeded: the same. */
 const restartMs = 30_000

@@ -25,9 +25,29 @@ const better: readonly (readonly [old: RegExp, instead: string])[] = [
   [/\bdetached rationale\b/i, 'reason'],
 ]
 
+/** The API keeps these words, and so may the comments. What users read has the usual ones. */
+const betterForUsers: typeof better = [
+  ...better,
+  [
+    /\b(all|its|failing|reporting|healthy|running|reports of) units\b|\b(no|this|each) unit\b(?! file)/i,
+    'replica',
+  ],
+  [/\b(in|takes?) turns\b/i, 'a few at a time, or rolling restart'],
+  [/\b(a|the|its|webhook) notices?\b/i, 'notification'],
+  [/\b(watched|bad|critical) signals?\b/i, 'metric'],
+  [/\bshort codes?\b/i, 'fingerprint'],
+  [/\b(has|have) stood\b/i, 'has been healthy'],
+]
+
+/** Like `plainerWord`, for the manual and the product's texts. */
+export const plainerWordForUsers = (line: string): string | undefined =>
+  adviceOn(line, betterForUsers)
+
 /** Returns advice on the first such word of a line, or undefined if it has none. */
-export function plainerWord(line: string): string | undefined {
-  for (const [old, instead] of better) {
+export const plainerWord = (line: string): string | undefined => adviceOn(line, better)
+
+function adviceOn(line: string, words: typeof better): string | undefined {
+  for (const [old, instead] of words) {
     const found = old.exec(line)?.[0].trim()
     if (found !== undefined) return `Instead of "${found}" write: ${instead}.`
   }
@@ -35,9 +55,10 @@ export function plainerWord(line: string): string | undefined {
 }
 
 /**
- * These strings are not texts for people: the first goes into the ids of proposals, the second is a name in `--json`.
+ * These strings are not texts for people: the first goes into the ids of proposals, the second is a name in `--json`,
+ * and the third is a key.
  */
-const fixedValues: ReadonlySet<string> = new Set(['take back', 'takes back'])
+const fixedValues: ReadonlySet<string> = new Set(['take back', 'takes back', 'in turns'])
 
 /** Returns a program's string literals of several words, each with its line. */
 export function sentencesIn(file: string, source: string): readonly (readonly [number, string])[] {

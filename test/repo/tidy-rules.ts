@@ -9,6 +9,7 @@ import {
   ownNamesIn,
   plainerName,
   plainerWord,
+  plainerWordForUsers,
   sentencesIn,
 } from './plain-words.js'
 
@@ -321,13 +322,15 @@ const isProse = (file: string) =>
 
 /** Checks the words of pages and of the product's texts. */
 const plainWords: TidyRule = (tree) => [
-  ...linesMatching(tree, isProse, plainerWord),
+  ...linesMatching(tree, (file) => isProse(file) && file !== 'CHANGELOG.md', plainerWordForUsers),
+  // The sections of earlier releases have the words of their time.
+  ...linesMatching(tree, (file) => file === 'CHANGELOG.md', plainerWord),
   ...filesWhere(tree, (file) => /^(src|cluster)\/.*\.tsx?$/.test(file) && !isRecorded(file))
     // Parsing is the slow part.
-    .filter(([, source]) => plainerWord(source) !== undefined)
+    .filter(([, source]) => plainerWordForUsers(source) !== undefined)
     .flatMap(([file, source]) =>
       sentencesIn(file, source).flatMap(([line, text]) => {
-        const sentence = plainerWord(text)
+        const sentence = plainerWordForUsers(text)
         return sentence === undefined ? [] : [{ file, line, sentence }]
       }),
     ),

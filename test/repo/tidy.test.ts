@@ -131,11 +131,11 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
   },
   plainWords: {
     tree: {
-      'docs/a.md': 'Roll it back.\nThere is a way back.\n',
+      'docs/a.md': 'Roll it back.\nThere is a way back.\nAll units restart.\n',
       'src/cli/a.ts': "// Whoever reads this\nnote('node-1 fares badly')\nconst sick = 'sick'\n",
       'src/core/state-machine/a.ts': "refuse('The base has moved')\n",
     },
-    at: ['docs/a.md:2', 'src/cli/a.ts:2'],
+    at: ['docs/a.md:2', 'docs/a.md:3', 'src/cli/a.ts:2'],
   },
   plainNames: {
     tree: {

@@ -62,7 +62,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option(
       '--per-day <n>',
-      `uses a day, of all people together (default: ${defaultPerDay})`,
+      `changes a day, of all people together (default: ${defaultPerDay})`,
       countOption,
     )
     .option('--until <time>', `when it expires: a date, or at most 90d (default: ${defaultDays}d)`)
@@ -73,7 +73,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--renew', 'propose it again, for as long as before; other options replace its terms')
     .addOption(
-      new Option('--suspend', 'stop all uses now, without approvals; needs --reason').conflicts([
+      new Option('--suspend', 'stop it now, without approvals; needs --reason').conflicts([
         ...putOptions,
         'remove',
       ]),

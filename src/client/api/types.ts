@@ -422,7 +422,7 @@ export interface CountersignClient {
     options?: CallOptions,
   ): Promise<void>
   /**
-   * Returns the signals that one node has collected (docs/reference/detectors.md#signals); each node has its own view. With `name`,
+   * Returns the signals that one node has collected (docs/reference/detectors.md#watched-metrics); each node has its own view. With `name`,
    * returns only that signal, with the latest `samples` samples of each source.
    */
   signals(
@@ -440,7 +440,7 @@ export interface CountersignClient {
    * (`composeReport`), or plain and sent with the client's read token. Needs no leader.
    */
   report(report: ReportRequest, options?: CallOptions): Promise<void>
-  /** Asks any one node or edge whether a healthy unit may take new values now (docs/reference/rollout-rules.md#turns). */
+  /** Asks any one node or edge whether a healthy unit may take new values now (docs/reference/rollout-rules.md#rolling-restarts). */
   turn(question: TurnQuestion, options?: CallOptions): Promise<Turn>
   /** Asks the leader which changes a unit should try (docs/reference/protocol.md#trials). It may wait a few seconds for news. */
   leaseTrials(request: LeaseRequest, options?: CallOptions): Promise<LeaseAnswer>

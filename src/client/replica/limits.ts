@@ -1,21 +1,21 @@
-/** Limits and timeouts of a unit. See docs/reference/limits.md#reporting-units. */
+/** Limits and timeouts of a unit. See docs/reference/limits.md#reporting-replicas. */
 
-/** Least time for a node to take a report, and for `health`. Exceeded: another node is tried; the unit is `failing`. */
+/** Least time for a node to take a report, and for `health`. Exceeded: another node is tried; the replica is `failing`. */
 // Both may take as long as a heartbeat, if that is longer.
 export const heartbeatMsMin = 1_000
-/** Changes that a unit leaves out while it looks for values that pass. Exceeded: it keeps its own; a new unit does not start. */
+/** Changes that a replica leaves out while it looks for values that pass. Exceeded: it keeps its own; a new replica does not start. */
 export const heldChangesMax = 200
-/** Time for which a check refuses all that a unit tries. Exceeded: the same. */
+/** Time for which a check refuses all that a replica tries. Exceeded: the same. */
 export const searchMsMax = 30_000
 /** Failed reloads in one attempt to find the change that causes them. Exceeded: the agent keeps its files, and tries again later. */
 export const refusalsMax = 8
-/** Missed writes of a path among which a unit looks for the rollback of its value. Exceeded: it sees only the last. */
+/** Missed writes of a path among which a replica looks for the rollback of its value. Exceeded: it sees only the last. */
 export const missedWritesMax = 16
-/** Time for which a program must be healthy with new values. Exceeded: the unit forgets the values from before. */
+/** Time for which a program must be healthy with new values. Exceeded: the replica forgets the values from before. */
 export const probationMs = 60_000
 /** Time for which it keeps those if no program runs that long. Exceeded: the same. */
 export const formerKeptMs = 24 * 60 * 60 * 1000
-/** Time for which no node answers a unit's first question about its turn. Exceeded: it goes on without one. */
+/** Time for which no node answers a replica's first request to restart. Exceeded: it goes on without one. */
 export const turnUnansweredMsMax = 10_000
 /** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
 export const revertAfterMsMin = 100

@@ -57,7 +57,7 @@ export const limits = {
   stageLabelsMax: 8,
   /** Name or value of such a label. */
   stageLabelBytesMax: 64,
-  /** Units that a rollout selects by name, beyond its share. Exceeded: no more are selected by name. */
+  /** Replicas that a rollout selects by name, beyond its share. Exceeded: no more are selected by name. */
   selectedUnitsMax: 64,
   /** The unit names that one selection adds to a rollout. Exceeded: the next selection adds the others. Unlisted. */
   unitsAddedMax: 16,
@@ -165,7 +165,7 @@ export const limits = {
   quotaPerDayMax: 100_000,
   /** Standing approvals in a cluster, including expired ones. Exceeded: `TOO_LARGE`. */
   standingApprovalsMax: 256,
-  /** Paths in all choices or forms of a standing approval. */
+  /** Paths in all alternatives or forms of a standing approval. */
   standingPathsMax: 64,
   /** Values that a standing approval lists for one path. */
   listedValuesMax: 32,
@@ -177,7 +177,7 @@ export const limits = {
   lastsMsMax: 90 * 86_400_000,
   /** Temporary changes and extensions on top of each other at one path. Exceeded: `QUOTA_EXCEEDED`. */
   temporaryDepthMax: 80,
-  /** Temporary choices on top of each other at one path, and those of one person that have yet to end. Exceeded: `QUOTA_EXCEEDED`. */
+  /** Temporary switches on top of each other at one path, and those of one person that have yet to end. Exceeded: `QUOTA_EXCEEDED`. */
   temporaryChoicesMax: 64,
   /** Globs in `reads` or in `oneWay` of a service. */
   serviceGlobsMax: 64,
@@ -212,9 +212,9 @@ export const limits = {
   schemaStepsMax: 200_000,
   /** Steps of schema validation for all imported files of one change. Exceeded: `TOO_LARGE`. */
   fileStepsMax: 1_000_000,
-  /** `unit` of a signal. */
+  /** `unit` of a metric. */
   signalUnitBytesMax: 20,
-  /** `sources` of a signal. */
+  /** `sources` of a metric. */
   signalSourcesMax: 8,
   /** `query` of a source. */
   signalQueryBytesMax: 500,
@@ -222,9 +222,9 @@ export const limits = {
   signalLabelBytesMax: 64,
   /** `unit` of a posted sample. */
   unitBytesMax: 200,
-  /** Shortest `interval` of a signal. Exporters are not scraped faster. */
+  /** Shortest `interval` of a metric. Exporters are not scraped faster. */
   signalIntervalMsMin: 1000,
-  /** Longest `interval` of a signal. Beyond it, a bake time gets too few samples. */
+  /** Longest `interval` of a metric. Beyond it, a bake time gets too few samples. */
   signalIntervalMsMax: 60 * 60 * 1000,
   /** Absolute value of `milli` in a threshold. A terabyte fits. Unlisted. */
   signalMilliMax: 1_000_000_000_000_000,
@@ -232,7 +232,7 @@ export const limits = {
   signalSamplesMax: 100,
   /** Samples in one posted message. */
   postedSamplesMax: 256,
-  /** One signed report of units. A node decodes it in one time slice. Exceeded: `TOO_LARGE`. */
+  /** One signed report of replicas. A node decodes it in one time slice. Exceeded: `TOO_LARGE`. */
   reportBytesMax: 64 * 1024,
   /** `units` of a report. */
   reportUnitsMax: 500,
@@ -240,15 +240,15 @@ export const limits = {
   reportEveryMsMin: 100,
   /** Longest `everyMs` of a report. */
   reportEveryMsMax: 10 * 60 * 1000,
-  /** Prefixes and paths in `reads` of a reported unit. */
+  /** Prefixes and paths in `reads` of a reported replica. */
   reportReadsMax: 32,
-  /** `why` of a unit's problem. */
+  /** `why` of a replica's problem. */
   reportWhyBytesMax: 500,
-  /** Labels of a reader or a reported unit. Exceeded: `BODY_INVALID`; over HTTP, `INPUT_INVALID`. */
+  /** Labels of a reader or a reported replica. Exceeded: `BODY_INVALID`; over HTTP, `INPUT_INVALID`. */
   readerLabelsMax: 32,
   /** Characters of its `unit`, `run`, and each label's name and value. Exceeded: the same. */
   readerTextMax: 128,
-  /** All texts of one reported unit together. So it always fits into a batch. */
+  /** All texts of one reported replica together. So it always fits into a batch. */
   reportedUnitBytesMax: 4096,
   /** Shortest `after` of an autopilot. A voter that was silent for less time may just be restarting. */
   autopilotAfterMsMin: 60 * 1000,

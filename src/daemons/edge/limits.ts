@@ -1,4 +1,4 @@
-/** Limits and timeouts of an edge. See docs/reference/limits.md#edge-replicas. */
+/** Limits and timeouts of an edge. See docs/reference/limits.md#edges. */
 
 /** Watches, streams and waiting requests. Exceeded: `BUSY`. */
 export const watchersMax = 20_000

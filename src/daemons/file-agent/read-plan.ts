@@ -27,7 +27,7 @@ import { wholeFile, type WholeFile } from './whole-file.js'
 import { notAList, programIn, resolvePath, wordsOf } from './plan-fields.js'
 import { readTrial, type TrialPlan } from './read-trial.js'
 
-/** Default of `release.wait`. Exceeded: the unit is `failing`. See docs/reference/limits.md#applying-releases. */
+/** Default of `release.wait`. Exceeded: the replica is `failing`. See docs/reference/limits.md#applying-releases. */
 const usualRolloutWaitMs = 600_000
 
 export interface Plan {
@@ -186,7 +186,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
   if (running.loaded !== undefined && !hasStamp({ files })) {
     throw badInput(
       'loaded needs a template with {{ stamp }}.',
-      'Put the tag where the service shows it: see docs/guides/file-agent.md#prove-that-the-files-are-loaded.',
+      'Put the tag where the service shows it: see docs/guides/file-agent.md#verify-that-the-files-are-loaded.',
     )
   }
   return {

@@ -1,7 +1,7 @@
 /** Decides which of the due jobs runs next, and when. */
 import { troubledTrialsMax, type DueTrial, type TriedRevision } from '../../wire/index.js'
 
-/** Time for which a unit tries one author's changes without a pause. Exceeded: they get a quarter of the time. See docs/reference/limits.md#trials. */
+/** Time for which a replica tries one author's changes without a pause. Exceeded: they get a quarter of the time. See docs/reference/limits.md#trials. */
 export const busyMsMax = 120_000
 const restFactor = 4
 /** Even a job that is cut short starts processes. */

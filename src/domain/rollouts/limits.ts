@@ -1,14 +1,14 @@
-/** Limits of what a node or an edge remembers of units. See docs/reference/limits.md#known-units. */
+/** Limits of what a node or an edge remembers of units. See docs/reference/limits.md#known-replicas. */
 
-/** Units of one signer. One with long names counts more, so this also bounds memory. Exceeded: `TOO_MANY_UNITS`. */
+/** Replicas of one signer. One with long names counts more, so this also bounds memory. Exceeded: `TOO_MANY_UNITS`. */
 export const unitsPerSignerMax = 50_000
-/** Units of all signers. Exceeded: `TOO_MANY_UNITS`. */
+/** Replicas of all signers. Exceeded: `TOO_MANY_UNITS`. */
 export const unitsMax = 200_000
 /** Units for which every signer has room, even if others have used up the total. Exceeded: the total applies. Unlisted. */
 export const unitsReserved = 100
 /** Runs and relays through which one signer reports the same unit at once. Exceeded: further ones are ignored. Unlisted. */
 export const entriesPerUnitMax = 16
-/** Time for which a unit is silent, unknown or has left. Exceeded: it is forgotten. */
+/** Time for which a replica is silent, unknown or has left. Exceeded: it is forgotten. */
 export const unitForgottenAfterMs = 15 * 60 * 1000
 /** How far a report's `at` may be from the receiver's clock. Exceeded: `REPORT_UNTIMELY`. */
 export const reportClockSkewMsMax = 60 * 1000

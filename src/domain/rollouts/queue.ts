@@ -1,5 +1,5 @@
 /**
- * Says whose turn it is to take new values (docs/reference/rollout-rules.md#turns). Every node derives the same order from the
+ * Says whose turn it is to take new values (docs/reference/rollout-rules.md#rolling-restarts). Every node derives the same order from the
  * reports, so the units need no lock, and the nodes no leader.
  */
 import { turnOf, unwrittenEnd, type Revision } from '../../core/approval/index.js'

@@ -1,4 +1,4 @@
-/** Says when a unit may take its target (docs/reference/rollout-rules.md#turns). A node's answer can only delay verified values. */
+/** Says when a unit may take its target (docs/reference/rollout-rules.md#rolling-restarts). A node's answer can only delay verified values. */
 import { unwrittenEnd } from '../../../core/approval/index.js'
 import { passingMax } from '../limits.js'
 import { acceptable } from './choose.js'

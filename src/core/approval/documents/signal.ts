@@ -1,6 +1,6 @@
 /**
  * Defines a signal at `/sys/signals/<name>`, for use in a policy's `bake.watch`, and says who may report its value. The
- * addresses and credentials of sources are in each node's own configuration (docs/reference/detectors.md#signals).
+ * addresses and credentials of sources are in each node's own configuration (docs/reference/detectors.md#watched-metrics).
  */
 import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'

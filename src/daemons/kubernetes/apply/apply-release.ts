@@ -12,7 +12,7 @@ import { objectsIn, type ReleaseObjects } from './read-objects.js'
 import { Rollout, type Obstacle } from './rollout.js'
 import { findOccasion, routeOf } from './route.js'
 
-/** Time for which an apply is refused. Exceeded: the unit reports `refused`. See docs/reference/limits.md#applying-releases. */
+/** Time for which an apply is refused. Exceeded: the replica reports `refused`. See docs/reference/limits.md#applying-releases. */
 // The webhook may hear of a release later than the agent, and a new kind takes a moment to be served.
 const refusalPatienceMs = 30_000
 /** Releases that the agent remembers to have rolled out. Exceeded: a return to an older one counts as a new release. */

@@ -1,6 +1,6 @@
 /**
  * Detects anomalies in a signal online, one sample at a time. The same samples give the same verdicts on every machine.
- * docs/reference/detectors.md#signals has the design notes.
+ * docs/reference/detectors.md#watched-metrics has the design notes.
  */
 import type { Direction, Sample } from '../statistics.js'
 import {

@@ -47,7 +47,7 @@ interface Ongoing {
 /** Returns the rest of a sentence whose subject is the change. */
 export function ongoingText({ state, failing, silent, hasEnded }: Ongoing): string {
   const counted = (count: number, what: string): readonly string[] =>
-    count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'unit' : 'units'}`]
+    count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'replica' : 'replicas'}`]
   const units = [...counted(failing, 'failing'), ...counted(silent, 'silent')].join(' and ')
   if (hasEnded === true)
     return `was temporary and has ended${units === '' ? '' : `, but has ${units}`}`

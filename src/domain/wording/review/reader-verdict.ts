@@ -125,12 +125,12 @@ function explain(
     case 'behind':
       return [
         `stays at index ${revision}, although a later change has reached it`,
-        'Its log says why. See docs/operating/runbook-changes.md#units-are-behind',
+        'Its log says why. See docs/operating/runbook-changes.md#replicas-are-behind',
       ]
     case 'stopped':
       return [
         `stays at index ${revision}, because newer values have harmed another replica`,
-        '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/reference/rollout-rules.md#turns',
+        '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/reference/rollout-rules.md#rolling-restarts',
       ]
     case 'skipping':
       return [`cannot verify the change of index ${revision}, and has skipped it`, restrictedCure]

@@ -1,6 +1,6 @@
-/** Limits of the reports that a node or an edge takes. See docs/reference/limits.md#reports-of-units. */
+/** Limits of the reports that a node or an edge takes. See docs/reference/limits.md#reports-of-replicas. */
 
-/** Reported units per second and signer, at a node. Exceeded: `RATE_LIMITED`. */
+/** Reported replicas per second and signer, at a node. Exceeded: `RATE_LIMITED`. */
 export const nodeUnitsPerSecond = 25_000
 /** The same at an edge. Exceeded: `RATE_LIMITED`. */
 export const edgeUnitsPerSecond = 200_000
@@ -9,9 +9,9 @@ export const reportCostUnits = 20
 /** How far a reported revision can be ahead of the server's. Exceeded: `BODY_INVALID`. Unlisted. */
 // A timestamp in its place would apply every future change.
 export const revisionsAheadMax = 1_000_000
-/** Units of one person that a relay reports. Exceeded: `TOO_MANY_UNITS`. */
+/** Replicas of one person that a relay reports. Exceeded: `TOO_MANY_UNITS`. */
 export const relayedPerPersonMax = 20_000
-/** Units that a relay reports. Exceeded: `TOO_MANY_UNITS`. */
+/** Replicas that a relay reports. Exceeded: `TOO_MANY_UNITS`. */
 // With its unreporting readers they fit the room of one signer.
 export const relayedMax = 40_000
 /** Named readers that a relay remembers. Exceeded: further ones are not shown. Unlisted. */
@@ -20,11 +20,11 @@ export const unreportingMax = 10_000
 export const adoptionsMax = 100
 /** Time for which units lack a change while none of them takes it. Exceeded: the cluster is degraded. Unlisted. */
 export const behindMsMax = 60_000
-/** Time for which units of a recent change fail or are silent. Exceeded: `status` names the change. */
+/** Time for which replicas of a recent change fail or are silent. Exceeded: `status` names the change. */
 export const unwellMsMax = 5000
 /** Time after a change's last stage or rollback, or its bake time if that is longer. Exceeded: new trouble is not listed under it. */
 export const recentChangeMsMax = 60 * 60 * 1000
-/** Incidents that `status` names. Exceeded: older ones are left out, first those with only silent units. */
+/** Incidents that `status` names. Exceeded: older ones are left out, first those with only silent replicas. */
 export const ongoingIncidentsMax = 20
 
 // Users do not meet the rest.

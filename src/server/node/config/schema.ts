@@ -275,7 +275,7 @@ const settings = {
     maxItems: 256,
     typeText: 'list of sources',
     description:
-      'Sources of [watched metrics](docs/reference/detectors.md#signals): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
+      'Sources of [watched metrics](docs/reference/detectors.md#watched-metrics): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
   },
   webhooks: {
     type: 'array',

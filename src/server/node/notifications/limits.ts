@@ -7,9 +7,9 @@ export const noticeLifeMs = 60 * 60 * 1000
 export const deliveryTimeoutMs = 15_000
 /** Time after a change was blamed, with no action; or after its rollback, with no recovery. Exceeded: `incident.open`. */
 export const patienceMs = 60_000
-/** Time for which units of a recent change fail or are silent, while nothing is undone. Exceeded: `incident.open`. */
+/** Time for which replicas of a recent change fail or are silent, while nothing is undone. Exceeded: `incident.open`. */
 export const unwellPatienceMs = 20_000
-/** Time that a change waits for approvals. Programs approve sooner, and need no notice. Exceeded: `approval.wanted`. */
+/** Time that a change waits for approvals. Programs approve sooner, and need no notification. Exceeded: `approval.wanted`. */
 export const approvalPatienceMs = 5000
 /** Time that `approval.wanted` waits for a trial that is under way. Exceeded: it is sent without the result. */
 export const trialPatienceMs = 10_000
@@ -33,9 +33,9 @@ export const usersTextLengthMax = 400
 export const quoteLengthMax = 300
 /** The window in which a person's comments are counted. Exceeded: the count starts again. */
 export const commentWindowMs = 10 * 60 * 1000
-/** One person's comments on one change in a window. Exceeded: no notice. */
+/** One person's comments on one change in a window. Exceeded: no notification. */
 export const commentNoticesOfChangeMax = 5
-/** One person's comments for one webhook in a window. Exceeded: no notice. */
+/** One person's comments for one webhook in a window. Exceeded: no notification. */
 export const commentNoticesMax = 10
 
 // Users do not meet the rest.

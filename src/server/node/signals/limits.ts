@@ -1,6 +1,6 @@
-/** Limits of the signals on each node. See docs/reference/limits.md#signals. */
+/** Limits of the signals on each node. See docs/reference/limits.md#watched-metrics. */
 
-/** Signals. With eight sources each, full buffers take 24 MB. Exceeded: the last by name are not collected. */
+/** Metrics. With eight sources each, full buffers take 24 MB. Exceeded: the last by name are not collected. */
 export const signalsMax = 256
 /** Samples kept per source. That is one hour at an interval of five seconds. Exceeded: the oldest are dropped. */
 export const samplesKeptMax = 720
@@ -18,13 +18,13 @@ export const pullTimeoutMs = 10_000
 /** A Prometheus response. Exceeded: the source shows a problem. */
 export const pullAnswerBytesMax = 64 * 1024
 /**
- * A response with values per unit, or with scrape times. Exceeded: the source shows a problem; without scrape times,
+ * A response with values per replica, or with scrape times. Exceeded: the source shows a problem; without scrape times,
  * each response counts as a sample.
  */
 export const pullUnitsBytesMax = 512 * 1024
-/** Units of one source. Exceeded: the newest are left out. */
+/** Replicas of one source. Exceeded: the newest are left out. */
 export const unitsOfSourceMax = 1000
-/** Units of all sources together. Full buffers then take 20 MB. Exceeded: the newest are left out. */
+/** Replicas of all sources together. Full buffers then take 20 MB. Exceeded: the newest are left out. */
 export const unitsMax = 20_000
 /** Intervals kept per unit. Exceeded: the oldest are dropped. Unlisted. */
 // That is ten minutes at five seconds each. A unit comparison keeps its own baseline.

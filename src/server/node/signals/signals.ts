@@ -1,6 +1,6 @@
 /**
  * Collects samples of every signal that the cluster's configuration defines. Each node collects on its own: agreement
- * between nodes is evidence only if none copies from another (docs/reference/detectors.md#signals).
+ * between nodes is evidence only if none copies from another (docs/reference/detectors.md#watched-metrics).
  */
 import type { Logger } from 'pino'
 import {
