@@ -1,5 +1,5 @@
 // @slow
-/** Runs the pages to which the README leads programmers, operators and chaos testers. Only the ports differ. */
+/** Runs what the README shows programmers, operators and chaos testers. Only the ports differ. */
 import { execFile } from 'node:child_process'
 import { symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -39,14 +39,20 @@ await t.test('the status names a killed node, and a program still makes a change
   const started = startProgram(t, [], { cwd, program: path.join(distPath, 'cluster', 'start.js') })
   await started.printed('Ctrl-C stops the nodes')
 
-  const steps = stepsOf(sectionOf('docs/operating/monitoring.md', 'Watch a node fail'))
-  t.equal(steps.length, 3)
+  const program = sectionOf('README.md', 'Propose and approve from a program')
+  await writeFile(path.join(cwd, 'change.mjs'), codeIn(program))
+  const steps = stepsOf(program + sectionOf('README.md', 'Kill a node'))
+  t.equal(steps.length, 4)
   for (const { command, shown } of steps) {
     // A node takes a moment to notice that another has come or gone.
     const giveUpAtMs = performance.now() + 90_000
     let printed = await shell(command)
     for (const line of shown) {
-      while (!patternOf(line).test(printed) && performance.now() < giveUpAtMs) {
+      while (
+        command.startsWith('curl') &&
+        !patternOf(line).test(printed) &&
+        performance.now() < giveUpAtMs
+      ) {
         await delay(200)
         printed = await shell(command)
       }
@@ -65,7 +71,8 @@ await t.test('the status names a killed node, and a program still makes a change
 })
 
 await t.test('the chaos run passes', async (t) => {
-  const steps = stepsOf(sectionOf('docs/internals/fault-testing.md', 'Chaos'))
+  const steps = stepsOf(sectionOf('README.md', 'Run a chaos test'))
+  t.same(stepsOf(sectionOf('docs/internals/fault-testing.md', 'Chaos')), steps)
   t.equal(steps.length, 1)
   for (const { command, shown } of steps) {
     const printed = await shell(command, repositoryRoot)
