@@ -287,7 +287,7 @@ function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: 
   const waitsFor = waitsForText(adoption)
   return [
     ...recovery,
-    ...fact('units', adoptionLine(adoption, { style, nowMs })),
+    ...fact('replicas', adoptionLine(adoption, { style, nowMs })),
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
     ...nextStepTexts(adoption).flatMap((text, at) => fact(at === 0 ? 'next' : '', text)),
     ...titled('', stragglerLines(adoption.stragglers)),
