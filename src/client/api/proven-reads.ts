@@ -17,7 +17,6 @@ import type { ProvenLevel, ReceiptLevel } from '../../core/audit/receipt/check-r
 import { unpackReceipts } from '../../core/audit/receipt/decode-receipt.js'
 import type { EntryView } from '../../domain/queries/views.js'
 import type { JsonObject } from '../../core/signing/json.js'
-import { inGroups, type Some } from './call-groups.js'
 import { unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
@@ -231,4 +230,23 @@ function provenRevision(entries: readonly EntryView[], claimed: number): number 
     claimed,
     entries.reduce((latest, { modRevision }) => Math.max(latest, modRevision), 0),
   )
+}
+
+type Some<T> = readonly [T, ...T[]]
+
+/** Concurrent calls are limited, because a node limits them per caller. */
+const callsAtOnce = 8
+
+/** Empties `ids`. Each call that ends makes room for the next, so the node works while this process verifies. */
+async function inGroups(
+  ids: string[],
+  size: number,
+  call: (group: Some<string>) => Promise<void>,
+): Promise<void> {
+  const work = async (): Promise<void> => {
+    for (let id = ids.shift(); id !== undefined; id = ids.shift())
+      await call([id, ...ids.splice(0, size - 1)])
+  }
+  // After a failure, no further call is made.
+  await Promise.all(Array.from({ length: callsAtOnce }, work)).finally(() => ids.splice(0))
 }

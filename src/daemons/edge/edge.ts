@@ -16,9 +16,10 @@ import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
 import { edgeApiLimits, httpConnectionsMax } from './limits.js'
-import { findOwnTroubles } from './own-findings.js'
 import { EdgeReports, type ReportsOptions } from './reports.js'
 import { UnreadablePaths } from './unreadable.js'
+import { findShortage } from '../../domain/wording/review/index.js'
+import type { DiskUsage, ReaderFinding } from '../../domain/queries/index.js'
 
 export interface EdgeOptions extends CopyOptions, ReportsOptions {
   readonly http: { readonly listen: string; readonly callers: ConfigCallers }
@@ -137,4 +138,16 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     await stop()
     throw thrown
   }
+}
+
+/** What an edge tells the nodes about itself, for the cluster's verdict. Its upstream adds who and where it is. */
+function* findOwnTroubles(
+  { alarms, certificate }: EdgeStatus,
+  hasLostAccess: boolean,
+  disk: DiskUsage | undefined,
+): Generator<ReaderFinding> {
+  if (hasLostAccess) yield { kind: 'lost-access' }
+  if (disk !== undefined && findShortage(disk)?.isFault === true) yield { kind: 'disk-full', disk }
+  if (alarms.count > 0) yield { kind: 'alarm' }
+  if (certificate !== null && certificate.problem !== null) yield { kind: 'certificate' }
 }

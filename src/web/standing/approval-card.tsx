@@ -23,7 +23,9 @@ import { ApprovalState } from './approval-state.js'
 import { Choice, Current, type ChosenValue } from './choice.js'
 import { signUse } from './sign-use.js'
 import { mayChoose } from './standing-list.js'
-import { UseProgress } from './use-progress.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
+import { useAnswer } from '../http.js'
+import { useBeat } from '../parts/time.js'
 
 interface CardProps {
   readonly approval: StandingView
@@ -167,3 +169,16 @@ const effects = {
   none: 'One click signs, and nobody else reviews it.',
   required: 'One click signs, and starts the required stages.',
 } as const
+
+/** Counts the units that have a choice. It stays within one line, so that no button below moves under a finger. */
+function UseProgress({ changeId }: { readonly changeId: string }) {
+  const answer = useAnswer<Adoption>(`/changes/${changeId}/adoption`, useBeat(2000))
+  const adoption = answer.kind === 'ready' ? answer.value : undefined
+  return (
+    <a href={linkTo(['changes', changeId])}>
+      {adoption?.of === 'change' && adoption.units > 0
+        ? `Applied by ${adoption.applied - (adoption.written ?? 0)} of ${adoption.units}`
+        : 'See which replicas have it'}
+    </a>
+  )
+}

@@ -9,7 +9,6 @@ import type { Period } from '../../domain/queries/index.js'
 import { dayText, secondsText } from '../parts/moments.js'
 import { stackedInsetsPx } from '../parts/plot.js'
 import { figure } from '../parts/signal-series.js'
-import { groupClose, type Group } from './close-events.js'
 import { lanes, type Entry } from './entries.js'
 import { placeOf, shareOf, ticksIn } from './range.js'
 import { spikesIn, valueAt } from './samples.js'
@@ -234,4 +233,21 @@ function Readout({
       </span>
     </span>
   )
+}
+
+/** The oldest first. It is drawn at the time of the first. */
+type Group<T> = readonly [T, ...T[]]
+
+/** No two groups begin less than `apartMs` from each other. */
+function groupClose<T extends { readonly at: number }>(
+  events: readonly T[],
+  apartMs: number,
+): readonly Group<T>[] {
+  const groups: [T, ...T[]][] = []
+  for (const event of [...events].sort((a, b) => a.at - b.at)) {
+    const last = groups.at(-1)
+    if (last !== undefined && event.at - last[0].at < apartMs) last.push(event)
+    else groups.push([event])
+  }
+  return groups
 }

@@ -5,12 +5,15 @@ import {
   sealValue,
   verifyRecipients,
   type ProposedOp,
+  chooseRecipients,
+  recordsAmong,
+  type RecipientChoice,
 } from '../../client/api/in-browser.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
-import { readChoice } from './recipients.js'
 import { readTypedJson } from './typed-json.js'
+import { listFolder } from './node-values.js'
 
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
 export type EditForm = 'json' | 'text' | 'secret' | 'kept' | 'delete'
@@ -135,4 +138,10 @@ export async function opOf(
   }
   const value = form === 'text' ? text : (JSON.parse(text) as Json)
   return { action: 'put', path, value, ...(isDetached && { detach: true }) }
+}
+
+/** Finds the services that get a secret unless its author names others. */
+async function readChoice(path: string, had?: readonly string[]): Promise<RecipientChoice> {
+  const lists = await Promise.all([listFolder('/sys/people/'), listFolder('/sys/services/')])
+  return chooseRecipients(recordsAmong(lists.flatMap(({ value }) => value)), path, had)
 }

@@ -1,7 +1,7 @@
 /** Warns signers of what a change or its rollback does beyond its own diff. It names only ids and documents, which are public. */
 import { isOpen } from '../../../core/approval/change-state.js'
 import { shortId } from '../../../base/short-id.js'
-import { describeWidenings } from '../../wording/documents/index.js'
+import { describeWidenings, trueCopyText } from '../../wording/documents/index.js'
 import type { ReadContext, ApplyContext } from '../../../core/state-machine/apply-context.js'
 import {
   findDependencies,
@@ -15,13 +15,13 @@ import { hasFeature } from '../../../core/approval/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import { stillRestsOn } from '../../../core/state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../../core/state-machine/rollback/grant.js'
-import { warnOfCopies } from './copy-warnings.js'
 import { warnOfSchemas } from './schema-warnings.js'
 import { isTemporary } from '../../../core/state-machine/state/change-index.js'
 import { warnOfEarlyEnd } from '../standing/early-end-warning.js'
 import { warnOfStanding } from '../standing/standing-warnings.js'
 import { warnOfTemporary } from '../standing/temporary-warnings.js'
-import { firstFew } from '../../../base/wording.js'
+import { firstFew, counted } from '../../../base/wording.js'
+import { equalsOriginals, findRename } from '../../../core/state-machine/services/unread.js'
 
 export function warnOfSideEffects(
   context: ReadContext,
@@ -124,4 +124,20 @@ function warnOfLapses(
           : 'this change has no pre-approved rollback'
     return `It writes over ${isPart ? 'a part of ' : ''}the emergency ${id}. Once the time to ratify that has run out, ${then}. See: countersign show ${id}`
   })
+}
+
+/** A renamed service's settings look like new ones, so the node tells the approvers whether they equal the old ones. */
+function warnOfCopies(context: ReadContext, change: ChangeRow): readonly string[] {
+  const { reader } = context
+  const body = reader.body(change)
+  const rename = findRename(context, body)
+  if (rename === undefined) return []
+  if (!equalsOriginals(context, body, rename, () => reader.parts(change))) {
+    return [
+      `This is no true copy of ${rename.from}: a value differs, or is not final there. Its author should withdraw it, and run the command again.`,
+    ]
+  }
+  const secrets = body.ops.filter((op) => 'sealed' in op).length
+  const except = secrets === 0 ? '' : `, but cannot compare ${counted(secrets, 'secret')}`
+  return [trueCopyText(rename.from, except)]
 }

@@ -1,7 +1,7 @@
 /**
  * Runs the nodes of one cluster folder as local processes, for `countersign up`, `npm start`, the demos and the tests.
  */
-import { existsSync } from 'node:fs'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import net from 'node:net'
 import path from 'node:path'
@@ -10,12 +10,11 @@ import { ignoring } from '../../../base/failures.js'
 import { connect } from '../../../client/api/index.js'
 import { loadNodeConfig } from '../../../server/node/config/index.js'
 import { splitAddress } from '../../../base/address.js'
-import { CountersignError } from '../../../base/errors.js'
+import { CountersignError, messageOf } from '../../../base/errors.js'
 import { onSignals, stopSignals } from '../../../base/process-signals.js'
 import { lockHolder } from '../../../server/storage/lock-holder.js'
 import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-file.js'
 import { NodeProcess } from './node-process.js'
-import { keepPidFile } from './pid-file.js'
 
 export interface LaunchOptions {
   readonly directory: string
@@ -264,4 +263,18 @@ function printAddresses(
     )
   }
   print(`  logs     ${path.relative(process.cwd(), path.join(file.directory, 'logs'))}`)
+}
+
+/** Keeps the node's process id in `file` until it exits. A failure is only printed, because no node needs the file. */
+function keepPidFile(node: NodeProcess, file: string, print: (line: string) => void): void {
+  const update = (): void => {
+    try {
+      if (node.pid === undefined) rmSync(file, { force: true })
+      else writeFileSync(file, `${node.pid}\n`)
+    } catch (error) {
+      print(`${file} is not up to date: ${messageOf(error)}`)
+    }
+  }
+  update()
+  void node.exited().then(update, update)
 }
