@@ -1,22 +1,18 @@
 /** What the audit commands trust: their options, or else the cluster folder. A note names any default used. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { epochPath, logOriginName } from '../../core/approval/index.js'
+import { logOriginName } from '../../core/approval/index.js'
 import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../core/audit/index.js'
 import type { Trust } from '../../core/audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  readCurrent,
-  type ClusterDirectory,
-  type CountersignClient,
-} from '../../client/api/index.js'
+import type { ClusterDirectory } from '../../client/api/index.js'
 import { ReadTokens } from '../../client/api/read-token.js'
-import { readNodes } from '../../client/changes/governed-documents.js'
 import { readBytes, readJsonBytes } from '../../domain/formats/index.js'
 import { usage } from '../../base/failures.js'
 import {
   checkpointIn,
   LogClient,
+  trustedLogAt,
   trustInFolder,
   trustInGenesis,
   withRestores,
@@ -174,26 +170,4 @@ export async function readTrustPolicy(file: string): Promise<TrustPolicy> {
   const policy = parseTrustPolicy(await readBytes(file))
   if (policy.kind === 'ok') return policy.value
   throw new CountersignError('TRUST_POLICY_INVALID', `${file}: ${policy.why}.`)
-}
-
-/** The cosignatures that a checkpoint needs: a majority of the current nodes, verified from genesis. */
-export interface TrustedLog {
-  readonly policy: TrustPolicy
-  /** 0 in a cluster that was never restored. */
-  readonly epoch: number
-  readonly voters: readonly string[]
-}
-
-/** Reads the current nodes and epoch. `client` verifies its reads against genesis, so it can ask any node. */
-export async function trustedLogAt(
-  client: CountersignClient,
-  { genesis, clusterId }: ClusterDirectory,
-  signal?: AbortSignal,
-): Promise<TrustedLog> {
-  const options = signal === undefined ? {} : { signal }
-  const content = (await readCurrent(client, [], options)).entries.get(epochPath)?.content
-  const epoch = content?.kind === 'value' ? Number(content.value) : 0
-  const nodes = await readNodes(client, options)
-  const voters = nodes.filter(({ role }) => role === 'voter').map(({ id }) => id)
-  return { policy: policyOfNodes(logOriginName(genesis, clusterId, epoch), nodes), epoch, voters }
 }

@@ -2,19 +2,22 @@ import type { Command } from 'commander'
 import { decodeLeaf } from '../../core/audit/index.js'
 import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import { toHex } from '../../core/signing/index.js'
-import { logAddress } from '../../tasks/verify-log/index.js'
-import { logAccessOf, readTrustPolicy, type TrustedLog } from '../audit/trust.js'
+import { logAddress, type TrustedLog } from '../../tasks/verify-log/index.js'
+import { logAccessOf, readTrustPolicy } from '../audit/trust.js'
 import {
+  askNodes,
   checkBackup,
   copyLog,
   lockBackup,
   logFolder,
   writeClusterFiles,
   type CopiedLog,
+  dialNode,
+  type BackupTarget,
+  type NodeAccess,
 } from '../../tasks/backups/index.js'
 import { backupAgeMsMax, type BackupReport } from '../../wire/index.js'
 import { reportBackup } from './backup-report.js'
-import { askNodes, dialNode, type BackupTarget } from './backup-target.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, failure, usage } from '../../base/failures.js'
 import { distanceText, lengthText, parseTime, timeText } from '../../base/time-text.js'
@@ -157,6 +160,15 @@ interface CopyPlan {
   readonly log: TrustedLog
 }
 
+function nodeAccess(session: Session, cluster: NodeAccess['cluster']): NodeAccess {
+  return {
+    cluster,
+    addresses: session.options.address ?? [],
+    timeoutMs: session.timeoutMs(),
+    connect: (options) => session.environment.connect(options),
+  }
+}
+
 async function planCopy(
   session: Session,
   options: Options,
@@ -167,7 +179,9 @@ async function planCopy(
     options.policy === undefined ? undefined : await logOfPolicy(session, options.policy)
   const isAdvisory = from !== undefined
   const target =
-    isAdvisory && given ? noAnswers : await askNodes(session, { given, isAdvisory, signal })
+    isAdvisory && given
+      ? noAnswers
+      : await askNodes(nodeAccess(session, await session.cluster()), { given, isAdvisory, signal })
   const log = target.answers[0] ?? given
   if (log === undefined) throw target.failure ?? noNode()
   return { from, target, log }
@@ -189,7 +203,7 @@ async function copy(
     cluster,
     timeoutMs: session.isTimeoutGiven ? session.timeoutMs() : undefined,
     access: logAccessOf(session),
-    dial: (address) => dialNode(session, address),
+    dial: (address) => dialNode(nodeAccess(session, cluster), address),
     wallMs: () => session.environment.wallMs(),
     onProgress: progressLine(session),
     folder: logFolder(backup, log.epoch),

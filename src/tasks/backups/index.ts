@@ -21,3 +21,4 @@ export {
 export { notedSource, noteSource } from './restore-source.js'
 export { refuseUnnamed } from './verify-source.js'
 export { standingAtRestore, type StandingAtRestore } from './standing-at-restore.js'
+export { askNodes, dialNode, type BackupTarget, type NodeAccess } from './backup-target.js'

@@ -30,3 +30,4 @@ export {
   provenStateLine,
 } from './verify-file.js'
 export { tunnelledLog } from './tunnelled-log.js'
+export { trustedLogAt, type TrustedLog } from './trusted-log.js'

@@ -7,10 +7,16 @@ import { checkCheckpoint, type TrustPolicy } from '../../core/audit/index.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
-import type { CountersignClient } from '../../client/api/index.js'
-import { checkpointIn } from '../../tasks/verify-log/index.js'
-import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
-import type { Session } from '../session.js'
+import type { ClusterDirectory, ConnectOptions, CountersignClient } from '../../client/api/index.js'
+import { checkpointIn, trustedLogAt, type TrustedLog } from '../verify-log/index.js'
+
+export interface NodeAccess {
+  readonly cluster: ClusterDirectory
+  /** These are asked besides the nodes that the cluster folder lists. */
+  readonly addresses: readonly string[]
+  readonly timeoutMs: number
+  readonly connect: (options: ConnectOptions) => Promise<CountersignClient>
+}
 
 export interface NodeAnswer extends TrustedLog {
   readonly nodeId: string
@@ -41,13 +47,10 @@ export interface TargetRequest {
   readonly signal: AbortSignal
 }
 
-/** Asks all nodes for their checkpoints, for at most `--timeout`. */
-export async function askNodes(session: Session, request: TargetRequest): Promise<BackupTarget> {
-  const { nodes } = await session.cluster()
-  const addresses = new Set([
-    ...(session.options.address ?? []),
-    ...nodes.map(({ client }) => client),
-  ])
+/** Asks all nodes for their checkpoints, for at most `timeoutMs`. */
+export async function askNodes(access: NodeAccess, request: TargetRequest): Promise<BackupTarget> {
+  const { nodes } = access.cluster
+  const addresses = new Set([...access.addresses, ...nodes.map(({ client }) => client)])
   const found = new Map<string, NodeAnswer>()
   let failure: CountersignError | null = null
   const target = (): BackupTarget => {
@@ -63,9 +66,9 @@ export async function askNodes(session: Session, request: TargetRequest): Promis
   const end = (): void => {
     over.abort()
   }
-  const timers = [setTimeout(end, session.timeoutMs())]
+  const timers = [setTimeout(end, access.timeoutMs)]
   const askAt = async (address: string): Promise<void> => {
-    const node = await connectTo(session, address, { ...request, signal })
+    const node = await connectTo(access, address, { ...request, signal })
     while (!signal.aborted) {
       const answer = await node.ask().catch((thrown: unknown) => {
         if (!(thrown instanceof CountersignError)) throw thrown
@@ -90,19 +93,19 @@ export async function askNodes(session: Session, request: TargetRequest): Promis
 }
 
 /** Connects to a single address. The client reads that node's local state and verifies it. */
-export async function dialNode(
-  session: Session,
+export function dialNode(
+  access: NodeAccess,
   address: string,
   nodeCertified: (nodeId: string | null) => void = () => undefined,
 ): Promise<CountersignClient> {
-  const { caNow: ca, genesisBytes: genesis, restores } = await session.cluster()
-  return session.environment.connect({
+  const { caNow: ca, genesisBytes: genesis, restores } = access.cluster
+  return access.connect({
     addresses: [address],
     ca,
     trust: { genesis, restores },
     local: true,
     nodeCertified,
-    deadlineMs: session.timeoutMs(),
+    deadlineMs: access.timeoutMs,
   })
 }
 
@@ -113,19 +116,19 @@ interface NodeConnection {
 }
 
 async function connectTo(
-  session: Session,
+  access: NodeAccess,
   address: string,
   { given, signal }: TargetRequest,
 ): Promise<NodeConnection> {
   // A node counts only under the name in its certificate.
   const names = new Set<string | null>()
-  const client = await dialNode(session, address, (nodeId) => names.add(nodeId))
+  const client = await dialNode(access, address, (nodeId) => names.add(nodeId))
   let end = Infinity
   const ask = async (): Promise<NodeAnswer | null> => {
     // The node need not apply entries that were appended later, or that were truncated since.
     end = Math.min(end, (await client.status(address, { signal })).lastIndex)
     const served = await client.checkpoint(address, { signal }).catch(ignoring('NOT_CERTIFIED'))
-    const log = given ?? (await trustedLogAt(client, await session.cluster(), signal))
+    const log = given ?? (await trustedLogAt(client, access.cluster, signal))
     const [nodeId = null, ...others] = names
     if (nodeId === null || others.length > 0) return null
     const size = served === undefined ? 0n : acceptedSize(served.checkpoint, log.policy, address)
