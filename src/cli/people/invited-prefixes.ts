@@ -1,5 +1,5 @@
 /** Checks that one service can read the prefixes of `invite --reads` together. */
-import { isFolderGlob, isWithin } from '../../core/approval/index.js'
+import { isFolderGlob } from '../../core/approval/index.js'
 import { badInput, ignoring, usage } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
 import { readServiceRecords } from '../../client/changes/index.js'
@@ -8,6 +8,7 @@ import {
   checkPrefixes,
   clashText,
   findClashes,
+  hiddenAmong,
 } from '../../domain/formats/settings/several-prefixes.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import {
@@ -55,20 +56,18 @@ export async function checkInvitedPrefixes(session: Session, reader: Reader): Pr
   return { sealAgain, warnings }
 }
 
-/** It stands for every secret, because two ciphertexts of one secret differ. */
-const anySecret = '\0sealed'
 const clashesNamedMax = 20
 
 /** Throws if a unit would refuse the values. Returns a warning for each pair that only a unit can compare. */
 function checkClashes({ name, prefixes }: Reader, entries: readonly EntryView[]): string[] {
   const values = new Map(
-    entries.map(({ path, content }) => [
-      path,
-      content.kind === 'sealed' ? anySecret : content.value,
-    ]),
+    entries.map(({ path, content }) => [path, content.kind === 'sealed' ? '' : content.value]),
   )
-  const found = [...findClashes(prefixes, values)]
-  const clashes = found.filter(({ isCopy }) => !isCopy)
+  const isSealed = hiddenAmong(
+    entries.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
+  )
+  const found = [...findClashes(prefixes, values, isSealed)]
+  const clashes = found.filter(({ isCopy, isUnknown }) => !isCopy && !isUnknown)
   if (clashes[0] !== undefined) {
     const others = firstFew(clashes.slice(1), clashesNamedMax, ({ paths }) => paths.join(' and '))
     throw badInput(
@@ -76,14 +75,14 @@ function checkClashes({ name, prefixes }: Reader, entries: readonly EntryView[])
       'Rename or delete one of each pair, or give both the same name and value. Then run this again.',
     )
   }
-  const secrets = entries.filter(({ content }) => content.kind === 'sealed')
   return found
-    .filter(({ paths: [one] }) => secrets.some(({ path }) => isWithin([`${one}/`], path)))
-    .map(({ paths }) =>
-      escapeLine(
-        `${paths.join(' and ')} are sealed, so they cannot be compared here. They must be equal, or ${name} refuses them.`,
-      ),
-    )
+    .filter(({ isUnknown }) => isUnknown)
+    .map(({ paths }) => {
+      const why = paths.every(isSealed) ? 'are sealed' : 'have one name and one is sealed'
+      return escapeLine(
+        `${paths.join(' and ')} ${why}, so they cannot be compared here. They must be equal, or ${name} refuses them.`,
+      )
+    })
 }
 
 async function refuseFullSecrets(

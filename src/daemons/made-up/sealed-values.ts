@@ -32,7 +32,7 @@ export function withSecretStandIns(stored: ReadonlyMap<string, Json>): SecretSta
     const standIn = isJson ? scalarFor(path, length) : textFor(path, length)
     if (standIn === undefined) opaque.push(path)
     hasKey ||= typeof standIn === 'string' && standIn.includes('PRIVATE KEY')
-    secrets.set(path, { kind: 'opened' })
+    secrets.set(path, { kind: 'opened', isStandIn: true })
     values.set(path, standIn ?? (isJson ? emptyValueFor(path) : emptyFileFor(path)))
   }
   if (hasKey) matchCertificates(values)

@@ -3,11 +3,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { isAtOrBelow, isLayoutPath, listOfPart } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedSetting } from '../../client/api/secrets/sealed-mark.js'
+import { findClashes, hiddenAmong } from '../../domain/formats/settings/several-prefixes.js'
 import type { Values } from '../runner/index.js'
 import { failedStep, type StepName } from './observation.js'
 import type { Observe, Run } from './observe.js'
 import type { Rendering, TriedProgram } from './program.js'
-import { withSecretStandIns } from './stand-ins/index.js'
+import { withSecretStandIns, type SecretStandIns } from './stand-ins/index.js'
 import { triedLines } from './tried-lines.js'
 import { cannotTell, verdictOn, type Comparison, type Verdict } from './verdict.js'
 
@@ -48,10 +49,17 @@ export class Trial {
       (at) => !isDeepStrictEqual(values.get(at), this.#values.get(at)),
     )
     const secrets = written.filter((at) => isSecretIn(values, at))
-    const { count, opaque } = withSecretStandIns(values)
+    const standIns = withSecretStandIns(values)
+    const { count, opaque } = standIns
     const rendering = this.#render(values)
     if (typeof rendering === 'string') return this.#undeliverable(subject, rendering)
-    if (isSameRendering(rendering, this.#rendering)) return this.#unchanged(subject, secrets)
+    const pair = uncomparedPair(program, standIns, written)
+    const uncompared =
+      pair && `${pair.join(' and ')} have one name, and a trial cannot compare secrets`
+    if (isSameRendering(rendering, this.#rendering)) {
+      if (uncompared !== undefined) return { ...this.#unseen(uncompared), remarks: [] }
+      return this.#unchanged(subject, secrets)
+    }
     const hidden = opaque.find((at) => written.includes(at))
     const why = `${hidden ?? ''} is sealed whole, and a trial opens no secret`
     // Under a rule, the rest of the change must still pass.
@@ -71,6 +79,8 @@ export class Trial {
       newSecrets: secrets.filter((at) => !isSecretIn(this.#values, at)),
     })
     const remarks = triedLines(program, proposed, { count, untried: secrets })
+    if (uncompared !== undefined && verdict.outcome === 'pass')
+      return { ...this.#unseen(uncompared), remarks }
     if (hidden === undefined) return { ...verdict, remarks }
     return {
       ...(verdict.outcome === 'pass' ? this.#unseen(why) : cannotTell(why, verdict.findings)),
@@ -159,6 +169,18 @@ export class Trial {
 
 const isSecretIn = (values: Values, at: string): boolean =>
   sealedSetting(at, values.get(at) ?? null) !== null
+
+/** The live service takes such a pair only if both have the same value. */
+function uncomparedPair(
+  { reading: { within = [] } }: TriedProgram,
+  { values, secrets }: SecretStandIns,
+  written: readonly string[],
+): readonly string[] | undefined {
+  const settings = new Set(written.map((at) => listOfPart(at) ?? at))
+  return [...findClashes(within, values, hiddenAmong([...secrets.keys()]))].find(
+    ({ isUnknown, paths }) => isUnknown && paths.some((at) => settings.has(at)),
+  )?.paths
+}
 
 function isSameRendering(one: Rendering, other: Rendering | undefined): boolean {
   return (

@@ -76,3 +76,11 @@ await t.test('a person who may not read a prefix can still propose it', async (t
   await cs('invite shop --reads /prod/vault/ --no-wait')
   t.equal(await approveAll(), 1)
 })
+
+await t.test('a secret and a plain value of one name may be copies', async (t) => {
+  await addServices(['kiosk'])
+  await carry('propose --title S --seal /prod/kiosk/PIN=secret --set /prod/plain/PIN=x')
+  const { exit, stderr } = await cs('invite kiosk --reads /prod/plain/')
+  t.equal(exit, 0, stderr)
+  t.match(stderr, /kiosk\/PIN and \/prod\/plain\/PIN have one name/)
+})

@@ -45,6 +45,14 @@ await t.test('parts of a list and binary files can be delivered', async (t) => {
   t.same([count, opaque], [2, []])
 })
 
+await t.test('stand-ins make no clash of values that may be copies', async (t) => {
+  const reading = { from: '/s/', shared: ['/shared/'], as: 'environment' } as const
+  const stored = await sealed({ '/s/KEY': 'pear', '/shared/KEY': 'pear', '/s/PIN': 'plum' })
+  const { values, secrets } = withSecretStandIns(stored.set('/shared/PIN', 'plum'))
+  t.same([...deliver(reading, values, secrets).keys()], ['KEY', 'PIN'])
+  t.throws(() => deliver(reading, new Map([...values, ['/shared/key', 'pear']]), secrets), /clash/)
+})
+
 await t.test('what is sealed whole is named as not tried', async (t) => {
   const whole = {
     '/s/redis.conf': 'port 6379\nrequirepass hunter2\n',

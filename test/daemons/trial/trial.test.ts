@@ -11,7 +11,7 @@ import { Trial, type TrialOptions, type TrialResult } from '../../../src/daemons
 import { tryRevision } from '../../../src/daemons/trial/try-revision.js'
 import type { Json } from '../../../src/core/signing/index.js'
 
-const program = programOfExec({
+const described: Parameters<typeof programOfExec>[0] = {
   service: 'shop',
   prefix: '/shop/',
   command: ['server'],
@@ -23,7 +23,8 @@ const program = programOfExec({
   requests: [],
   hidden: [],
   copies: [],
-})
+}
+const program = programOfExec(described)
 
 const valid: Step = { name: 'validator', output: '', tookMs: 10 }
 const ended: Failure = { kind: 'ended', clause: 'server ends with exit code 1' }
@@ -239,5 +240,27 @@ await t.test('a change fails after a pending end only if it is to blame', async 
       expected,
       what,
     )
+  }
+})
+
+await t.test('a trial says that it cannot compare a secret with its copy', async (t) => {
+  const sharing = programOfExec({ ...described, shared: ['/shared/'] })
+  const secret = (ciphertext: string): Json => markSealed({ ciphertext, keyReference: 'kms/shop' })
+  const active = valuesOf({ MODE: 'well', KEY: secret('AAAA') })
+  const counts = { hosts: 0, certificates: 0, files: 0, folders: 0 }
+  const options: TrialOptions = {
+    program: sharing,
+    isRequired: false,
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    observe: () => Promise.resolve({ ...starts(), standIns: { unseen: [], assumed: [], counts } }),
+  }
+  const unknown = { outcome: 'inconclusive', sentence: /cannot compare secrets/ }
+  for (const copy of [secret('BBBB'), 'plain']) {
+    const copied = new Map(active).set('/shared/KEY', copy)
+    const more = new Map(copied).set('/shop/POOL', 2)
+    t.match(await new Trial(options, active).with('this', copied), unknown)
+    t.match(await new Trial(options, active).with('this', more), unknown)
+    t.match(await new Trial(options, copied).with('this', more), { outcome: 'pass' })
   }
 })

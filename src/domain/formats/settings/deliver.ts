@@ -11,7 +11,7 @@ import type { SettingsFormat } from './formats.js'
 import type { RawValue } from './raw-value.js'
 import { listOfPart, requireParts, requireScalar } from './sealed-parts.js'
 import { refuseHiddenLines, refuseHiddenNames, requireText, type Secrets } from './secret-guards.js'
-import { joinedTreeOf, refuseClashes } from './several-prefixes.js'
+import { hiddenAmong, joinedTreeOf, refuseClashes } from './several-prefixes.js'
 import { isEmptyMapping, layoutPathsOver, treeAt } from './tree.js'
 import { Undeliverable } from './undeliverable.js'
 import { Unwritable, type Place } from './write/places.js'
@@ -117,7 +117,8 @@ function attempt(
     )
     for (const [path, secret] of own) requireText(path, secret)
     for (const path of parts) requireScalar(path, values.get(path) ?? null)
-    refuseClashes(reads, values)
+    const standIns = own.filter(([, secret]) => 'isStandIn' in secret).map(([path]) => path)
+    refuseClashes(reads, values, hiddenAmong(standIns))
     if (reading.as === 'environment') return environmentOf(reading, values)
     return fileOf(
       reading,

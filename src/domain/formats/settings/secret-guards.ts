@@ -11,7 +11,7 @@ import { placedVariablesOf, variablesOf } from './write/write-env.js'
 
 /** What a reader has made of a sealed value. */
 export type Secret =
-  | { readonly kind: 'opened' }
+  | { readonly kind: 'opened'; readonly isStandIn?: true }
   | { readonly kind: 'binary'; readonly bytes: Uint8Array }
   | { readonly kind: 'closed'; readonly why: CountersignError; readonly mayLackIdentity?: boolean }
 

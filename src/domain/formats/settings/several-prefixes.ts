@@ -2,7 +2,13 @@
  * Joins the values of several prefixes into one set of names (docs/guides/shared-values.md). No prefix takes precedence, because
  * the one that did could be the one with the laxer rules. The library imports this file, so it must not import a parser.
  */
-import { flattenPath, isLayoutPath, limits, pathOfName } from '../../../core/approval/index.js'
+import {
+  flattenPath,
+  isLayoutPath,
+  limits,
+  listOfPart,
+  pathOfName,
+} from '../../../core/approval/index.js'
 import { badInput } from '../../../base/failures.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { isObject } from '../../../base/unknown-json.js'
@@ -13,12 +19,16 @@ import { isEmptyMapping, treeOf, withoutFilledMappings, withPartsJoined } from '
 import { Undeliverable } from './undeliverable.js'
 
 type Values = ReadonlyMap<string, Json>
+/** True if the value at this path only stands in for the real one, such as a secret. */
+type IsHidden = (path: string) => boolean
 
 /** Two values under different prefixes that give a program one name. */
 export interface Clash {
   readonly paths: readonly [string, string]
   /** True if name and value are the same. A reader accepts that, so that a service can give up its own copy without a gap. */
   readonly isCopy: boolean
+  /** Set if the name is the same and a value is hidden. Only the service can then tell whether they are copies. */
+  readonly isUnknown?: true
 }
 
 interface Setting {
@@ -46,7 +56,11 @@ export function checkPrefixes(prefixes: readonly string[]): void {
 }
 
 /** Names are compared as policies compare them, because many programs take `db/host` and `DB_HOST` for one setting. */
-export function* findClashes(prefixes: readonly string[], values: Values): Generator<Clash> {
+export function* findClashes(
+  prefixes: readonly string[],
+  values: Values,
+  isHidden: IsHidden = () => false,
+): Generator<Clash> {
   if (prefixes.length < 2) return
   const settings = settingsUnder(prefixes, values)
   // Another prefix may fill an empty mapping, but must not put a value in its place.
@@ -67,8 +81,10 @@ export function* findClashes(prefixes: readonly string[], values: Values): Gener
     }
     for (const { prefix, path, name, value } of others) {
       if (prefix === one.prefix) continue
-      const isCopy = name === one.name && canonicalText(value) === canonicalText(one.value)
-      yield { paths: [path, one.path], isCopy }
+      const paths = [path, one.path] as const
+      if (name !== one.name) yield { paths, isCopy: false }
+      else if (paths.some(isHidden)) yield { paths, isCopy: false, isUnknown: true }
+      else yield { paths, isCopy: canonicalText(value) === canonicalText(one.value) }
     }
   }
 }
@@ -76,10 +92,20 @@ export function* findClashes(prefixes: readonly string[], values: Values): Gener
 export const clashText = ({ paths: [one, other] }: Pick<Clash, 'paths'>): string =>
   `${one} and ${other} clash: they give the service one name from two prefixes.`
 
-/** Throws {@link Undeliverable}. Secrets must be opened, or else two copies of one differ. */
-export function refuseClashes(prefixes: readonly string[], values: Values): void {
-  for (const clash of findClashes(prefixes, values)) {
-    if (clash.isCopy) continue
+/** A list is hidden if one of its parts is. */
+export function hiddenAmong(secrets: readonly string[]): IsHidden {
+  const paths = new Set(secrets.map((path) => listOfPart(path) ?? path))
+  return (path) => paths.has(path)
+}
+
+/** Throws {@link Undeliverable}. Secrets must be opened or hidden, or else two copies of one differ. */
+export function refuseClashes(
+  prefixes: readonly string[],
+  values: Values,
+  isHidden?: IsHidden,
+): void {
+  for (const clash of findClashes(prefixes, values, isHidden)) {
+    if (clash.isCopy || clash.isUnknown === true) continue
     const why = badInput(clashText(clash), 'Rename or delete one of the two.')
     throw new Undeliverable(why, { paths: clash.paths, whole: prefixes[0], isClash: true })
   }

@@ -176,6 +176,20 @@ await t.test('two secrets are never taken for copies', async (t) => {
   t.match(await said(reading(both)), /^High risk: shop might not.*cannot compare secrets/)
 })
 
+await t.test('a secret with the name of another value is never said to clash', async (t) => {
+  const unknown = /^High risk: shop might not start [^\n]*cannot compare secrets[^\n]*$/
+  const { said, carry, review, allow } = cluster(both, exec)
+  carry(await sealing(`${own}KEY`))
+  t.match(await said(await sealing(`${shared}KEY`)), unknown)
+  t.match(await said(set({ 'shared/KEY': 'x' })), unknown)
+  t.match(await said(await sealing(`${shared}MAIL`)), unknown)
+  t.match(await said(allow(`${shared}KEY`, 'x')), unknown)
+  t.match(await said(await sealing(`${shared}key`)), clash, 'other names are never copies')
+  const deletion = carry(set({ 'shop/KEY': null }))
+  carry(await sealing(`${shared}KEY`))
+  t.match(await review.warnings(deletion), [unknown], 'a rollback')
+})
+
 await t.test('a prefix with laxer rules gets a warning', async (t) => {
   const { said } = cluster(['/prod/bank/'])
   t.match(

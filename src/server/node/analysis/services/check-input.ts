@@ -135,7 +135,7 @@ export class InputCheck {
     const view = await timeSlices.run(this.#viewOf(reader, placesOf(input), round))
     if (view === undefined) return []
     const clashes = (await this.#deliver({ ...input, as: 'any' }, [], view))
-      .filter(({ certainty }) => certainty === 'certain' || certainty === 'name-choice')
+      .filter(({ certainty }) => ['certain', 'likely', 'name-choice'].includes(certainty ?? ''))
       .map((cause) => ({
         ...cause,
         advice: 'Propose a change that leaves the name at only one path instead.',

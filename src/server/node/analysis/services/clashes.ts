@@ -92,38 +92,40 @@ const haveOneName = (input: FileInput, [a, b]: Pair['paths']): boolean =>
 function pairsIn({ input, secret }: ChangedValues, values: Values): readonly Pair[] {
   const places = placesOf(input)
   const rankOf = (path: Path): number => places.findIndex((place) => isAtOrBelow(path, place))
-  return Array.from(findClashes(places, values), (clash): Pair => {
-    const [a, b] = clash.paths
-    const isSecret = haveOneName(input, clash.paths) && (secret.has(a) || secret.has(b))
-    return {
-      kind: isSecret ? 'secret' : clash.isCopy ? 'copy' : 'clash',
-      paths: rankOf(a) < rankOf(b) ? [a, b] : [b, a],
-    }
-  })
+  return Array.from(
+    findClashes(places, values, (path) => secret.has(path)),
+    (clash): Pair => {
+      const [a, b] = clash.paths
+      return {
+        kind: clash.isUnknown ? 'secret' : clash.isCopy ? 'copy' : 'clash',
+        paths: rankOf(a) < rankOf(b) ? [a, b] : [b, a],
+      }
+    },
+  )
 }
 
 const movingAdvice = 'To share a value, set it and delete its copies in one change.'
 
-function clashCause({ written, isOfDocuments, isChoice }: ChangedValues, pair: Pair): Cause {
-  const [own] = pair.paths
-  const path = pair.paths.find((one) => written.has(one))
-  const why = clashText(pair)
-  if (isChoice) {
-    const advice = 'Keep the value at only one of the two paths, and allow the switch there.'
-    return { path, why, certainty: 'certain', advice }
+function clashCause(change: ChangedValues, pair: Pair): Cause {
+  const path = pair.paths.find((one) => change.written.has(one))
+  const advice = adviceOn(change, pair)
+  if (pair.kind === 'clash') return { path, why: clashText(pair), certainty: 'certain', advice }
+  const why = `${pair.paths.join(' and ')} have one name, and the nodes cannot compare secrets. If the two are equal, it starts. If they differ, they clash.`
+  return { path, why, certainty: 'likely', advice }
+}
+
+function adviceOn(
+  { isOfDocuments, isChoice }: ChangedValues,
+  { kind, paths: [own] }: Pair,
+): string {
+  if (isChoice) return 'Keep the value at only one of the two paths, and allow the switch there.'
+  if (kind === 'secret') {
+    const then = isOfDocuments ? `Then restart its replicas, and delete ${own}.` : movingAdvice
+    return `Go ahead only if both have the same value. ${then}`
   }
-  if (!isOfDocuments)
-    return { path, why, certainty: 'certain', advice: `Use another name. ${movingAdvice}` }
-  if (pair.kind === 'clash') {
-    const advice = `First rename ${own}, or give it the same name and value as the other.`
-    return { path, why, certainty: 'certain', advice }
-  }
-  return {
-    path,
-    certainty: 'likely',
-    why: `${why} The nodes cannot compare secrets.`,
-    advice: `Go ahead only if both have the same value. Then restart its replicas, and delete ${own}.`,
-  }
+  return isOfDocuments
+    ? `First rename ${own}, or give it the same name and value as the other.`
+    : `Use another name. ${movingAdvice}`
 }
 
 const copyCause = ({ written }: ChangedValues, { paths }: Pair): Cause => ({
