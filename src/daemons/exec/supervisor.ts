@@ -171,6 +171,7 @@ export class Supervisor implements UnitProgram {
     if (run === undefined) {
       const mayBeStaged = reportsAs !== undefined && !isJob && this.#selection.isOver !== true
       if (mayBeStaged) return this.#after(this.#awaitSelection(values))
+      if (this.#former === undefined) this.#warnOfEmptyPrefixes(values)
       return this.#start(revision, environment)
     }
     const changed = `The change at index ${revision} changes the environment.`
@@ -270,6 +271,16 @@ export class Supervisor implements UnitProgram {
     if (expectsMore)
       this.warn('Starting without the new values whose stage has not reached this replica.')
     selection.isOver = true
+  }
+
+  /** It may be a typo. But a shared prefix may also be empty for good reasons, so the program starts. */
+  #warnOfEmptyPrefixes(values: Values): void {
+    for (const prefix of this.#options.prefixes) {
+      if (!isUnset([...values].filter(([path]) => path.startsWith(prefix)))) continue
+      this.warn(
+        `The program gets no values from ${prefix}. Check its spelling, and what is set there: countersign list ${prefix}`,
+      )
+    }
   }
 
   /** The next values are first ones again. */
