@@ -60,7 +60,7 @@ export class FileCheck {
       this.#hasObjected = true
       return { ...faultOf(error), doubt }
     } catch (thrown) {
-      const fault = faultOf(CountersignError.from(thrown))
+      const fault = { mustKeep: plan.prefix, ...faultOf(CountersignError.from(thrown)) }
       // A single run that does not report has only its exit code to say that its identity is out of date.
       const mustFail = fault.mayLackIdentity && isOnce && (key ?? plan.revertAfterMs) === undefined
       return mustFail ? { ...fault, paths: [] } : fault

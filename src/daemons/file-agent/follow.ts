@@ -8,7 +8,7 @@ import type { CountersignClient } from '../../client/api/index.js'
 import { Feed, ledgerOf, Values, type Listing, type Selection } from '../../client/replica/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
-import { rangeWithLayouts, readingOf, rememberedRange } from './layouts-above.js'
+import { rangeWithLayouts, rangeWithMeant, readingOf, rememberedRange } from './layouts-above.js'
 import { markPlan } from './mark-plan.js'
 import { Memory } from './memory.js'
 import { recover } from './put-in-place.js'
@@ -142,14 +142,17 @@ async function list(
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }
   try {
-    const range =
-      known ?? (await rangeWithLayouts(readingOf(plan), (path) => client.get(path, how)))
+    const get = (path: string): ReturnType<typeof client.get> => client.get(path, how)
+    const range = known ?? (await rangeWithLayouts(readingOf(plan), get))
     const { value: entries, revision } = await client.list(range.prefix, {
       ...how,
       within: range.within,
     })
     if (local && known === undefined && revision < (memory.configuration?.revision ?? 0))
       throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
+    const mayWiden = known === undefined && plan.release === undefined
+    const wider = mayWiden ? await rangeWithMeant(range, entries, get) : undefined
+    if (wider !== undefined) return await list(options, wider, local)
     if (local && options.isOnce)
       options.warn(
         `An edge has answered, so the values of index ${revision} may not be the latest.`,

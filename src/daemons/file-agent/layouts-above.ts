@@ -4,7 +4,7 @@
  */
 import { isAtOrBelow, limits, placesOf } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { prefixesIn, rangeOf, withoutCovered, type Range } from '../../base/prefixes.js'
+import { prefixesIn, rangeOf, watchedIn, withoutCovered, type Range } from '../../base/prefixes.js'
 import { valueOf, type CountersignClient } from '../../client/api/index.js'
 import { gapsIn, layoutPathsOver, listOfPart } from '../../domain/formats/index.js'
 import type { Json } from '../../core/signing/index.js'
@@ -57,6 +57,23 @@ async function widen(reading: Reading, prefix: string, get: Get): Promise<string
   if (prefix.endsWith('/') || reading.reads.length === 0) return prefix
   const hasParts = gapsIn(prefix, (await valueIfReadable(prefix, get)) ?? null).length > 0
   return hasParts ? folderOf(prefix) : prefix
+}
+
+/**
+ * Returns the folder above a range that has no values because a slash is missing or too many. A template refuses that
+ * mistake only if it sees what was meant. `listed` is what a list of the range has given.
+ */
+export async function rangeWithMeant(
+  range: Range,
+  listed: readonly { readonly path: string }[],
+  get: Get,
+): Promise<Range | undefined> {
+  const path = range.prefix.replace(/\/$/, '')
+  if (range.within !== undefined || path === '' || watchedIn(range, listed).length > 0)
+    return undefined
+  const isMistaken =
+    path === range.prefix ? listed.length > 0 : (await valueIfReadable(path, get)) !== undefined
+  return isMistaken ? rangeOf([folderOf(path)]) : undefined
 }
 
 async function valueIfReadable(path: string, get: Get): Promise<Json | undefined> {

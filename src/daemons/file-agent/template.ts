@@ -2,7 +2,7 @@
  * The template language of the file agent (docs/guides/file-agent.md). Parsing finds every path that a
  * template reads, so the agent fetches nothing else. This file does no I/O.
  */
-import { isPath, listOfPart, type FileInput } from '../../core/approval/index.js'
+import { isAtOrBelow, isPath, listOfPart, type FileInput } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
 import type { FindingPlace } from '../../domain/wording/review/index.js'
@@ -280,7 +280,11 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
         const many = `the loops repeat more than ${iterationsMax} times`
         throw fault(tag, many, 'Nest fewer {{ each }} in each other.')
       }
-      return items.map((item) => body({ ...scope, item })).join('')
+      try {
+        return items.map((item) => body({ ...scope, item })).join('')
+      } catch (thrown) {
+        throw thrown instanceof Undeliverable ? keepingItems(thrown, from, scope) : thrown
+      }
     })
   }
 
@@ -316,11 +320,12 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
       )
     }
     if (lookUp(scope, { from: `${from}/`, keys }) === undefined) return
-    throw fault(
+    const error = fault(
       tag,
       `${from} is not set, but there are paths under it`,
       `Write ${from}/ with a trailing slash to read them.`,
     )
+    throw new Undeliverable(error, { paths: [from], mustKeep: from })
   }
 
   function jsonOf(tag: Tag, text: string): Json {
@@ -386,6 +391,18 @@ function blamed(error: CountersignError, path: string, { secrets }: Scope): Unde
     [...secrets].find(([at, { kind }]) => kind === 'closed' && listOfPart(at) === path)?.[1]
   const mayLackIdentity = secret?.kind === 'closed' && secret.mayLackIdentity
   return new Undeliverable(error, { paths: [path], mayLackIdentity })
+}
+
+/** A loop that can read none of its items must not pass as an empty one. A closed secret says nothing about the loop. */
+function keepingItems(
+  error: Undeliverable,
+  { from }: Reference,
+  { secrets }: Scope,
+): Undeliverable {
+  const isOfItem = error.blame.paths.some(
+    (path) => isAtOrBelow(path, from) && secrets.get(path)?.kind !== 'closed',
+  )
+  return isOfItem ? new Undeliverable(error, { ...error.blame, mustKeep: from }) : error
 }
 
 function demandOf(form: string, from: Reference): FileInput['as'] {

@@ -65,7 +65,10 @@ function* holdMore(
     attempt = yield* without(search, [...attempt.held, { write, fault }])
   }
   attempt = yield* withoutHarmless(search, attempt)
-  for (const one of attempt.held) if (yield* isFirst(search, one, attempt)) return undefined
+  for (const one of attempt.held) {
+    if (yield* isFirst(search, one, attempt)) return undefined
+    if (yield* mayHideOwnMistake(search, one.fault, attempt)) return undefined
+  }
   return attempt
 }
 
@@ -277,4 +280,18 @@ function* isFirst(search: Search, { write, fault }: Suspect, attempt: Attempt): 
   if (isNamed && running.some(isOwn) && (yield* canRunOn(search))) return false
   for (const [path] of left) if (yield* ask('wasSet', path, write.revision)) return false
   return true
+}
+
+/**
+ * A mistake in a template refuses every value that it is about, and passes once they are all left out. Only a reader
+ * that can go on with its own values has shown that it runs without them.
+ */
+function* mayHideOwnMistake(
+  { record: { running }, check }: Search,
+  { mustKeep }: Fault,
+  { values }: Attempt,
+): Asking<boolean> {
+  if (mustKeep === undefined) return false
+  if (!isUnset([...values].filter(([path]) => isAtOrBelow(path, mustKeep)))) return false
+  return running === undefined || (yield* check(running.values)) !== null
 }

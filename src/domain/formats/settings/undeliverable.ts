@@ -5,6 +5,8 @@ export interface Blame {
   readonly paths: readonly string[]
   /** The prefix, if the reader takes all values under it as one file or environment. */
   readonly whole?: string | undefined
+  /** A path or prefix. If the reader can take no value there, the mistake may be its own, and not that of a change. */
+  readonly mustKeep?: string | undefined
   /** True if the paths give one name from two prefixes. */
   readonly isClash?: boolean
   /** True if the reader may only lack the right identity, while the values are sound. */
