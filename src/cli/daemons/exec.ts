@@ -88,9 +88,10 @@ export function define(command: Command, open: OpenSession): void {
     .option('--ready <host:port>', 'answer readiness probes here, and fail them before a restart')
     .option('--spread <time>', 'delay each restart at random by up to this time; 0 for at once')
     .addOption(
-      new Option('--once', 'run a job: take no changes, and send no reports').conflicts(
-        forServices,
-      ),
+      new Option(
+        '--once',
+        'run a job: only with current values, and without changes or reports',
+      ).conflicts(forServices),
     )
     .addOption(
       new Option(
@@ -177,6 +178,7 @@ export function define(command: Command, open: OpenSession): void {
           spreadMs: parseTimer(options.spread),
           readyAt: options.ready === undefined ? undefined : splitAddress(options.ready),
           isJob: options.once === true || dev !== undefined,
+          needsCurrentValues: options.once === true,
           leftOut: dev?.leftOut,
           follows: given.length === 0 ? joined?.id : undefined,
           isUnconfirmed: joined?.isConfirmed === false,
@@ -226,7 +228,9 @@ See docs/guides/reading-configuration.md and docs/guides/trials.md`
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
 function throwWithNextStep(thrown: unknown): never {
   if (!(thrown instanceof CountersignError) || thrown.code !== 'VALUES_REFUSED') throw thrown
-  const { rollout } = thrown.details
+  const { rollout, changeId, next: advice } = thrown.details
+  if (changeId !== undefined && typeof advice === 'string')
+    throw withAdvice(thrown, `The program was not started. ${advice}`)
   const next =
     typeof rollout === 'string'
       ? `Run this again after that rollout. See: countersign show ${shortId(rollout)}`

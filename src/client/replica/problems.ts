@@ -127,11 +127,32 @@ function heldError({ changeId, revision, fault, unproven }: HeldChange): Counter
       ? ''
       : ` No earlier value of ${unproven} can be verified, so it is not set.`
   const message = `The service has refused the values of index ${revision}: ${why.replace(/\.?$/, '.')} It runs without change ${id}, and still gets other changes.${unset}`
-  const advice = adviceOf(fault)
-  const correct = advice === undefined ? 'Correct' : `${advice} Otherwise correct`
-  const next = `${correct} the value, or roll that change back. See: countersign show ${id}`
+  const next = `${correctionOf(fault)} the value, or roll that change back. See: countersign show ${id}`
   const details = { why, cause, changeId, next }
   return new CountersignError('VALUES_REFUSED', message, { details, cause: fault.error })
+}
+
+/**
+ * Returns the error with which a job ends if these are not the cluster's values. A service gets the right ones once the
+ * fault is fixed, but a job would have done its whole work with the old ones.
+ */
+export function outdatedError({ target, obstacle }: Choice): CountersignError | undefined {
+  const held = blamedIn(target).at(-1) ?? target?.held.at(-1)
+  const fault = obstacle?.fault ?? held?.fault
+  if (fault === undefined) return undefined
+  const changeId = obstacle === undefined ? held?.changeId : undefined
+  const id = changeId && shortId(changeId)
+  const why = whyOf(fault.error)
+  const message = `${id ? `Change ${id}` : 'A change'} is approved, but cannot be delivered: ${why.replace(/\.?$/, '.')} A job must not use the values from before it.`
+  const see = id ? `countersign show ${id}` : 'countersign changes'
+  const next = `${correctionOf(fault)} the value, or roll that change back. Then run this again. See: ${see}`
+  const details = { why, cause: causeOf(fault), ...(id && { changeId }), next }
+  return new CountersignError('VALUES_REFUSED', message, { details, cause: fault.error })
+}
+
+function correctionOf(fault: Fault): string {
+  const advice = adviceOf(fault)
+  return advice === undefined ? 'Correct' : `${advice} Otherwise correct`
 }
 
 /** The value may be right, and the unit's identity or template wrong. */

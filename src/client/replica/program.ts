@@ -13,6 +13,8 @@ export interface Step extends Pick<Apply, 'reason'> {
   readonly wasRejected: boolean
   /** True if they only stand in for newer ones that could not be applied. */
   readonly isMakeshift: boolean
+  /** Set if they lack a change that a node has delivered. A job fails with this error. */
+  readonly outdated?: CountersignError | undefined
   /** Works out what the unit would choose if the program rejected them, and what if it rejected that too. */
   readonly alternatives: () => AsyncIterable<Values>
 }

@@ -25,6 +25,7 @@ import {
   harmIn,
   isWaiting,
   noticesOf,
+  outdatedError,
   problemOf,
   revertedError,
   stateOf,
@@ -296,6 +297,7 @@ export class Unit {
         (one) => one.kind === 'refused' && covers(one, values),
       ),
       isMakeshift: harmIn(decision) !== undefined,
+      outdated: situation.snapshot && outdatedError(decision),
       alternatives: () => inquiry.alternativesTo(action, { ...situation, record: this.#record }),
     })
     if (typeof outcome === 'object') {

@@ -1,9 +1,10 @@
 /** Runs a program with the values that its unit has verified and chosen. */
 import { definedFields } from '../../base/defined-fields.js'
+import { failure } from '../../base/failures.js'
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../client/library/open-config.js'
-import { freshText } from '../../client/api/follow/index.js'
+import { freshText, isOutage } from '../../client/api/follow/index.js'
 import { Bystanders } from './bystanders.js'
 import { Environments, type EnvironmentOptions } from './environments.js'
 import { ProcessTree } from './process-tree.js'
@@ -71,6 +72,15 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
       },
     },
   ).finally(restoreV8Settings)
+  const { why } = source.freshness
+  if (options.needsCurrentValues && why !== undefined && !isOutage(why.code)) {
+    await source.close()
+    throw failure(
+      why.code,
+      'The nodes answer, but this job cannot get the current values.',
+      'The program was not started. Correct what the line above says, and run this again.',
+    )
+  }
   if (isUnconfirmed && source.freshness.isFresh) {
     await refuseOutdatedPrefixes({ client: source.client, service: follows, prefixes }).catch(
       async (thrown: unknown) => {

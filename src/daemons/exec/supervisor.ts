@@ -42,6 +42,8 @@ export interface SupervisorOptions extends Launch {
   readonly spreadMs: number | undefined
   /** A job takes no changes and sends no reports. */
   readonly isJob: boolean
+  /** True with `--once`. A developer's run starts as its service would, also if a change is held back. */
+  readonly needsCurrentValues: boolean
   /** The unit's name, if it reports. */
   readonly reportsAs: string | undefined
   readonly problem: (error: CountersignError) => void
@@ -110,7 +112,8 @@ export class Supervisor implements UnitProgram {
       if (readyAt !== undefined) stopServing = await serveReadiness(readyAt, () => this.#isReady())
       await this.#source.start(this)
       workDone('start of a unit')
-      for (const error of this.#early ?? []) problem(error)
+      // A job that fails says why in its error.
+      if (this.#fatal === undefined) for (const error of this.#early ?? []) problem(error)
       this.#early = undefined
       await this.#source.unit.wake()
       if (isJob) await this.#source.close()
@@ -160,11 +163,12 @@ export class Supervisor implements UnitProgram {
     return !isSameEnvironment(await this.#environments.of(values.plain()), run.environment)
   }
 
-  async apply({ values, reason }: Step): Promise<'taken' | 'later'> {
-    const { onChange, reportsAs, isJob, note } = this.#options
+  async apply({ values, reason, outdated }: Step): Promise<'taken' | 'later'> {
+    const { onChange, reportsAs, isJob, needsCurrentValues, note } = this.#options
     const { revision } = values
     const environment = isUnset(values) ? undefined : await this.#environments.of(values.plain())
     const run = this.#run
+    if (needsCurrentValues && run === undefined) this.#fatal ??= outdated
     if ((this.#early ?? this.#busy ?? this.#endedBy ?? this.#fatal ?? run?.ending) !== undefined)
       return 'later'
     if (environment === undefined) return this.#stopForGood(reason)

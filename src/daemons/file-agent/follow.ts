@@ -1,9 +1,8 @@
 /** Runs the agent: reads the configuration, follows it, and hands it to the plan's installer. */
 import { writeReadMode } from '../../core/approval/index.js'
-import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { watchedIn, type Range } from '../../base/prefixes.js'
-import { staleError, type Upstreams } from '../../client/api/follow/index.js'
+import { isOutage, staleError, type Upstreams } from '../../client/api/follow/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { Feed, ledgerOf, Values, type Listing, type Selection } from '../../client/replica/index.js'
 import { FileInstaller } from './file-installer.js'
@@ -116,8 +115,7 @@ async function readFirst(options: AgentOptions): Promise<Start> {
     const outage = CountersignError.from(thrown)
     const { code } = outage
     const { configuration } = memory
-    const isPassing =
-      errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'
+    const isPassing = isOutage(code) || code === 'UNPROVEN'
     // An agent that keeps files says what is wrong and tries again, whatever the cluster answers.
     const keepsTrying = !isOnce && plan.release === undefined
     if (configuration === null || !(isPassing || keepsTrying)) {

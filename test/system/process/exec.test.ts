@@ -195,6 +195,36 @@ await t.test('a unit that holds a change back refuses only that one', async (t) 
   t.match(replica.said, { stdout: 'run 11\n', stderr: `runs without change ${bad.slice(0, 4)}` })
 })
 
+await t.test('a job does not run while a change is held back, and a service does', async (t) => {
+  const both = (...options: readonly string[]): ReturnType<typeof start> =>
+    start(...under('migrate', 'echo "$DB"', '/prod/common/', ...options))
+  await change('--set=/prod/migrate/DB=old', '--set=/prod/common/ZONE=eu')
+  t.same(await both('--once', '--cache=job-cache').ended, [0, null])
+  for (const edit of ['/prod/common/DB=new', '/prod/migrate/DB=null']) {
+    const bad = await change(`--set=${edit}`)
+    for (const options of [['--once'], ['--once', '--cache=job-cache']]) {
+      const job = both(...options)
+      t.same([await job.ended, job.said.stdout], [[4, null], ''], edit)
+      t.match(job.said.stderr, new RegExp(`^error VALUES_REFUSED.*show ${bad.slice(0, 8)}`, 's'))
+    }
+    for (const options of [[], ['--dev']]) {
+      const service = both(...options)
+      t.same([await service.ended, service.said.stdout], [[0, null], 'old\n'])
+    }
+    await countersign('rollback', bad, '--as=bob', '--yes')
+    const job = both('--once')
+    t.same([await job.ended, job.said], [[0, null], { stdout: 'old\n', stderr: '' }])
+  }
+})
+
+await t.test('a prefix without values is named, and the program starts', async (t) => {
+  for (const options of [[], ['--dev'], ['--once']]) {
+    const ran = start(...under('migrate', 'echo "$DB"', '/prod/comon/', ...options))
+    t.same([await ran.ended, ran.said.stdout], [[0, null], 'old\n'])
+    t.match(ran.said.stderr, /^countersign: The program gets no values from \/prod\/comon\/\..*\n$/)
+  }
+})
+
 await t.test('a new file agent holds back what its template cannot take', async (t) => {
   const at = (name: string): string => path.join(workingDirectory, name)
   writeFileSync(
@@ -210,6 +240,18 @@ await t.test('a new file agent holds back what its template cannot take', async 
   await change('--set=/prod/lb/peers/c=three')
   await countersign('agent', 'lb.yaml', '--once')
   t.equal(readFileSync(at('lb.conf'), 'utf8'), '80 one three')
+})
+
+await t.test('a new file agent gets the list that has since become a folder', async (t) => {
+  const at = (name: string): string => path.join(workingDirectory, name)
+  const template = '{{ each /prod/till/peers }}{{ value }}{{ end }} {{ /prod/till/port or 80 }}'
+  writeFileSync(at('till.template'), template)
+  writeFileSync(at('till.yaml'), 'service: till\nfiles: [{template: till.template, to: till.conf}]')
+  await change('--set=/prod/till/peers=["a"]')
+  await change('--delete=/prod/till/peers', '--set=/prod/till/peers/b=b')
+  await change('--set=/prod/till/port=[1]')
+  await countersign('agent', 'till.yaml', '--once', '--no-reload')
+  t.equal(readFileSync(at('till.conf'), 'utf8'), 'a 80')
 })
 
 await t.test('values with which the program fails leave the cache, also after a job', async (t) => {

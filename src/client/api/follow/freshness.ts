@@ -1,5 +1,5 @@
 /** The one answer to "how fresh am I, and why?", for events, logs, metrics and probes. */
-import type { ErrorCode } from '../../../base/error-table.js'
+import { errorTable, type ErrorCode } from '../../../base/error-table.js'
 import type { CountersignError } from '../../../base/errors.js'
 import { withAdvice } from '../../../base/failures.js'
 import { isReceiptRestricted } from '../../../base/refusals/read-texts.js'
@@ -21,6 +21,10 @@ export interface FreshnessEvents {
 }
 
 export const freshText = 'Following the cluster again.'
+
+/** False if the nodes answer, but the reader may not read or cannot verify their values. A job then uses no stored ones. */
+export const isOutage = (code: ErrorCode): boolean =>
+  errorTable[code].retryable || code === 'CERTIFICATE_MISFIT'
 
 const checkNodes = 'Run `countersign status`, and start the nodes that are down.'
 const beNamed = 'Give this reader a key, and have it named under /sys/readers/.'
