@@ -44,7 +44,7 @@ export const machineText = /* @__PURE__ */ defineTexts({
   notInGroups: '{person} is in none of {list}.',
   tooManyRules: '{count} rules bind the change; at most {most} may. Split it.',
   tooFewApprovers: 'Nobody could approve this change to the end: {why}',
-  notPromoted: '{path} takes only what has stood at {source} for {stood}. {text}',
+  notPromoted: '{path} takes only what has stood at {source} for {stood}. {why}',
   notStoodYet: 'It has not stood that long yet.',
   baseMoved: 'The base has moved: {list}.',
   assertMoved: 'An asserted path has moved: {list}.',

@@ -182,7 +182,7 @@ await t.test('the basis in words', (t) => {
       'based on',
       'first value of this path; no related values; no schema; no described service; no learned model (0 of 100 outcomes)',
     ],
-    ['safeguards', 'no signal watches it; no check is required'],
+    ['safeguards', 'no metric watches it; no check is required'],
   ])
   const { basis } = reportOn(
     [edit('pool', 1, 2), { path: '/prod/b', before: undefined, after: 1 }],
@@ -209,11 +209,11 @@ await t.test('the basis in words', (t) => {
   t.end()
 })
 
-await t.test('stages and reports of units are safeguards, also in a stored report', (t) => {
+await t.test('stages and reports of replicas are safeguards, also in a stored report', (t) => {
   const guarded = reportOn([edit('pool', 1, 2)], { stages: 3, unitReports: true })
   t.same(basisFacts(readBasis(JSON.parse(JSON.stringify(guarded.basis))))[1], [
     'safeguards',
-    'goes out in 3 stages; reports of units can roll it back; no signal watches it; no check is required',
+    'goes out in 3 stages; reports of replicas can roll it back; no metric watches it; no check is required',
   ])
   const { basis } = reportOn([edit('pool', 1, 2)])
   t.notMatch(JSON.stringify([basis, readBasis(basis)]), /stages|unitReports/)
@@ -258,7 +258,7 @@ await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
     tier: 'low',
     note: /Do not call the change safe/,
     notEvaluated: [/^\/prod\/shop\/host: /],
-    basis: [/1 earlier value/, /no signal/],
+    basis: [/1 earlier value/, /no metric/],
   })
   t.match(told(edit('pool', 1, 2)), { rating: 'low', verdict: /does not replace a review/ })
   t.end()

@@ -54,7 +54,7 @@ await t.test('the time follows from the slowest healthy turn with the last chang
     times.hear(signer, { ...report, ...end }, seconds * 1000)
     return said(units, times)
   }
-  t.match(said(units), /3 replicas of shop .* in turns, in up to 3 rounds. .* not known/)
+  t.match(said(units), /3 replicas of shop .* a few at a time, in up to 3 rounds. .* not known/)
   t.match(after(6, 1, {}, 'stranger'), 'not known')
   t.match(after(6, 1, { presence: 'left' }), 'not known')
   t.match(after(6, 1, { problem: { kind: 'failing', revision: 6 } }), 'not known')

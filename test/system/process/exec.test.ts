@@ -162,7 +162,7 @@ await t.test('a key file that is missing is named', async (t) => {
 await t.test('a script that proposes stages is told when they protect nothing', async (t) => {
   const stages = ['--stage=10%:1m', '--stage=100%:15m', '--title=Set', '--as=alice', '--yes']
   const { json } = await countersign('propose', '--set=/prod/unread/N=1', ...stages)
-  t.match(json.result['warnings'], [/^No unit/])
+  t.match(json.result['warnings'], [/^No replica/])
 })
 
 await t.test('neither a job nor a signalled program applies a change', async (t) => {

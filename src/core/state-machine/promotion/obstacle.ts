@@ -349,7 +349,7 @@ function notPromoted(unmet: readonly Standing[]): Refusal | null {
       path,
       source,
       stood: promote.stood,
-      text: `${fault ?? waits}${despite}${more}${wayOut}`,
+      why: `${fault ?? waits}${despite}${more}${wayOut}`,
     }),
     {
       paths: unmet.slice(0, pathsNamedMax).map((one) => ({ path: one.path, source: one.source })),

@@ -38,9 +38,9 @@ await t.test('each kind says what it loses, and marks no tightening', async (t) 
     [
       'signal',
       { critical: 'no' },
-      '[monitoring] Signal errors: missing data no longer counts as a failure.',
+      '[monitoring] Metric errors: missing data no longer counts as a failure.',
     ],
-    ['signal', { interval: '1s' }, 'Signal errors: is read every 1s instead of 5s.'],
+    ['signal', { interval: '1s' }, 'Metric errors: is read every 1s instead of 5s.'],
     [
       'service',
       { oneWay: ['/prod/db', '/prod/a'] },

@@ -54,7 +54,7 @@ await t.test(
       warning({ set: { '/sys/standing/flags': {} } }),
       /^The edge west runs .* edges stop as soon as/,
     )
-    t.match(warning({ standing: 'flags' }), 'stop at a use')
+    t.match(warning({ standing: 'flags' }), 'stop at a pre-approved change')
     t.match(warning({ lasts: '1h' }), 'stop at a temporary change')
     t.match(warning({ lasts: '1h', set: { '/sys/groups/oncall': {} } }), 'every later change')
   },

@@ -18,7 +18,7 @@ const always = (sentence: string): Exception => since(1, sentence)
 const below = (level: number, sentence: string): Exception => ({ levels: [1, level - 1], sentence })
 
 const noFreezeStops =
-  'No freeze stops the lifting of a freeze, the lapse of an emergency, or a change that only takes rights away.'
+  'No freeze stops the lifting of a freeze, the automatic rollback of an unratified emergency, or a change that only takes rights away.'
 
 /** Only the histories of `--standing` need these. */
 export const standingExceptions = {
@@ -27,7 +27,7 @@ export const standingExceptions = {
     16,
     'One named person or pipeline sets a value that a standing approval spells out',
   ),
-  'a choice skips promotion': since(16, 'Such a choice skips promotion'),
+  'a choice skips promotion': since(16, 'Such a change, a *switch*, skips promotion'),
   'a choice skips stages': since(16, 'also the stages if the approval says so'),
   'a form needs one approval': since(
     16,
@@ -41,10 +41,10 @@ export const standingExceptions = {
     17,
     'Neither an incident nor the rollback of another change suspends an approval',
   ),
-  'a choice passes a freeze of detectors': since(17, 'a freeze by detectors stops no choice'),
+  'a choice passes a freeze of detectors': since(17, 'a freeze by detectors stops no switch'),
   'a rollback must overwrite a choice': since(
     17,
-    'A rollback overwrites a later choice only if a quorum has signed its values, if it undoes a use of the same approval, or if the choice repeats the value that it undoes.',
+    'A rollback overwrites a later switch only if a quorum has signed its values, if it undoes a pre-approved change under the same approval, or if the switch repeats the value that it undoes.',
   ),
 
   // Temporary changes
@@ -72,7 +72,7 @@ export const exceptions = {
     "A human's change of a low-risk path needs only one approval",
   ),
   'an emergency needs one approval': always(
-    'needs only one approval, and so does an emergency that can lapse',
+    'needs only one approval, and so does an emergency that can be rolled back automatically',
   ),
   'emergencies and rollbacks have their own rules': always(
     'Rules for emergencies and for proposed rollbacks replace the ordinary ones.',
@@ -97,7 +97,7 @@ export const exceptions = {
     'Unless a further rule guards them, an emergency at an existing path can reach its spellings in other folders',
   ),
   'a scope or rollback rule includes the effect': always(
-    'an agent or a rule for rollbacks can reach all settings in the effect of its paths',
+    'an AI agent or a rule for rollbacks can reach all settings in the effect of its paths',
   ),
   'a layout applies to later values': always('A layout also applies to later values'),
 
@@ -120,22 +120,22 @@ export const exceptions = {
   ),
   'first values skip stages': since(
     15,
-    'The first values of a service skip the stages where no unit reads them.',
+    'The first values of a service skip the stages where no replica reads them.',
   ),
   'approvers waive reports': since(15, 'Approvers can let a stage pass without reports'),
-  'a cure ends a stage early': since(16, 'a stage that cures units ends early'),
+  'a cure ends a stage early': since(16, 'a stage that cures replicas ends early'),
 
   // Lapses
   'a path refuses its lapse': always(
-    'An emergency keeps a path that is one-way, or whose old value fails a newer schema or is left from a lapsed emergency.',
+    'Their automatic rollback leaves out a path that is one-way, or whose old value fails a newer schema or is left from another emergency that was rolled back in this way.',
   ),
   'a restore keeps an emergency': always('A restore keeps an emergency, and marks it as overdue.'),
   'a lapse first ends what lies over it': since(
     16,
-    'A lapse first ends the rollouts and emergencies over its paths.',
+    'The automatic rollback first ends the rollouts and emergencies over its paths.',
   ),
   'an emergency stays under a later change': always(
-    'Its value stays under later changes that cannot be ended, or that cover all its paths.',
+    "The emergency's value stays under later changes that cannot be ended, or that cover all its paths.",
   ),
 
   ...standingExceptions,
@@ -148,7 +148,7 @@ export const exceptions = {
     'never hold up the revocation of a deployment or a right',
   ),
   'an emergency builds on what may end': always(
-    'A dependent emergency holds up neither a lapse nor the end of a rollout.',
+    'A dependent emergency holds up neither the automatic rollback of an unratified emergency nor the end of a rollout.',
   ),
 
   // Secrets
@@ -157,7 +157,7 @@ export const exceptions = {
     'The recipient of a secret is checked only when the secret is first proposed',
   ),
   'an abort or lapse restores any secret': always(
-    'a lapse or an aborted rollout can bring back one for a replaced identity',
+    'The automatic rollback of an unratified emergency, or an aborted rollout, can bring back one for a replaced identity',
   ),
   'a change shows the paths that it asserts': always(
     'A change shows the names of the paths that it asserts, even restricted ones.',
@@ -183,7 +183,7 @@ export const exceptions = {
   ),
   'an emergency lapses whole or not at all': below(
     16,
-    'An emergency lapses whole or not at all, so a one-way path or a later write keeps all its values.',
+    'An emergency that is not ratified is rolled back whole or not at all, so a one-way path or a later write keeps all its values.',
   ),
   'an emergency reaches beyond its rule': below(
     16,
@@ -207,12 +207,15 @@ export const exceptions = {
   ),
   'a rollback overwrites choices': below(
     17,
-    'A rollback overwrites later choices that lie wholly on its paths.',
+    'A rollback overwrites later pre-approved changes that lie wholly on its paths.',
   ),
-  'an agent names its sponsor': below(16, 'An agent can name any person as its sponsor'),
+  'an agent names its sponsor': below(
+    16,
+    'A pipeline or AI agent can name any person as its sponsor',
+  ),
   'first values go by the scope': below(
     16,
-    'First values skip stages even if the units of a surrounding service read them.',
+    'First values skip stages even if the replicas of a surrounding service read them.',
   ),
 } as const
 
