@@ -236,7 +236,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} gets no data for the critical metric {{ $labels.signal }}'
           description: 'A bad change would go unnoticed. Run countersign signal show {{ $labels.signal }}.'
-          runbook_url: 'docs/operating/runbook.md#a-critical-signal-has-no-data'
+          runbook_url: 'docs/operating/runbook.md#a-critical-metric-has-no-data'
       - alert: CountersignSignalNeverSampled
         expr: countersign_signal_fresh{job="countersign"} unless countersign_signal_age_seconds{job="countersign"}
         for: 10m
@@ -244,7 +244,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has had no sample of {{ $labels.signal }} from {{ $labels.source }}'
           description: 'A bad change may go unnoticed. Run countersign signal show {{ $labels.signal }}.'
-          runbook_url: 'docs/operating/runbook.md#a-critical-signal-has-no-data'
+          runbook_url: 'docs/operating/runbook.md#a-critical-metric-has-no-data'
       - alert: CountersignChangeBlamed
         expr: sum without (instance) (countersign_signal_bad{job="countersign", blamed!="nobody"}) > 0
         labels: { severity: warning }
@@ -409,7 +409,7 @@ groups:
         annotations:
           summary: '{{ $value }} replicas do not run the configuration that has reached them'
           description: 'They have refused it, or have stopped reading. GET /changes/<id>/adoption on a node names them.'
-          runbook_url: 'docs/operating/runbook.md#units-are-behind'
+          runbook_url: 'docs/operating/runbook.md#replicas-are-behind'
       - alert: CountersignReaderCannotFollow
         expr: max(countersign_readers_named{job="countersign", weight="fault"}) > 0
         for: 5m
@@ -433,4 +433,4 @@ groups:
         annotations:
           summary: 'Reports of replicas are refused with {{ $labels.code }}'
           description: 'The nodes do not know what these replicas run, and stages that wait for them are held.'
-          runbook_url: 'docs/operating/runbook.md#reports-of-units-are-refused'
+          runbook_url: 'docs/operating/runbook.md#reports-of-replicas-are-refused'

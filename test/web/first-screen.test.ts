@@ -53,7 +53,7 @@ for (const { name, folder, finding, startsBy } of reviews) {
       t.ok(button.y + button.height <= screen.height)
       t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), screen.width)
     }
-    t.notMatch(await page.getByRole('main').innerText(), /learned model|no schema|no signal/)
+    t.notMatch(await page.getByRole('main').innerText(), /learned model|no schema|no metric/)
   })
 }
 

@@ -49,7 +49,7 @@ await t.test('a named person sets a value with one click', async (t) => {
   await checkout.getByText('Applied by 3 of 3').waitFor()
   await page.unroute('**/adoption')
   await checkout.getByText(`${flag} is false`).waitFor()
-  await checkout.getByText('19 uses left today').waitFor()
+  await checkout.getByText('19 changes left today').waitFor()
   t.equal(harness.value(flag), false)
 
   const scale = card(page, 'scale')
@@ -138,10 +138,10 @@ await t.test('a temporary use is extended and ended, and never reads as a rollba
   const writer = (): string => harness.machine.reads.get(level)!.changeId
   const running = page.getByRole('list', { name: 'Temporary changes' })
   await button(page, 'Set to "debug" for 20m').click()
-  await page.getByText('19 uses left today').waitFor()
+  await page.getByText('19 changes left today').waitFor()
   const first = writer()
   await button(running, 'Extend to 20m from now').click()
-  await page.getByText('18 uses left today').waitFor()
+  await page.getByText('18 changes left today').waitFor()
   const second = writer()
   t.match(harness.change(first).end, { state: 'extended', extendedBy: second })
 

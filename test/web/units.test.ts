@@ -66,7 +66,7 @@ await t.test(
     await page.route(`**/changes/${changeId}/adoption`, (route) => route.fulfill({ json }))
     await page
       .getByRole('listitem')
-      .filter({ hasText: 'was rolled back, but has 1 failing unit' })
+      .filter({ hasText: 'was rolled back, but has 1 failing replica' })
       .getByRole('link')
       .click()
     for (const text of [
@@ -101,7 +101,7 @@ await t.test('a promotion leads with the units that fail, and is no routine', as
   const { page } = await onPhone(t, harness, '/key')
   const json = adoption(3, [straggler('try-1', 'failing', 'no database')], { changeId: source })
   await page.route(`**/changes/${source}/adoption`, (route) => route.fulfill({ json }))
-  const warning = 'Units fail with these values in /prod/try/'
+  const warning = 'Replicas fail with these values in /prod/try/'
   await go(page, `/changes/${changeId}`)
   t.match(await page.getByRole('alert').filter({ hasText: warning }).innerText(), 'no database')
   await page.getByText('It leaves out values (/prod/live/b).').waitFor()

@@ -46,6 +46,6 @@ async function signalsAt({ client }: ProcessCluster, address: string): Promise<r
       }),
     )
   } catch (error) {
-    return [`no answer about its signals: ${String(error)}`]
+    return [`no answer about its metrics: ${String(error)}`]
   }
 }

@@ -28,7 +28,7 @@ export async function deployDuringRollout(team: Team): Promise<void> {
     const id = await team.change('--set /prod/shop/MODE=fast --set /prod/web/upload_limit=4k')
     for (const service of services) await machine.run(restart(service))
     const shown = await team.countersign(`show ${id} --verbose`)
-    narrator.expect(/now +10 % of the units/.test(shown), 'change', 'is in its first stage')
+    narrator.expect(/now +10 % of the replicas/.test(shown), 'change', 'is in its first stage')
     for (const service of services) await machine.run(rolledOut(service))
     await team.expectSettings('shop', 'fast sesame')
     await team.expectSettings('web', 'large uploads')

@@ -38,7 +38,7 @@ export const outages: readonly Outage[] = [
     { release: 2 },
     { new_router: true },
   ),
-  outage('cut-off', 'Cloudflare 2022-06', 'a network rule cuts units off from the cluster', {
+  outage('cut-off', 'Cloudflare 2022-06', 'a network rule cuts replicas off from the cluster', {
     firewall_deny: ['0.0.0.0/0'],
   }),
   outage('extra-field', 'CrowdStrike 2024-07', 'one field too many passes the validator', {
@@ -55,7 +55,7 @@ export const outages: readonly Outage[] = [
   outage('tool-off', 'Cloudflare 2025-12', 'turning a security tool off meets a bug', {
     waf_enabled: false,
   }),
-  outage('late-crash', 'Azure Front Door 2025-10', 'units crash after the stages have passed', {
+  outage('late-crash', 'Azure Front Door 2025-10', 'replicas crash after the stages have passed', {
     index_format: 2,
   }),
   outage('shared-overload', 'GitHub 2026-02', 'a shorter cache overloads a shared database', {

@@ -23,7 +23,7 @@ export interface Row {
 }
 
 export function tableOf(rows: readonly Row[]): string {
-  const head = ['outage', 'noticed by', `units harmed, of ${fleetSize}`, 'without stages']
+  const head = ['outage', 'noticed by', `replicas harmed, of ${fleetSize}`, 'without stages']
   const cells = rows.map(({ outage, staged, atOnce }) => [
     `${outage.like}: ${outage.cause}`,
     staged.noticed ?? 'nothing; a person rolled back',
@@ -55,6 +55,6 @@ export function storyCells(result: StoryResult): readonly string[] {
 }
 
 export function storyTableOf(results: readonly StoryResult[]): string {
-  const head = ['replay', 'what happens', 'units harmed', 'most down', 'harmless through']
+  const head = ['replay', 'what happens', 'replicas harmed', 'most down', 'harmless through']
   return markdownOf(head, results.map(storyCells))
 }

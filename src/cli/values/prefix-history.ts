@@ -125,7 +125,7 @@ function eventText(
   if (isEnd === true) return 'ended'
   if (kind === 'rollback') {
     const isLapse = isEmergency && by.length === 0 && index !== epochStartIndex(index)
-    return isLapse ? 'lapsed' : 'rolled back'
+    return isLapse ? 'rolled back, not ratified' : 'rolled back'
   }
   if (kind !== 'activation') return escapeLine(kind)
   if (change?.kind === 'rollback') return 'rollback'

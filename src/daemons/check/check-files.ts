@@ -82,7 +82,7 @@ export async function checkFiles(context: CheckContext, subject: Subject): Promi
   const failed = outcomes.find(({ passed }) => !passed)
   if (failed !== undefined) return failed
   const warned = outcomes.find(({ findingsTotal }) => findingsTotal !== undefined)
-  const text = `${path.basename(plan.check.program)} passed with ${counted(outcomes.length, 'choice')}.`
+  const text = `${path.basename(plan.check.program)} passed with ${counted(outcomes.length, 'alternative')}.`
   return warned ? { ...warned, text: `${text} ${warned.text}` } : withoutOutput(true, text)
 }
 

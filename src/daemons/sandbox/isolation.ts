@@ -78,5 +78,5 @@ function adviceOn(complaint: string): string {
   if (!/namespace|permi|read-only/i.test(complaint)) return ''
   return readText('/proc/sys/kernel/apparmor_restrict_unprivileged_userns').trim() === '1'
     ? ' Allow bwrap to use user namespaces in AppArmor.'
-    : ' Allow user namespaces for this unit, or run trials in a separate pod.'
+    : ' Allow user namespaces for this systemd unit, or run trials in a separate pod.'
 }

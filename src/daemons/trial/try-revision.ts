@@ -27,7 +27,7 @@ export async function tryRevision(options: TrialOptions, subject: Subject): Prom
   const results = tried.choices.map((one) => withoutPlaces(resultOf(one), `With ${one.name}: `))
   return {
     outcome: 'pass',
-    sentence: `${service} passes with ${counted(results.length, 'choice')}.`,
+    sentence: `${service} passes with ${counted(results.length, 'alternative')}.`,
     findings: results.flatMap(({ findings }) => findings),
     remarks: results.find(({ remarks }) => remarks.length > 0)?.remarks ?? [],
   }

@@ -132,7 +132,7 @@ function standingSection(approvals: readonly StandingRow[]): string[] {
           fact('Approved by', approvers.join(', ')),
           timeFact('In effect', from),
           timeFact('Replaced or removed', replacedAt),
-          fact('Uses', `${uses}, of at most ${document.perDay} a day`),
+          fact('Changes', `${uses}, of at most ${document.perDay} a day`),
         ]
         return `<li><b>${html(name)}</b>: ${html(standingText(document, timeText))}<br>${facts.filter(Boolean).join('; ')}<br><small><code>${html(changeId)}</code></small></li>`
       },

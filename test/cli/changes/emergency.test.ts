@@ -75,7 +75,10 @@ await t.test('one that nobody ratifies is shown as rolled back', async (t) => {
     (await cs('history /prod/speed')).stdout,
     /Rolled back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,
   )
-  t.match((await cs('history /prod/')).stdout, / lapsed .* Slow.*\n.* emergency .* Slow/)
+  t.match(
+    (await cs('history /prod/')).stdout,
+    / rolled back, not ratified .* Slow.*\n.* emergency .* Slow/,
+  )
 })
 
 await t.test('one that is overwritten for good threatens no rollback', async (t) => {

@@ -57,7 +57,7 @@ const sentence = 'applied by 2 of 3; shop-7 refused: "<b>no\\u{1b} pool"'
 
 await t.test('show and get say who runs it, and the value stays bare', async (t) => {
   const { stdout } = await cs(`show ${id}`, { ...partly, waitsFor: 'more replicas' })
-  t.match(stdout, `units       ${sentence}\n  waiting     more replicas\n`)
+  t.match(stdout, `replicas    ${sentence}\n  waiting     more replicas\n`)
   t.match(stdout, /shop-7 +refused .* shop +<b>no\\u\{1b\} pool\n/)
   const got = await cs('get /prod/pool', partly)
   t.equal(got.stdout, '2\n')
@@ -71,7 +71,7 @@ await t.test('without reports, or from an older node, nothing is said of units',
   for (const answer of [adoption(0), new CountersignError('MALFORMED_REQUEST', 'no such call')]) {
     const shown = await cs(`show ${id}`, answer)
     t.equal(shown.exit, 0)
-    t.notMatch(shown.stdout, /unit/)
+    t.notMatch(shown.stdout, /replica/)
     const { exit, stdout, stderr } = await cs('get /prod/pool', answer)
     t.strictSame([exit, stdout, stderr], [0, '2\n', ''])
   }
@@ -98,7 +98,7 @@ await t.test('show and a wait give the way on, once', async (t) => {
   const stuck = { ...partly, nextSteps: ['Start\u001b a replica.'] }
   t.match((await cs(`show ${id}`, stuck)).stdout, '  next        Start\\u{1b} a replica.\n')
   const { stderr } = await cs(`show ${id} --wait 1d`, stuck, stuck, adoption(3))
-  t.equal(stderr.match(/ a unit/g)?.length, 1)
+  t.equal(stderr.match(/ a replica/g)?.length, 1)
   const live = adoption(3, [], { nextSteps: ['A host is lost.'] })
   t.match(await cs(`show ${id} --wait 1d`, live), { exit: 0, stderr: /A host is lost/ })
   t.match((await cs(`show ${id}`, { ...live, ...adoption(0) })).stdout, 'A host is lost.')

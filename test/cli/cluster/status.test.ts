@@ -187,7 +187,7 @@ await t.test(
     const { exit, stdout } = await statusWith('leader', 'follower', 'follower')
     t.equal(exit, 0)
     t.match(stdout, /^An incident is not over[^]*\nThe nodes work, but an incident is not over/)
-    t.equal(stdout.match(/has 2 failing replicas and 1 silent unit/g)?.length, 1)
+    t.equal(stdout.match(/has 2 failing replicas and 1 silent replica/g)?.length, 1)
     t.match(stdout, 'Po\\u{202e}ol')
     const [, advised = ''] = /`countersign\s([^`]+)`/.exec(stdout) ?? []
     t.match(await cs(advised.replace(/\s+/g, ' ')), { exit: 0, stdout: /Po.*ol/ })

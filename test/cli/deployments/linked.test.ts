@@ -420,10 +420,10 @@ await inNewCluster(
       { ...counts, changeId: id(0), of: 'change', states: { died: 1 }, stragglers: [] },
     ]
     Object.assign(client, { adoption: () => Promise.resolve({ value, revision: 1 }) })
-    t.match((await typed('carol', 'approve --all --yes')).stderr, /Left out: .*Units fail with/)
+    t.match((await typed('carol', 'approve --all --yes')).stderr, /Left out: .*Replicas fail with/)
     const { stderr, asked } = await typed('carol', `approve ${id(1)}`, { answers: ['n'] })
-    t.match(stderr, /^warning: Units fail with these values in \/staging\/shop\/: .*1 died/)
-    t.match(asked.join(), /Units fail with .*Approve "size" anyway\?/)
+    t.match(stderr, /^warning: Replicas fail with these values in \/staging\/shop\/: .*1 died/)
+    t.match(asked.join(), /Replicas fail with .*Approve "size" anyway\?/)
     t.equal(states(), 'ACTIVE OPEN')
   },
 )

@@ -50,7 +50,10 @@ await t.test('a prefix is deleted, and the file brings it back', async (t) => {
 
 await t.test('a first value that is still in its stages is not left out', async (t) => {
   await carry('propose --title Staged --set /prod/new=1 --stage 10%:5m --stage 100%:15m')
-  t.match(await cs('get / --format paths'), { stdout: /"\/prod\/new": 1/, stderr: /not all units/ })
+  t.match(await cs('get / --format paths'), {
+    stdout: /"\/prod\/new": 1/,
+    stderr: /not all replicas/,
+  })
 })
 
 await t.test('what the caller may not read is named', async (t) => {

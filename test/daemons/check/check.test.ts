@@ -217,7 +217,7 @@ await t.test('each choice of a standing approval has to pass', async (t) => {
   t.has(await cs(...byHand, '--choices-checked'), { exit: 0 })
 
   t.equal((await change(good)).state, 'APPROVED')
-  t.match((await once()).stdout, 'validate passed with 2 choices.')
+  t.match((await once()).stdout, 'validate passed with 2 alternatives.')
   t.equal((await change(good)).state, 'ACTIVE')
   await approve(await propose('--delete', '/sys/standing/shop'))
 })

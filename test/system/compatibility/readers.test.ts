@@ -157,7 +157,11 @@ for (const how of level > releasedLevel ? ['founded at', 'raised to'] : ['founde
       (said) => said.includes('restarts or reloads') && !said.includes('are not over'),
     )
     const sheet = await own(`propose ${switchOff} --yes`)
-    t.match(sheet, /because a turn took[^]*Units: /, 'the nodes time the turns of older units too')
+    t.match(
+      sheet,
+      /because a round took[^]*Replicas: /,
+      'the nodes time the turns of older units too',
+    )
     await runExamples(t, stage.directory)
 
     const node = stage.cluster.node('node-1')

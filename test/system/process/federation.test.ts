@@ -192,7 +192,7 @@ await t.test('a change waits while its units fail, and hidden paths are reported
     () => eu.client.adoption({ changeIds: [changeId] }),
     ({ value }) => value[0]?.failed === 1,
   )
-  t.match(await once(), { code: 0, text: /restricts paths under[^]*unhealthy on 1 of 1 units/ })
+  t.match(await once(), { code: 0, text: /restricts paths under[^]*unhealthy on 1 of 1 replicas/ })
   t.same(await openHere(), [])
 })
 

@@ -74,7 +74,7 @@ export const harmfulChanges: readonly Scenario[] = [
   {
     name: 'taken-port',
     program: 'nginx',
-    what: 'a port is in use, which shows only when one unit restarts after the rollout',
+    what: 'a port is in use, which shows only when one replica restarts after the rollout',
     async play(site) {
       await site.rollOut({ ALSO_LISTEN: `${site.backend}:${port}` })
       await site.endOfRollout()

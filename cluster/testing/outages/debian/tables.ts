@@ -17,7 +17,7 @@ const harmCell = ({ harm, isStillHarmed }: ScenarioResult): string =>
 
 function toldCell({ notices, advice }: ScenarioResult): string {
   const ways = [
-    ...(notices.length > 0 ? ['a notice'] : []),
+    ...(notices.length > 0 ? ['a notification'] : []),
     ...(advice.length > 0 ? ['`show`'] : []),
   ]
   return ways.join(' and ') || 'nothing'
@@ -25,13 +25,13 @@ function toldCell({ notices, advice }: ScenarioResult): string {
 
 export const harmfulTable: Table = {
   columns: {
-    'units harmed': harmCell,
+    'replicas harmed': harmCell,
     'fewest serving': (result) => result.fewestServing,
     'rolled back': (result) => result.rolledBack,
   },
   isGood: ({ harm, isStillHarmed, rolledBack }) =>
     rolledBack === 'by the nodes' && harm.units <= 1 && !isStillHarmed,
-  summary: 'harmful changes were rolled back by the nodes, and harmed at most one unit',
+  summary: 'harmful changes were rolled back by the nodes, and harmed at most one replica',
 }
 
 export const accidentTable: Table = {
@@ -43,7 +43,7 @@ export const accidentTable: Table = {
     'people told by': toldCell,
   },
   isGood: ({ harm }) => harm.units === 0,
-  summary: 'accidents passed without harm to a healthy unit',
+  summary: 'accidents passed without harm to a healthy replica',
 }
 
 /** Returns false if a replay broke off. If the scenarios were chosen by name, a miss or a skipped one counts too. */

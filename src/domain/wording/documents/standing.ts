@@ -187,7 +187,7 @@ function wordingOf(timeText: TimeText): Wording<StandingApproval> {
       ),
     ],
     perDay: (before, after = 0) => [
-      clause(`now allows ${counted(after, 'use')} a day${insteadOf(before)}`),
+      clause(`now allows ${counted(after, 'change')} a day${insteadOf(before)}`),
     ],
     stages: (_, after) => [
       clause(`a pre-approved change ${after === 'none' ? 'no longer' : 'now'} has stages`),

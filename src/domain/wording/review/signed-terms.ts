@@ -84,7 +84,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
       const texts = kind === 'emergency' ? lapseTexts(body.base) : []
       return texts.length === 0
         ? []
-        : [{ name: 'lapse', lines: ['If it is not ratified in time:', ...texts] }]
+        : [{ name: 'emergency', lines: ['If it is not ratified in time:', ...texts] }]
     },
     compared: neverChanges,
   },

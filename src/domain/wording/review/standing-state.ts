@@ -41,7 +41,7 @@ export function keptText({ paths, why }: NonNullable<EndView['kept']>): string {
 export function standingStateText({ state, suspended, usesLeft }: StandingView): string {
   switch (state) {
     case 'in-force':
-      return `in force, ${counted(usesLeft, 'use')} left today`
+      return `in force, ${counted(usesLeft, 'change')} left today`
     case 'used-up':
       return 'used up until midnight UTC'
     case 'frozen':

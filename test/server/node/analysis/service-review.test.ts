@@ -338,7 +338,7 @@ await t.test('a way of reading outlasts its units, until another replaces it', a
   hear({ ...exec, allowed: ['PATH'] })
   t.equal(await said(put({ PATH: 'x' })), '')
   clock.pass(readModeKeptMs + minute)
-  t.match(await said(put({ PATH: 'x' })), /^No unit/)
+  t.match(await said(put({ PATH: 'x' })), /^No replica/)
 })
 
 await t.test(

@@ -498,7 +498,7 @@ await t.test(
       scene.fail('a', 'silent')
     }
     scene.fail('b')
-    t.match(await after(60), { length: 2, 1: /has 1 failing replica and 1 silent unit/ })
+    t.match(await after(60), { length: 2, 1: /has 1 failing replica and 1 silent replica/ })
   },
 )
 
@@ -515,7 +515,7 @@ await t.test(
     t.equal((await after(10)).length, 1)
     const harmedAt = scene.now
     scene.fail('b')
-    t.match(await after(30), { length: 2, 1: /was rolled back, but has 1 failing unit/ })
+    t.match(await after(30), { length: 2, 1: /was rolled back, but has 1 failing replica/ })
     t.equal(scene.incident(changeId).firstBadAt, harmedAt)
   },
 )
@@ -526,7 +526,7 @@ await t.test('a rollback that harms is told once', async (t) => {
   scene.rollBack(changeId)
   await after(2)
   scene.fail('a')
-  t.match(await after(30), [/was rolled back, but has 1 failing unit/])
+  t.match(await after(30), [/was rolled back, but has 1 failing replica/])
   t.equal((await after(90)).length, 1)
 })
 
