@@ -15,7 +15,7 @@ import {
   type ValueRemark,
 } from '../read/read-settings.js'
 import { shapeForCluster, type ClusterShaping } from '../read/shape-for-cluster.js'
-import { shapeSettings, type Stored } from '../read/shape-settings.js'
+import { shapeFiles, shapeSettings, type Stored } from '../read/shape-settings.js'
 import {
   closedJson,
   gapsIn,
@@ -84,6 +84,7 @@ export async function compareFiles(
     shaping === undefined
       ? shapeSettings(read, stored, known)
       : await shapeForCluster(client, read, stored, { ...shaping, ...known })
+  base.followSealing(settings, active, () => shapeFiles(read, stored, known))
   const needed = new Set(
     settings.flatMap(({ path, value }) => gapsIn(path, value).map((gap) => gap.path)),
   )

@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs'
 import { isLayoutPath, isOpen } from '../../../core/approval/index.js'
 import { caches } from '../../../base/caches.js'
 import { CountersignError } from '../../../base/errors.js'
+import { groupedBy } from '../../../base/grouped-by.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import { canonicalText } from '../../../core/signing/index.js'
 import type { EntryContent } from '../../../core/state-machine/index.js'
@@ -13,7 +14,8 @@ import type { CountersignClient } from '../../../client/api/index.js'
 import { exactLine } from '../../../domain/wording/review/index.js'
 import type { LocalState } from './local-state.js'
 import type { Setting } from '../read/read-settings.js'
-import { Plain, type RawValue } from '../../../domain/formats/index.js'
+import { fieldPathOf, listOfPart, Plain, type RawValue } from '../../../domain/formats/index.js'
+import { fieldsOf, takeOut } from '../secrets/split-secrets.js'
 import type { Facts, Pair } from './verdicts.js'
 
 /** The paths in the order of the files, each with the fingerprint of how it is written. */
@@ -105,6 +107,58 @@ export class FileBase {
       if (pair !== undefined) this.#set(path, pair)
     }
     this.#form = form ?? this.#form
+  }
+
+  /**
+   * A list is split as the cluster seals it, so a colleague who seals it in another way changes the file's fingerprints.
+   * This renews those of each list that is unedited when it is split in the old way. `readWhole` gives the unsplit lists.
+   */
+  followSealing(
+    settings: readonly Setting[],
+    active: ReadonlyMap<string, EntryContent>,
+    readWhole: () => readonly Setting[],
+  ): void {
+    const basedParts = groupedBy(
+      this.paths.filter((path) => this.#pairs.get(path)?.file !== ''),
+      listOfPart,
+    )
+    const parts = groupedBy(settings, ({ partOf }) => partOf)
+    let wholes: ReadonlyMap<string, Setting> | undefined
+    for (const list of settings) {
+      const { path } = list
+      const [pair, content] = [this.#pairs.get(path), active.get(path)]
+      const [had, has] = [basedParts.get(path) ?? [], parts.get(path) ?? []]
+      if (!pair || content === undefined || had.length + has.length === 0) continue
+      if (this.#isUnedited(list) || pair.cluster === this.#ofContent(path, content)) continue
+      wholes ??= new Map(readWhole().map((one) => [one.path, one]))
+      const whole = wholes.get(path)
+      if (whole === undefined) continue
+      const sealed = new Set(had.map(fieldPathOf))
+      const fields = fieldsOf(path, whole.value).filter((field) => sealed.has(field.path))
+      const earlier = takeOut(whole, fields)
+      // Of a secret that was never compared, nobody knows whether it is edited. That only holds up the list that it joins.
+      const unknown = earlier.filter((one) => {
+        const its = this.#pairs.get(one.path)
+        return its === null || its?.isUncompared === true
+      })
+      if (!earlier.every((one) => unknown.includes(one) || this.#isUnedited(one))) continue
+      if (!unknown.every((one) => has.some((part) => part.path === one.path))) {
+        if (content.kind === 'sealed') this.#pairs.set(path, null)
+        continue
+      }
+      for (const one of [list, ...has.filter((part) => !had.includes(part.path))]) {
+        const cluster = this.#pairs.get(one.path)?.cluster ?? ''
+        this.#set(one.path, { ...this.#pairOf(one.path, one, undefined), cluster })
+      }
+      // The file has not deleted the parts that it no longer has.
+      for (const gone of had.filter((one) => !has.some((part) => part.path === one)))
+        this.#set(gone, { file: '', text: '', cluster: this.#pairs.get(gone)?.cluster ?? '' })
+    }
+  }
+
+  #isUnedited(setting: Setting): boolean {
+    const [pair, { file, text }] = [this.#pairs.get(setting.path), this.#ofSetting(setting)]
+    return pair?.file === file || pair?.text === text
   }
 
   /** Returns the fingerprints of a path at which the two differ. A new base notes that they have never agreed. */

@@ -130,7 +130,7 @@ export function splitSecrets(
   )
 }
 
-const looksSecret = ({ label, value }: Pick<Field, 'label' | 'value'>): boolean =>
+export const looksSecret = ({ label, value }: Pick<Field, 'label' | 'value'>): boolean =>
   pathsWithSecrets([{ path: label, modRevision: 0, after: { kind: 'value', value } }]).size > 0
 
 /** The same field of every item of a list. */
@@ -160,7 +160,11 @@ function inheritedSecrets(fields: readonly Field[], earlier: readonly Field[]): 
   return new Set(secrets)
 }
 
-function takeOut(setting: Setting, secrets: readonly Field[]): readonly [Setting, ...Setting[]] {
+/** Returns the setting with placeholders at these fields, and then its parts. */
+export function takeOut(
+  setting: Setting,
+  secrets: readonly Field[],
+): readonly [Setting, ...Setting[]] {
   if (secrets.length === 0) return [setting]
   const { path: list } = setting
   const start = pathOfPart(list, '').length
