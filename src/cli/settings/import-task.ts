@@ -51,13 +51,15 @@ export async function readTask(
   const author = await session.author()
   const client = await session.client()
   const origin = { below: placing.below, source: sourceOf(place, resolved) }
-  const marked = await findNamed(client, options.notSecret ?? [], placing.below, settings)
+  const marked = [
+    ...(await findNamed(client, options.notSecret ?? [], placing.below, settings)),
+    ...(await findCarriedMarks(client, author.clusterId, settings)),
+  ]
   const secret = await findNamed(client, options.secret ?? [], placing.below, settings)
   const foundedAt = (await session.clusterIfThere())?.genesis.featureLevel ?? 0
   const notSecret = [
     // The nodes know false alarms by whole values.
-    ...new Set(Array.from(marked, (path) => listOfPart(path) ?? path)),
-    ...(await findCarriedMarks(client, author.clusterId, settings)),
+    ...new Set(marked.map((path) => listOfPart(path) ?? path)),
     ...findWaitingMarks(await earlierChanges(client, { ...author, ...origin }), settings),
   ].filter((path) => !secret.has(path))
   const { sealFor, sealedFor } = sealTargetsOf(
@@ -78,7 +80,7 @@ export async function readTask(
     leftOut,
     author,
     notSecret: new Set([
-      ...[...marked].filter((path) => !secret.has(path)),
+      ...marked.filter((path) => !secret.has(path)),
       ...notSecret,
       ...falseAlarmsIn(options.reason),
     ]),

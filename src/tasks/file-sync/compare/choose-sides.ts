@@ -1,6 +1,7 @@
 /** Decides for each difference whether the file's value or the cluster's counts. */
 import { foldersOver } from '../../../base/folders-over.js'
 import { groupedBy } from '../../../base/grouped-by.js'
+import { listOfPart } from '../../../domain/formats/index.js'
 import type { Traced } from './trace-writes.js'
 import type { FileComparison } from './compare-files.js'
 import type { Compared } from '../read/named-settings.js'
@@ -56,7 +57,8 @@ export async function chooseSides(
 
 /**
  * A value and the paths beneath it come from one side if their shape differs. Otherwise a name could end as both a
- * value and a mapping, or a list with the secrets of another version of it.
+ * value and a mapping, or a list with the secrets of another version of it. A secret that both versions have belongs to
+ * the same item in each, so it does not follow the items that come or go beside it.
  */
 function tiedGroups(divergences: readonly Traced[]): readonly Conflict[] {
   const paths = new Set(divergences.map(({ item }) => item.path))
@@ -64,10 +66,12 @@ function tiedGroups(divergences: readonly Traced[]): readonly Conflict[] {
     foldersOver(path).findLast((above) => paths.has(above)) ?? path
   const sorted = divergences.toSorted((a, b) => (a.item.path < b.item.path ? -1 : 1))
   return [...groupedBy(sorted, topOf).values()].flatMap((group): Conflict[] => {
-    const [top, ...rest] = group
-    const isTied = group.some(
-      ({ item, verdict }) => !item.before || !item.after || verdict === 'both',
-    )
-    return isTied && top !== undefined ? [[top, ...rest]] : group.map((one) => [one])
+    const isContested = group.some(({ verdict }) => verdict === 'both')
+    const isReshaped = group.some(({ item }) => !item.before || !item.after)
+    const isTied = ({ item: { path, before, after } }: Traced): boolean =>
+      isContested || (isReshaped && (listOfPart(path) === undefined || !before || !after))
+    const [top, ...rest] = group.filter(isTied)
+    const single = group.filter((one) => !isTied(one)).map((one): Conflict => [one])
+    return top === undefined ? single : [[top, ...rest], ...single]
   })
 }

@@ -1,6 +1,7 @@
 /** Works out what an import proposes and withdraws. */
 import { hasFeature, isLayoutPath, type Readership } from '../../../core/approval/index.js'
 import { ignoring } from '../../../base/failures.js'
+import { firstFew } from '../../../base/wording.js'
 import { hasPlaceholder } from '../../../domain/formats/index.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import type { Author } from '../../../client/changes/index.js'
@@ -18,6 +19,7 @@ import { withDigests } from '../read/named-settings.js'
 import { proposeLayouts } from '../layouts/propose-layouts.js'
 import { mayHold } from '../read/read-folder.js'
 import { plainOf, type Setting } from '../read/read-settings.js'
+import { findMovedParts } from '../secrets/former-secrets.js'
 import { carrySecrets, sealSecrets, type Sealing } from '../secrets/seal-secrets.js'
 import { selectEdits, type Selecting, type Selection } from './select-edits.js'
 import { WaitingSecrets } from '../secrets/waiting-secrets.js'
@@ -119,6 +121,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
   const mayHaveOldReaders = !hasFeature(request.foundedAt, 'sealedParts')
   const caveats = [
     ...(mayHaveOldReaders && wanted.some(getsParts) ? [oldReadersText] : []),
+    ...movedPartLines(await findMovedParts(edits, request.copy.secrets)),
     ...temporaryLines(
       comparison,
       written,
@@ -188,6 +191,14 @@ export function passedOverLines({ passedOver }: Pick<Selection, 'passedOver'>): 
   const names = passedOver.slice(0, namedMax).join(', ') + (more > 0 ? ` and ${more} more` : '')
   return [
     `This import leaves out ${names}. It cannot tell whether the files have a new secret there. If they do, import with --use-file NAME.`,
+  ]
+}
+
+/** Approvers cannot see that such a secret is not new. */
+function movedPartLines(paths: readonly string[]): readonly string[] {
+  if (paths.length === 0) return []
+  return [
+    `This import seals ${firstFew(paths, namedMax)} again, with what the list already has. An item without an id or a name needs that whenever it is edited or moved.`,
   ]
 }
 

@@ -1,10 +1,14 @@
 /** A value that was approved as no secret stays readable while it is the same, or its new lines cannot hold one. */
+import { pushAll } from '../../../base/lists.js'
 import { hintsAtSecret } from '../../../base/secret-names.js'
 import { falseAlarmsIn } from '../../../domain/risk/index.js'
 import { entriesAt, Reasons } from '../../../client/api/internal.js'
 import type { CountersignClient } from '../../../client/api/index.js'
 import { plainOf, type Setting } from '../read/read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
+import { secretText } from './known-secrets.js'
+import { fieldsOf, looksSecret, type Field } from './split-secrets.js'
+import { isPlaceholder } from '../../../domain/formats/index.js'
 import { writtenBy } from '../plan/change-ids.js'
 import type { EarlierChange } from '../plan/earlier-imports.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
@@ -12,6 +16,7 @@ import { canonicalText, type Json } from '../../../core/signing/index.js'
 /** Much wider than the scanner, because nobody looks at a marked value for secrets again. */
 const mayBeSecret = (line: string): boolean => hintsAtSecret(line) || /@|[\w+/=-]{20}/.test(line)
 
+/** Returns paths of settings, and of the false alarms inside a list that was edited or has sealed parts. */
 export async function findCarriedMarks(
   client: CountersignClient,
   clusterId: string,
@@ -31,9 +36,12 @@ export async function findCarriedMarks(
     const [before = null, after = null] = [plainOf(content), values.get(path)]
     const isSafeEdit =
       typeof before === 'string' && isText(after) && !mayAddSecret(path, before, after)
-    if (canonicalText(before) === canonicalText(after) ? !suspects.has(path) : !isSafeEdit) continue
+    const isSame = canonicalText(before) === canonicalText(after)
+    const isWhole = isSame ? suspects.has(path) : isSafeEdit
+    const marks = isWhole ? [path] : unchangedAlarms(path, before, after)
+    if (marks.length === 0) continue
     const { reason } = await reasons.ofChange(changeId)
-    if (falseAlarmsIn(reason).has(path)) carried.push(path)
+    if (falseAlarmsIn(reason).has(path)) pushAll(carried, marks)
   }
   return carried
 }
@@ -55,6 +63,21 @@ export function findWaitingMarks(
 }
 
 const isText = (value: Json): value is string => typeof value === 'string' && value.includes('\n')
+
+/** Returns the fields that look like secrets and are readable already, unless another field may be a new secret. */
+function unchangedAlarms(list: string, before: Json, after: Json): readonly string[] {
+  const lineOf = ({ label, value }: Field): string =>
+    `field${label.slice(list.length)}: ${secretText(value)}`
+  const earlier = fieldsOf(list, before)
+  const sealed = new Set(earlier.flatMap(({ path, value }) => (isPlaceholder(value) ? path : [])))
+  const known = new Set(earlier.map(lineOf))
+  const fields = fieldsOf(list, after).filter(
+    ({ path, value }) => !sealed.has(path) && !isPlaceholder(value),
+  )
+  const isRisky = (field: Field): boolean =>
+    !known.has(lineOf(field)) && (mayBeSecret(lineOf(field)) || looksSecret(field))
+  return fields.some(isRisky) ? [] : fields.filter(looksSecret).map(({ path }) => path)
+}
 
 function mayAddSecret(path: string, before: string, after: string): boolean {
   const known = new Set(before.split('\n'))

@@ -2,7 +2,7 @@
 import { openStates } from '../../../core/approval/index.js'
 import { ignoreFailure } from '../../../base/failures.js'
 import { groupedBy } from '../../../base/grouped-by.js'
-import { listOfPart } from '../../../domain/formats/index.js'
+import { fieldPathOf, listOfPart } from '../../../domain/formats/index.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import { openRevision, type CountersignClient } from '../../../client/api/index.js'
 import type { KnownSecrets } from './known-secrets.js'
@@ -86,4 +86,28 @@ export async function findUnseenParts(
     }
   }
   return unseen
+}
+
+/**
+ * A secret is sealed for its path, and that of an item without a name changes with the item. Returns the new parts that
+ * are known to have the secret of a part which they replace.
+ */
+export async function findMovedParts(
+  edits: readonly DiffView[],
+  secrets: KnownSecrets,
+): Promise<readonly string[]> {
+  const unnamed = edits.filter(({ path }) => fieldPathOf(path) !== path)
+  const moved = new Set<string>()
+  for (const parts of groupedBy(unnamed, ({ path }) => listOfPart(path)).values()) {
+    const added = parts.filter(({ before }) => before === undefined)
+    for (const { path, before, after } of parts) {
+      if (before?.kind !== 'sealed' || after !== undefined) continue
+      for (const other of added.filter((one) => !moved.has(one.path))) {
+        if ((await secrets.holds(path, before, plainOf(other.after) ?? null)) !== true) continue
+        moved.add(other.path)
+        break
+      }
+    }
+  }
+  return [...moved]
 }
