@@ -114,6 +114,8 @@ const doubtTexts: Readonly<Record<Doubt, string>> = {
   unrelated: 'Nothing shows that the file belongs to this prefix, so check --below.',
   'maybe edited': 'The file is not older than that, so this may be your own edit.',
   'kept out': 'The file has no secrets so far.',
+  'sealed whole':
+    'A list or mapping that was sealed whole is replaced whole. The file may have the only copy of its secrets that you can read.',
 }
 
 const spellingTexts: Readonly<Record<SpellingDoubt, string>> = {
@@ -145,6 +147,10 @@ function sideTexts(alike: readonly Conflict[], secrets: ReadonlySet<string>): re
   const one = alike.flat().find(({ doubt }) => doubt !== undefined)
   if (one?.doubt === undefined)
     return alike.filter((each) => !isOfSpellingAlone(each)).map(conflictText)
+  if (one.doubt === 'sealed whole') {
+    const lists = alike.flat().flatMap(({ item, doubt }) => (doubt === one.doubt ? item.path : []))
+    return [`${lastWriterOf(one)} has changed ${namesOf(lists)}. ${doubtTexts[one.doubt]}`]
+  }
   const isGone = one.item.before === undefined
   const paths = alike.flat().flatMap(({ item }) => (!item.before === isGone ? item.path : []))
   const what = isGone ? `has ${namesOf(paths)}, deleted` : `lacks ${namesOf(paths)}, set`
@@ -174,15 +180,20 @@ function conflictText(conflict: Conflict): string {
   if (lost !== undefined && one.verdict !== 'both') {
     const dropped = conflict.find(({ item }) => !item.before && listOfPart(item.path) !== undefined)
     const other = dropped
-      ? ` The cluster's lacks the one at ${dropped.item.path}, and the file may have the only copy that you can read.`
+      ? ` The cluster's value would delete the secret at ${dropped.item.path} from the file, which may have the only copy that you can read.`
       : ''
     return `The file's value at ${path} would delete the secret at ${lost.item.path}.${other}`
   }
-  if (conflict.every(({ verdict }) => verdict === 'cluster'))
+  // Nobody knows whether the file has edited a secret that was never compared.
+  const isDeleted = ({ item, verdict }: Traced): boolean =>
+    verdict === 'unknown' && item.before === undefined && listOfPart(item.path) !== undefined
+  if (conflict.every((each) => each.verdict === 'cluster' || isDeleted(each)))
     return `A secret at ${path} was deleted by ${writer}. The file may have the only copy that you can read.`
   if (one.verdict === 'file')
     return `The file has a placeholder or a reference at ${path}, which would replace the sealed secret.`
-  if (one.verdict !== 'unknown') return `${path} was changed both in the file and by ${writer}.`
+  const isEdited = conflict.some(({ verdict }) => verdict === 'file' || verdict === 'both')
+  if (one.verdict !== 'unknown' && isEdited)
+    return `${path} was changed both in the file and by ${writer}.`
   if (one.item.before === undefined)
     return `The file has ${one.item.path}, which ${writer} has deleted, and it is not known which is newer.`
   return one.isUncertain

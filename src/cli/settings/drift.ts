@@ -17,6 +17,7 @@ import {
   readLayoutRules,
   temporaryLines,
   leftOutText,
+  wholeSecretsText,
   type FileComparison,
 } from '../../tasks/file-sync/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../domain/wording/review/index.js'
@@ -93,7 +94,7 @@ export function define(command: Command, open: OpenSession): void {
       const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
       const agreeing = same + comparison.sameSecrets.length
       if (result.notCompared.length > 0) {
-        const text = `These secrets cannot be compared here, and may differ: ${namesOf(result.notCompared)}.`
+        const text = `These secrets cannot be compared here, and may differ: ${namesOf(result.notCompared)}.${wholeSecretsText(comparison, notCompared)}`
         if (differences.length === 0)
           throw new CountersignError('SECRET_NOT_COMPARED', `${text} ${restAgrees}`, {
             details: result,

@@ -5,6 +5,7 @@ import { badInput, failure, ignoring, outputFailure, usage } from '../../base/fa
 import { groupedBy } from '../../base/grouped-by.js'
 import {
   compareFiles,
+  findNotPulled,
   refuseUnreadable,
   layOutPull,
   planPull,
@@ -14,6 +15,7 @@ import {
   type PullPlan,
   type Setting,
   temporaryLines,
+  wholeSecretsText,
 } from '../../tasks/file-sync/index.js'
 import { placeFile } from '../../daemons/file-agent/index.js'
 import { editSettings, readValues, type RawValue } from '../../domain/formats/index.js'
@@ -86,7 +88,8 @@ async function pull(session: Session, place: string, options: Options): Promise<
 
   const { edited, closed, unplaced } = plan
   const pulled = plan.pulled.map(({ item }) => item.path)
-  const result = { below, files: written, pulled, edited, notCompared: closed, unplaced }
+  const notPulled = findNotPulled(plan, after)
+  const result = { below, files: written, pulled, edited, notCompared: closed, notPulled, unplaced }
   const differing = comparison.divergences.map(({ item }) => item.path)
   session.output.note(
     temporaryLines(comparison, differing, (paths, change) =>
@@ -96,14 +99,18 @@ async function pull(session: Session, place: string, options: Options): Promise<
   if (after.otherSecrets.length > 0)
     session.output.note(`sealed and in no file: ${namesOf(after.otherSecrets)}`)
   if (closed.length === 0) {
-    session.output.result(result, () => resultLines(plan, written))
+    session.output.result(result, () => resultLines(plan, written, notPulled))
     return
   }
-  session.output.note(resultLines(plan, written))
+  session.output.note(resultLines(plan, written, notPulled))
+  const whole = wholeSecretsText(comparison, closed)
+  const withIdentity = "run this with --identity where the service's identity file is."
   throw failure(
     'SECRET_NOT_COMPARED',
-    `The files may have other secrets than the cluster at ${namesOf(closed)}. These settings are left as they are.`,
-    "If the files do not need these secrets, there is nothing to do. To pull them too, run this with --identity where the service's identity file is.",
+    `The files may have other secrets than the cluster at ${namesOf(closed)}. These settings are left as they are.${whole}`,
+    notPulled.length > 0 || whole !== ''
+      ? `To pull the rest, ${withIdentity}`
+      : `If the files do not need these secrets, there is nothing to do. To pull them too, ${withIdentity}`,
     result,
   )
 }
@@ -161,14 +168,14 @@ async function writeFiles(
 }
 
 function resultLines(
-  { pulled, edited, unplaced, closed }: PullPlan,
+  { pulled, removed, edited, unplaced, closed }: PullPlan,
   written: readonly string[],
+  notPulled: readonly string[],
 ): readonly string[] {
   const secrets = pulled.flatMap(({ item }) => (item.before?.kind === 'sealed' ? item.path : []))
-  const removed = pulled.flatMap(({ item, value }) => (value === undefined ? item.path : []))
   const doubted = pulled.flatMap(({ item, spellingDoubt }) => (spellingDoubt ? item.path : []))
   return flatLines([
-    written.length + closed.length === 0 && 'nothing to pull',
+    written.length + closed.length + notPulled.length === 0 && 'nothing to pull',
     written.flatMap((name) => {
       const own = pulled.filter(({ file }) => file === name)
       return [
@@ -180,6 +187,8 @@ function resultLines(
     secrets.length > 0 && `written in plain text, so do not commit them: ${namesOf(secrets)}`,
     doubted.length > 0 &&
       `check that these have the quotes that your program needs: ${namesOf(doubted)}`,
+    notPulled.length > 0 &&
+      `not pulled, and still different from the cluster: ${namesOf(notPulled)}. \`countersign drift\` shows how.`,
     edited.length > 0 && `your edits stay, and are not active: ${namesOf(edited)}`,
     unplaced.length > 0 &&
       `in the cluster, and part of none of these files: ${namesOf(unplaced)}. \`countersign get --format\` prints a new file.`,

@@ -6,12 +6,13 @@ import type { DiffView } from '../../../domain/queries/index.js'
 import { readLevel, type CountersignClient } from '../../../client/api/index.js'
 import { readPolicies } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
+import { namesOf } from '../../../client/changes/path-names.js'
 import { iniSigns } from '../pull/choose-spelling.js'
 import type { FileComparison } from './compare-files.js'
 import { readInheritedLayout } from '../layouts/inherited-layout.js'
 import { planLayouts, type Comparing, type OrderChoice } from '../layouts/plan-layouts.js'
 import type { Setting } from '../read/read-settings.js'
-import { asSealed, maskSealed } from '../secrets/secrets.js'
+import { asSealed, isStructured, maskSealed } from '../secrets/secrets.js'
 import { isDrift } from './verdicts.js'
 
 type LayoutRules = Required<
@@ -60,6 +61,19 @@ export function findDrift(
   })
   const notCompared = divergences.flatMap(({ item, isUncertain }) => (isUncertain ? item.path : []))
   return { values, layouts: [...differences, ...blocked], notCompared, remarks }
+}
+
+/** Returns a sentence, with a space before it, if some of the secrets at `paths` hide plain settings too. */
+export function wholeSecretsText(
+  { divergences }: FileComparison,
+  paths: readonly string[],
+): string {
+  const named = new Set(paths)
+  const whole = divergences.flatMap(({ item }) =>
+    named.has(item.path) && isStructured(item.after) ? item.path : [],
+  )
+  if (whole.length === 0) return ''
+  return ` A list or mapping that is sealed whole may differ in its plain fields too: ${namesOf(whole)}.`
 }
 
 /** The quotes that `pull` must give a value in INI are no drift, although no layout has them. */

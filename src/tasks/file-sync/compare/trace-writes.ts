@@ -7,7 +7,14 @@ import { hasValue, type WorkingCopy } from './compare-files.js'
 import type { Divergence } from './verdicts.js'
 
 export type Doubt =
-  'rollback' | 'emptied' | 'other file' | 'shared' | 'unrelated' | 'maybe edited' | 'kept out'
+  | 'rollback'
+  | 'emptied'
+  | 'other file'
+  | 'shared'
+  | 'unrelated'
+  | 'maybe edited'
+  | 'kept out'
+  | 'sealed whole'
 
 /** A value may hold a reference, or would be written into INI with or without quotes that its program may need. */
 export type SpellingDoubt = 'reference' | 'unquoted' | 'quoted'
@@ -19,7 +26,7 @@ export interface Traced extends Divergence {
   readonly isEarlier: boolean
   /** The earlier writes that are known to have had another value. */
   readonly unlike: readonly HistoryView[]
-  /** Why `pull` does not know that the setting is to be added to the file, or removed from it. */
+  /** Why `pull` does not know that the setting is to be added to the file, removed from it, or replaced. */
   readonly doubt?: Doubt | undefined
   /** Why `pull` does not know how to write the cluster's value. */
   readonly spellingDoubt?: SpellingDoubt | undefined

@@ -8,7 +8,7 @@ import { chooseSides, type Choosing, type Side } from '../compare/choose-sides.j
 import { spellerOf } from './choose-spelling.js'
 import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { foldersOver, withDoubts } from './find-doubts.js'
-import { findLostSecrets } from './lost-secrets.js'
+import { findLostSecrets, findStaying, isClosed } from './lost-secrets.js'
 import { writesLayouts, type OrderChoice } from '../layouts/plan-layouts.js'
 import { mayHold, type LeftOut } from '../read/read-folder.js'
 import type { Setting } from '../read/read-settings.js'
@@ -37,6 +37,8 @@ export interface Pulled extends Traced {
 
 export interface PullPlan {
   readonly pulled: readonly Pulled[]
+  /** The pulled paths whose values leave the files. A list's secret that only moves is not among them. */
+  readonly removed: readonly string[]
   /** The paths at which the files keep their own value. */
   readonly edited: readonly string[]
   /** Secrets that may have changed, and that no identity opens. */
@@ -68,27 +70,58 @@ export async function planPull(
   const fileOf = placer(settings, elsewhere, pulling)
   const byFile = groupedBy(traced, ({ item }) => fileOf(item.path))
   const { examined, setBy } = await examine(client, pulling, comparison, { byFile, elsewhere })
-  const lost = await findLostSecrets(examined, base.secrets, (one) => openValue(one, copy))
-  const choices = await chooseSides(comparison, examined, choosing, (one) => {
-    const side = usualSide(one)
-    return side === 'cluster' && lost.has(one.item.path) ? undefined : side
+  const values = new Map<string, Json | undefined>()
+  for (const one of examined) values.set(one.item.path, await openValue(one, copy))
+  const lost = findLostSecrets(examined, values, base.secrets)
+  // No answer would change these, so they need no question. A secret that opens may be one that the author keeps.
+  const moot = findStaying(
+    examined.filter((one) => one.item.before?.kind !== 'sealed' || isClosed(one, values)),
+    values,
+  )
+  const doubted = examined.map((one): Traced => {
+    const isReplaced = lost.has(one.item.path) && one.item.before !== undefined
+    return isReplaced && usualSide(one) === 'cluster' ? { ...one, doubt: 'sealed whole' } : one
   })
-  const pulled: Pulled[] = []
-  const closed: Traced[] = []
-  for (const choice of choices.filter(({ side }) => side === 'cluster')) {
-    const { path, before } = choice.item
-    const value = await openValue(choice, copy)
-    if (before !== undefined && value === undefined) closed.push(choice)
-    else pulled.push({ ...choice, value, file: fileOf(path) ?? '', setBy: setBy.get(path) })
-  }
-  // A list stays as it is, or its items could get the secrets of others.
-  const closedLists = new Set(closed.map(({ item }) => listOfPart(item.path)))
+  const choices = await chooseSides(comparison, doubted, choosing, (one) => {
+    const side = usualSide(one)
+    if (side === 'file' || one.verdict === 'both' || isClosed(one, values)) return side
+    if (moot.has(one.item.path)) return 'cluster'
+    return lost.has(one.item.path) ? undefined : side
+  })
+  const taken = choices.filter(({ side }) => side === 'cluster')
+  const staying = findStaying(taken, values)
+  const pulled = taken
+    .filter(({ item }) => !staying.has(item.path))
+    .map((choice): Pulled => {
+      const { path } = choice.item
+      return {
+        ...choice,
+        value: values.get(path),
+        file: fileOf(path) ?? '',
+        setBy: setBy.get(path),
+      }
+    })
   return {
-    pulled: pulled.filter(({ item: { path } }) => !closedLists.has(listOfPart(path) ?? path)),
+    pulled,
+    removed: pulled.flatMap(({ item: { path }, value }) =>
+      value === undefined && (listOfPart(path) === undefined || lost.has(path)) ? path : [],
+    ),
     edited: choices.flatMap(({ item, side }) => (side === 'file' ? item.path : [])),
-    closed: closed.map(({ item }) => item.path),
+    closed: taken.flatMap((one) => (isClosed(one, values) ? one.item.path : [])),
     unplaced: all.flatMap(({ item }) => (fileOf(item.path) === undefined ? item.path : [])),
   }
+}
+
+/**
+ * Returns the settings that still differ after a pull, and that its plan does not account for. `after` compares the
+ * written files as `drift` does, so no reason for leaving a setting behind can hide it.
+ */
+export function findNotPulled(
+  { edited, closed, unplaced }: PullPlan,
+  after: FileComparison,
+): readonly string[] {
+  const named = new Set([...edited, ...closed, ...unplaced, ...after.temporary.keys()])
+  return after.divergences.flatMap(({ item: { path } }) => (named.has(path) ? [] : path))
 }
 
 async function openValue(
@@ -163,7 +196,9 @@ function usualSide({
   doubt,
   spellingDoubt,
 }: Traced): Side | undefined {
-  if (verdict === 'file' || writes.length === 0) return 'file'
+  // The file's list may be split at a field that the cluster has never sealed. Such a part goes with its list.
+  const followsList = verdict === 'cluster' && listOfPart(item.path) !== undefined
+  if (verdict === 'file' || (writes.length === 0 && !followsList)) return 'file'
   if (verdict === 'both' || doubt !== undefined || spellingDoubt !== undefined) return undefined
   const isSafe = verdict === 'cluster' || item.after === undefined || isEarlier || isUncertain
   return isSafe ? 'cluster' : undefined

@@ -199,6 +199,12 @@ function valueOf(content: Content | undefined): Json | undefined {
   return content?.kind === 'value' || content?.kind === 'detached' ? content.value : undefined
 }
 
+/** True for a list or a mapping that has something in it. */
+export function isStructured(content: Content | undefined): boolean {
+  const value = valueOf(content)
+  return typeof value === 'object' && Object.keys(value ?? {}).length > 0
+}
+
 function masked(content: Content, mask: (one: Scalar) => Scalar): Content {
   const value = valueOf(content)
   return value === undefined ? content : { kind: 'value', value: mapped(value, mask) }
