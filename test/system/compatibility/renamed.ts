@@ -38,6 +38,7 @@ export const movedPaths: readonly (readonly [old: string, now: string])[] = [
   ['describe/', 'domain/wording/documents/'],
   ['review/', 'domain/wording/review/'],
   ['client/', 'client/api/'],
+  ['changes/sealing/', 'client/changes/recipients/'],
   ['changes/', 'client/changes/'],
   ['library/', 'client/library/'],
   ['unit/', 'client/replica/'],
