@@ -154,7 +154,7 @@ await t.test('the quorum activates it, and everybody can read by whom', async (t
     '    2500',
     '',
     '  fingerprint <digest>',
-    '  fingerprint  <code>',
+    '  fingerprint <code>',
     '  state       ACTIVE',
     '  proposed    <time> (<ago>)',
     `  active      at index ${at}, <time>`,

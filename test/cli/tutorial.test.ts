@@ -41,7 +41,7 @@ await t.test('the tutorial works as it is written', async (t) => {
 
 await t.test('the first change of the README works as it is written', async (t) => {
   // The trial needs real processes: test/system/process/example-service.test.ts types its commands.
-  const [page = ''] = readRepositoryFile('README.md').split('](docs/guides/trials.md)')
+  const [page = ''] = readRepositoryFile('README.md').split('[tries each change]')
   t.ok(stepsOf(page).length > 3)
   await follow(t, page, {})
 })

@@ -358,6 +358,7 @@ export const changeRows: readonly Row[] = [
       'Config.Turn',
       'GET /changes/:changeId/adoption',
       'units',
+      'replicas',
     ],
     before: (driver) => driver.carry(one()),
     run: async (driver) => {

@@ -97,7 +97,7 @@ await t.test('report-check signs only for the revision that was tried', async (t
   ] as const) {
     t.match((await report(id, ...argv)).stderr, expected)
   }
-  t.match((await cs('report-check', id, 'lint', 'pass', '--as', 'linter')).stderr, /--code/)
+  t.match((await cs('report-check', id, 'lint', 'pass', '--as', 'linter')).stderr, /--fingerprint/)
   const code = ['--code', (await change(id)).contentDigest]
   const asBob = await cs('report-check', id, 'lint', 'pass', ...code, '--as', 'bob')
   t.match(asBob.stderr, /does not require the check lint from bob/)

@@ -52,7 +52,7 @@ await t.test('it takes all rules over a path together, as the nodes do', async (
     'carol',
     '  groups      operators',
     `  key         ${signerOf('carol').keyId.slice(0, 8)} (approve, propose)`,
-    `  fingerprint  ${shortCode(signerOf('carol').keyId)} (of the key)`,
+    `  fingerprint ${shortCode(signerOf('carol').keyId)} (of the key)`,
     `  cluster     example (${harness.clusterId.slice(0, 8)})`,
     '  folder      .countersign (this folder)',
     '',

@@ -77,7 +77,7 @@ await t.test('a past change passes, fails, or is said not to be evaluated', asyn
     [{ secrets: 'sealed' }, /plain text at \/lab\/b\/password/],
     [{ secrets: 'sealed', notSecret: ['/lab/b/password'] }, passes],
     [{ promote }, passes],
-    [{ promote: { ...promote, stood: '2m' } }, /not stood that long/],
+    [{ promote: { ...promote, stood: '2m' } }, /That time is not over yet/],
     [{ promote: { ...promote, from: '/lab/c/' } }, /\/lab\/c\/db has no value/],
     [{ promote: { ...promote, from: '/lab/c/', except: ['/lab/b/*'] } }, passes],
     [

@@ -145,12 +145,12 @@ await t.test('withdraw, reject, revoke, activate and ack reach the machine', asy
   const activation = composeAction({ ...head, action: 'activate', change: again })
   await t.rejects(client.activate(sign(activation, alice)), {
     code: 'TRANSITION_NOT_ALLOWED',
-    message: 'This change is activated automatically.',
+    message: 'The change activates by itself, not by hand.',
   })
   const ack = composeAck(head)
   await t.rejects(client.acknowledge(sign(ack, alice)), {
     code: 'TRANSITION_NOT_ALLOWED',
-    message: /has already acknowledged the log/,
+    message: /is acknowledged already/,
   })
 })
 

@@ -62,7 +62,7 @@ await t.test(
   async (t) => {
     const { countersign, start, processes, review, waiting } = await example(t)
     const verdict = /checkout (starts|does not start) with this/
-    const [, page = ''] = readRepositoryFile('README.md').split('](docs/guides/trials.md)')
+    const [, page = ''] = readRepositoryFile('README.md').split('[tries each change]')
     const steps = stepsOf(page.slice(0, page.indexOf('\n#')))
     t.equal(steps.length, 2)
     // Each command gets a start of its own, so the second start is tried too.
