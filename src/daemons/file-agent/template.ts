@@ -4,6 +4,7 @@
  */
 import { isAtOrBelow, isPath, listOfPart, type FileInput } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { withAdvice } from '../../base/failures.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
 import type { FindingPlace } from '../../domain/wording/review/index.js'
 import { Plain, quotedFor, quotedTreeFor } from '../../domain/formats/index.js'
@@ -399,10 +400,14 @@ function keepingItems(
   { from }: Reference,
   { secrets }: Scope,
 ): Undeliverable {
-  const isOfItem = error.blame.paths.some(
+  const item = error.blame.paths.find(
     (path) => isAtOrBelow(path, from) && secrets.get(path)?.kind !== 'closed',
   )
-  return isOfItem ? new Undeliverable(error, { ...error.blame, mustKeep: from }) : error
+  if (item === undefined) return error
+  const { next } = error.details
+  const orValue = `If the template is right, see which change wrote the item: countersign history ${item}`
+  const advice = typeof next === 'string' ? `${next} ${orValue}` : orValue
+  return new Undeliverable(withAdvice(error, advice), { ...error.blame, mustKeep: from })
 }
 
 function demandOf(form: string, from: Reference): FileInput['as'] {

@@ -49,6 +49,8 @@ await t.test('a new agent writes no file without values that it cannot read', as
       t.match(stderr, said)
     }
   }
+  const { stderr } = await boot('item', '{{ each /prod/shop/backends/ }}{{ value#ip }}{{ end }}')
+  t.match(stderr, 'countersign history /prod/shop/backends/', 'the value may be the wrong one')
   t.not((await boot('only', '{{ /prod/shop/list or 5 }}')).exit, 0, 'no value would be left')
 })
 
