@@ -191,12 +191,14 @@ export class UnitSource {
     const { prefix, within } = rangeOf(prefixes)
     const readMode =
       this.reporter || role.supervised?.isUnnamed ? undefined : writeReadMode(this.#readMode())
+    const { running } = this.unit.record
     return new Feed({
       client,
       upstreams,
       signal,
       watch: { prefix, ...definedFields({ within, reader, consumer: options.service, readMode }) },
-      stored: this.unit.record.running,
+      // A job lists again, because a watch would not say that a stored path has since been restricted.
+      stored: running && role.supervised?.isJob === true ? { ...running, isWhole: false } : running,
       seen: trust && kept?.received,
       confirmedAt: kept?.confirmedAt,
       skipped: kept?.skipped,

@@ -73,13 +73,17 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
     },
   ).finally(restoreV8Settings)
   const { why } = source.freshness
-  if (options.needsCurrentValues && why !== undefined && !isOutage(why.code)) {
-    await source.close()
-    throw failure(
-      why.code,
-      'The nodes answer, but this job cannot get the current values.',
-      'The program was not started. Correct what the line above says, and run this again.',
-    )
+  if (options.needsCurrentValues && why !== undefined) {
+    const isDown = isOutage(why.code)
+    // Only a job that names a cache has accepted old values during an outage.
+    if (!isDown || reading.cacheDir === undefined) {
+      await source.close()
+      const remedy = isDown
+        ? 'Run this again when the nodes answer, or add --cache to accept the last known values.'
+        : 'Correct what the line above says, and run this again.'
+      const next = `The program was not started. ${remedy}`
+      throw failure(why.code, 'This job cannot get the current values.', next)
+    }
   }
   if (isUnconfirmed && source.freshness.isFresh) {
     await refuseOutdatedPrefixes({ client: source.client, service: follows, prefixes }).catch(

@@ -7,6 +7,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { localHost, reservePort } from '../../../cluster/testing/harness/ports.js'
 import { programPath } from '../../../cluster/testing/harness/program.js'
 import { run } from '../../cli/terminal.js'
 
@@ -215,6 +216,55 @@ await t.test('a job does not run while a change is held back, and a service does
     const job = both('--once')
     t.same([await job.ended, job.said], [[0, null], { stdout: 'old\n', stderr: '' }])
   }
+})
+
+await t.test('a job takes no value from its cache that it may no longer read', async (t) => {
+  const job = () =>
+    start(...under('report', 'echo "$OPEN $SHUT"', '--once', '--cache=report-cache'))
+  await change('--set=/prod/report/OPEN=1')
+  await change('--set=/prod/report/SHUT=1')
+  t.same(await job().ended, [0, null])
+  await change(
+    '--set=/sys/readers/report={"paths":["/prod/report/SHUT"],"people":[],"groups":["operators"]}',
+  )
+  await change('--set=/prod/report/SHUT=2')
+  const later = job()
+  t.same([await later.ended, later.said.stdout], [[0, null], '1 \n'])
+})
+
+await t.test('behind an edge that is cut off, only a job with a cache runs', async (t) => {
+  const at = async (): Promise<string> => `${localHost}:${await reservePort()}`
+  const [grpc, http, nowhere] = [await at(), await at(), await at()]
+  await countersign('edge', 'certificate', localHost)
+  const edge = (...options: readonly string[]) =>
+    start(
+      'edge',
+      ...dir,
+      '--data=edge',
+      `--http=${http}`,
+      `--grpc=${grpc}`,
+      '--certificate=edge.pem',
+      '--certificate-key=edge.key.pem',
+      ...options,
+    )
+  const job = async (...options: readonly string[]) => {
+    const ran = start(...under('nightly', 'echo "$DB"', '--once', `--address=${grpc}`, ...options))
+    return { ended: await ran.ended, ...ran.said }
+  }
+  await change('--set=/prod/nightly/DB=old')
+  const following = edge()
+  while ((await job('--cache=nightly-cache')).stdout !== 'old\n') await delay(100)
+  following.child.kill('SIGTERM')
+  await following.ended
+  await change('--set=/prod/nightly/DB=new')
+  const cutOff = edge(`--join=${nowhere}`)
+  let refused = await job()
+  while (!refused.stderr.includes('stale')) refused = await job()
+  t.equal(refused.stdout, '')
+  t.match(refused.stderr, /error UNREACHABLE: This job cannot get the current values.*--cache/s)
+  t.match(await job('--cache=nightly-cache'), { ended: [0, null], stdout: 'old\n' })
+  cutOff.child.kill('SIGTERM')
+  await cutOff.ended
 })
 
 await t.test('a prefix without values is named, and the program starts', async (t) => {
