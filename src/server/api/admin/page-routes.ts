@@ -54,9 +54,9 @@ function senderOf(folder: string, name: string) {
   }
 }
 
-/** Tries the relative paths from dist/src/ and from the sources, which also use the page in dist/. */
+/** Tries the relative paths from dist/src/, from a bundled test, and from the sources, which also use the page in dist/. */
 function folderOfPage(): string {
-  const found = ['../../../web/', '../../../../dist/src/web/']
+  const found = ['../../../web/', '../../../dist/src/web/', '../../../../dist/src/web/']
     .map((place) => fileURLToPath(new URL(place, import.meta.url)))
     .find((place) => existsSync(path.join(place, 'main.js')))
   if (found !== undefined) return found

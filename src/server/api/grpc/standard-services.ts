@@ -104,10 +104,10 @@ export function addReflection(server: Server, services: readonly string[]): bool
   return true
 }
 
-/** Finds the package's `proto/` folder from the sources or from dist/src/. */
+/** Finds the package's `proto/` folder from a bundled test, from the sources or from dist/src/. */
 function protoRoot(files: readonly string[]): string | undefined {
   const here = path.dirname(fileURLToPath(import.meta.url))
-  return ['../../../../proto', '../../../../../proto']
+  return ['../../../proto', '../../../../proto', '../../../../../proto']
     .map((relative) => path.resolve(here, relative))
     .find((root) => files.every((file) => existsSync(path.join(root, file))))
 }
