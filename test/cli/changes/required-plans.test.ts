@@ -231,7 +231,7 @@ await t.test(
     t.match(stdout, /Promoted from change \w+\. 3 values must have been healthy for 1h/)
     t.match(
       (await mcp('explain_change', { change })).stdout,
-      /leaves out values.*promotedFrom.*must have stood/,
+      /leaves out values.*promotedFrom.*must have been healthy/,
     )
 
     const later = await activate(set('staging', 'pool=3'))

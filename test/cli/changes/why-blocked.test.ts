@@ -169,7 +169,7 @@ await t.test('a change that expires during a freeze says so', async (t) => {
 await t.test('approvers of a new key see the code that `key new` showed', async (t) => {
   const { cs, idOf } = await cluster(t)
   const { stdout } = await cs('key', 'new', 'erin')
-  const [, code = 'none'] = / code +(\w{4}-\S+)/.exec(stdout) ?? []
+  const [, code = 'none'] = / fingerprint +(\w{4}-\S+)/.exec(stdout) ?? []
   const id = await idOf('person', 'add', 'erin', '--group', 'operators')
   const { stderr } = await cs('approve', id, '--as', 'bob', '--yes')
   t.match(stderr, `  ! weakens Key ${code} of erin: can approve and propose.\n`)

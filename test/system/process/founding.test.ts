@@ -41,7 +41,7 @@ await t.test('seven commands create a cluster that takes a change', async (t) =>
   const code = await alice.says(/see the fingerprint (\S+) for/)
   for (const { ended } of [alice, ...people]) t.match(await ended, { code: 0 })
   for (const { says } of [...people, ...nodes])
-    t.equal(await says(/code of the cluster +(\S+)\n/), code)
+    t.equal(await says(/fingerprint of the cluster +(\S+)\n/), code)
   t.match(
     (await alice.ended).text,
     new RegExp(`node-1=.*${nodeCode}(?![^]*node-1=127)[^]*nodes: the 3 above`),
