@@ -20,7 +20,7 @@ const finding = (severity: string, ruleId: string) => ({
   ruleId,
   severity,
   message: 'Too large',
-  advice: 'Check the replica.',
+  advice: 'Check the unit.',
 })
 const report = {
   tier: 'medium',
@@ -91,7 +91,7 @@ await t.test('one value with a reason, stages, a finding and a warning', async (
   for (const lines of [proposed, first, last]) {
     const text = lines.join('\n')
     t.ok(fitsOneScreen(lines), text)
-    for (const fact of ['Slow', '10 % of the replicas for 5m', 'Check the replica.', ...warnings])
+    for (const fact of ['Slow', '10 % of the replicas for 5m', 'Check the unit.', ...warnings])
       t.equal(lines.filter((line) => line.includes(fact)).length, 1, fact)
     t.match(text, /\+ \/prod\/a\n +\+ 1$/m, 'the path and its new value')
   }

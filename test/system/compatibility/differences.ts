@@ -1,4 +1,15 @@
 /** The assertions of the last release that may fail against this build (docs/internals/testing.md#compatibility). */
 import type { Difference } from './verdict.js'
 
-export const differences: readonly Difference[] = []
+export const differences: readonly Difference[] = [
+  {
+    file: 'test/cli/daemons/agent.test.ts',
+    tests: { 'an agent that holds a change back says how to correct its template': [0] },
+    corrected: 'A new file agent writes no file if its template has a wrong slash',
+  },
+  {
+    file: 'test/cli/help.test.ts',
+    tests: { '`propose` groups all its options, the everyday ones first': [77] },
+    notComparable: "It compares the headings of this build's help with the release's manual.",
+  },
+]

@@ -15,14 +15,17 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../../support/repository.js'
 import { commandModule, type Build } from './modules.js'
-import { movedPaths, renamedExports, renamedOptions } from './renamed.js'
+import { movedPaths, renamedExports, renamedOptions, rewordings } from './renamed.js'
 
 export function redirect(release: Build, product: Build, folder: string): void {
   const checkout = path.dirname(release.dist)
   const isCopied = (file: string): boolean =>
     !/^(node_modules|package\.json|dist\/(?!test|cluster))/.test(path.relative(checkout, file))
   cpSync(checkout, folder, { recursive: true, filter: isCopied })
-  if (product !== release) renameOptions(release, folder)
+  if (product !== release) {
+    renameOptions(release, folder)
+    reword(release, folder)
+  }
   symlinkSync(path.join(repositoryRoot, 'node_modules'), path.join(folder, 'node_modules'))
   for (const name of ['../package.json', 'bundle', 'commit']) {
     symlinkSync(path.join(product.dist, name), path.join(folder, 'dist', name))
@@ -60,6 +63,18 @@ function renameOptions(release: Build, folder: string): void {
     if (!file.startsWith('test/') || file.endsWith('.test.js')) continue
     const copy = path.join(folder, 'dist', file)
     writeFileSync(copy, readFileSync(copy, 'utf8').replace(/^ +(\w+)(:|,?$)/gm, withNewName))
+  }
+}
+
+function reword(release: Build, folder: string): void {
+  for (const file of release.modules.keys()) {
+    if (!file.endsWith('.test.js')) continue
+    const copy = path.join(folder, 'dist', file)
+    const text = readFileSync(copy, 'utf8')
+    writeFileSync(
+      copy,
+      rewordings.reduce((done, [old, now]) => done.replaceAll(old, () => now), text),
+    )
   }
 }
 

@@ -50,3 +50,26 @@ export const movedPaths: readonly (readonly [old: string, now: string])[] = [
   ['auditing/', 'tasks/verify-log/'],
   ['provisioning/', 'tasks/provisioning/'],
 ]
+
+/**
+ * Words for people that the last release's tests wait for or take apart, each with the words of this build. Without
+ * these, such a test would end early, and its exit codes and fields would not be compared.
+ */
+export const rewordings: readonly (readonly [old: string, now: string])[] = [
+  ['  short code  <code>', '  fingerprint <code>'],
+  ['  short code  ${shortCode(', '  fingerprint ${shortCode('],
+  ['short code', 'fingerprint'],
+  ['/code of the cluster', '/fingerprint of the cluster'],
+  ['of the units for', 'of the replicas for'],
+  ['not all units', 'not all replicas'],
+  ['failing units and 1 silent unit', 'failing replicas and 1 silent replica'],
+  ['Some units refuse', 'Some replicas refuse'],
+  ['/^No unit', '/^No replica'],
+  ['20 units {2}', '20 replicas {2}'],
+  ['UNITS WITH', 'REPLICAS WITH'],
+  ['SIGNAL  BAD WHEN', 'METRIC  BAD WHEN'],
+  ['critical signal without', 'critical metric without'],
+  ['no signal errors', 'no metric errors'],
+  ['/stood/', '/has been healthy/'],
+  ['/ lapsed .*', '/ rolled back, not ratified .*'],
+]
