@@ -153,7 +153,7 @@ await t.test('the quorum activates it, and everybody can read by whom', async (t
     '/prod/payments/timeout_ms',
     '    2500',
     '',
-    '  fingerprint <digest>',
+    '  digest      <digest>',
     '  fingerprint <code>',
     '  state       ACTIVE',
     '  proposed    <time> (<ago>)',

@@ -107,7 +107,7 @@ function writeLines(
 
 export function codeLines(reviewed: Reviewed, { style, detail }: ReviewOptions): string[] {
   return [
-    ...(detail === 'whole' ? fact('fingerprint', reviewed.contentDigest) : []),
+    ...(detail === 'whole' ? fact('digest', reviewed.contentDigest) : []),
     ...fact('fingerprint', codeText(reviewed, style)),
   ]
 }

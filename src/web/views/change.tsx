@@ -142,8 +142,8 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
               <span class="quiet">Fingerprint</span> <code>{shortCode(contentDigest)}</code>
             </summary>
             <p class="quiet small">
-              Computed in this browser from the signed content. The author sees the same one. Its
-              fingerprint is <code>{contentDigest}</code>.
+              Computed in this browser from the signed content. The author sees the same one. In
+              full, it is <code>{contentDigest}</code>.
             </p>
           </details>
         </div>

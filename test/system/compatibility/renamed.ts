@@ -56,6 +56,7 @@ export const movedPaths: readonly (readonly [old: string, now: string])[] = [
  * these, such a test would end early, and its exit codes and fields would not be compared.
  */
 export const rewordings: readonly (readonly [old: string, now: string])[] = [
+  ['  fingerprint <digest>', '  digest      <digest>'],
   ['  short code  <code>', '  fingerprint <code>'],
   ['  short code  ${shortCode(', '  fingerprint ${shortCode('],
   ['short code', 'fingerprint'],
