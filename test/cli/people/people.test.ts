@@ -210,7 +210,10 @@ await t.test('names and groups', async (t) => {
     ['person groups dave --as alice --leave operators', /is not in operators/],
     ['person groups bob --as alice --join operators', /is already in operators/],
     ['person groups bobb --as alice --join operators', /There is no person bobb/],
-    ['person sponsor bob carol --as alice', /bob is a human\. Only a pipeline or AI agent has a sponsor/],
+    [
+      'person sponsor bob carol --as alice',
+      /bob is a human\. Only a pipeline or AI agent has a sponsor/,
+    ],
     ['person suspend bob --as alice', /Too few people would be left to approve/],
   ] as const) {
     t.match((await json(line)).error, { message }, line)

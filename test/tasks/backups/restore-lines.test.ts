@@ -72,7 +72,7 @@ await t.test('signers see the standing approvals and temporary values that it af
 await t.test('each new node has the code that its operator saw', (t) => {
   const body = planned(new ReceiptHarness({}, 8))
   const lines = restoreLines(body, unsigned(body), { nowMs: body.at })
-  const codes = lines.flatMap((line) => /^ +fingerprint +(\S+)$/.exec(line)?.[1] ?? [])
+  const codes = lines.flatMap((line) => /^ {18}fingerprint +(\S+)$/.exec(line)?.[1] ?? [])
   t.same(codes, body.nodes.map(nodeCode))
   t.end()
 })
