@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static const struct timespec between_starts = {.tv_sec = 5};
+static const int seconds_between_starts = 5;
 
 static void start(char **words, const sigset_t *mask) {
   sigprocmask(SIG_SETMASK, mask, NULL);
@@ -16,23 +16,30 @@ static void start(char **words, const sigset_t *mask) {
   _exit(70);
 }
 
+/*
+ * Returns the signal with which to stop the program, or 0. The sidecar runs in the service's image, so Kubernetes stops
+ * it with that image's signal, such as SIGUSR1 for HAProxy. That comes from outside the pod, so it has no sender's id.
+ * Log rotation within the pod has one, and the SIGWINCH of a resized terminal comes from the kernel.
+ */
+static int stop_signal_for(const siginfo_t *arrived) {
+  int number = arrived->si_signo;
+  if (number == SIGTERM || number == SIGINT || number == SIGQUIT) return number;
+  return arrived->si_code == SI_USER && arrived->si_pid == 0 ? SIGTERM : 0;
+}
+
 int main(int count, char **given) {
   if (count < 2) {
     fputs("Usage: keep-running /PATH/OF/PROGRAM [ARGUMENT ...]\n", stderr);
     return 2;
   }
-  sigset_t stops, awaited, original;
-  sigemptyset(&stops);
-  sigaddset(&stops, SIGTERM);
-  sigaddset(&stops, SIGINT);
-  sigaddset(&stops, SIGQUIT);
-  awaited = stops;
-  /* Countersign's daemons survive these signals of log rotation, so this program must too. */
-  sigaddset(&awaited, SIGHUP);
-  sigaddset(&awaited, SIGUSR1);
-  sigaddset(&awaited, SIGUSR2);
-  sigaddset(&awaited, SIGALRM);
-  sigaddset(&awaited, SIGCHLD);
+  /* An image can name any signal as its STOPSIGNAL. Only those that suspend and resume keep their usual effect. */
+  sigset_t awaited, original;
+  siginfo_t arrived;
+  sigfillset(&awaited);
+  sigdelset(&awaited, SIGTSTP);
+  sigdelset(&awaited, SIGTTIN);
+  sigdelset(&awaited, SIGTTOU);
+  sigdelset(&awaited, SIGCONT);
   sigprocmask(SIG_BLOCK, &awaited, &original);
 
   for (;;) {
@@ -41,10 +48,10 @@ int main(int count, char **given) {
     if (child == 0) start(given + 1, &original);
     if (child < 0) perror("fork");
     while (child > 0) {
-      int arrived = sigwaitinfo(&awaited, NULL);
-      if (arrived > 0 && arrived != SIGCHLD) {
-        is_stopping |= sigismember(&stops, arrived);
-        kill(child, arrived);
+      if (sigwaitinfo(&awaited, &arrived) > 0 && arrived.si_signo != SIGCHLD) {
+        int stop = stop_signal_for(&arrived);
+        is_stopping |= stop != 0;
+        kill(child, stop != 0 ? stop : arrived.si_signo);
       }
       /* As process 1, this also collects orphans. */
       for (int how, ended; (ended = waitpid(-1, &how, WNOHANG)) > 0;) {
@@ -55,7 +62,12 @@ int main(int count, char **given) {
     }
     int code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
     if (is_stopping) return code;
-    fprintf(stderr, "%s has ended with %d. It starts again in %d s.\n", given[1], code, (int)between_starts.tv_sec);
-    if (sigtimedwait(&stops, NULL, &between_starts) > 0) return 0;
+    fprintf(stderr, "%s has ended with %d. It starts again in %d s.\n", given[1], code, seconds_between_starts);
+    /* Other signals neither shorten nor prolong the pause. */
+    alarm(seconds_between_starts);
+    for (int number = 0; number != SIGALRM || arrived.si_code != SI_KERNEL;) {
+      number = sigwaitinfo(&awaited, &arrived);
+      if (number > 0 && stop_signal_for(&arrived) != 0) return 0;
+    }
   }
 }

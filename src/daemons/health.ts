@@ -37,6 +37,7 @@ export class Health {
   #downSince: number | undefined
   /** The revision with which a check first failed. A later change that does not help is not to blame. */
   #suspect: number | undefined
+  #stopsByMs = -Infinity
 
   constructor(startMs: number | undefined, time = realTime) {
     this.#startMs = startMs
@@ -56,6 +57,16 @@ export class Health {
   /** True if a check has failed since the program was last healthy. */
   get hasFailed(): boolean {
     return this.#suspect !== undefined
+  }
+
+  /** True while failing checks may only mean that the program finishes its last requests. */
+  get mayBeStopping(): boolean {
+    return this.hasFailed && this.#time.steadyMs() < this.#stopsByMs
+  }
+
+  /** Puts off the verdict on checks that begin to fail from now on. Further signals cannot hide a failure for longer. */
+  allowStop(withinMs: number): void {
+    if (!this.hasFailed) this.#stopsByMs = this.#time.steadyMs() + withinMs
   }
 
   /** Call this before a stop or a reload. If the program does not become healthy again, the harm began here. */
@@ -81,6 +92,7 @@ export class Health {
     let dueMs = beganMs + startMs
     let startedInMs: number | undefined
     let wasHealthy: boolean | undefined
+    this.#stopsByMs = -Infinity
     this.interrupt()
     signal.addEventListener('abort', () => setUnready(null))
     do {
@@ -101,7 +113,7 @@ export class Health {
       this.#suspect ??= isStart ? beganWith : revision()
       // What follows a colon is an error's own text, which may hold a secret.
       if (isStart) setUnready(failure.replace(/:.*/s, ''))
-      if (wasHealthy === false || steadyMs() < dueMs) continue
+      if (wasHealthy === false || steadyMs() < dueMs || this.mayBeStopping) continue
       setUnready(null)
       const when = isStart ? `, ${Math.round(startMs / 1000)} s after the start` : ''
       const why = `the health check ${failure}${when}`

@@ -5,6 +5,13 @@ import { isWriteOnly, readProc, targetOf } from './processes.js'
 
 export const asksToEnd = (signal: NodeJS.Signals): boolean => stopSignals.includes(signal)
 
+/** The default time that Kubernetes gives a pod between its stop signal and SIGKILL. */
+export const usualGraceMs = 30_000
+
+/** A shell, or a program such as HAProxy, reports the signal that has stopped it as 128 plus its number. */
+export const isExitCodeOfStop = (code: number, signal: NodeJS.Signals): boolean =>
+  code === 0 || code === 128 + constants.signals[signal]
+
 /**
  * Node resets ignored signals before any of our code runs. So they are taken from our parent, and from the traces of
  * `nohup`: the shell's name of the command, its output file, and an input that cannot be read.

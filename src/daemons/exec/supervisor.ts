@@ -21,7 +21,7 @@ import { isSameEnvironment, type Environment, type Environments } from './enviro
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
 import { drainMs, serveReadiness } from './readiness.js'
-import { asksToEnd } from './signals.js'
+import { asksToEnd, isExitCodeOfStop, usualGraceMs } from './signals.js'
 import { refuseMovedValues } from './moved-values.js'
 
 // A signal to a whole group may end the program before we hear it.
@@ -63,7 +63,14 @@ interface Run {
   state: 'starting' | 'healthy' | 'failing'
   /** The latest environment of which a signal has told it. */
   told: Environment
+  /** The latest signal from outside, and until when the program's end counts as its answer. */
+  signalled?: { readonly signal: NodeJS.Signals; readonly untilMs: number }
   ending?: Ending
+}
+
+function hasStoppedAtSignal({ signalled }: Run, ending: Ending): boolean {
+  if (signalled === undefined || performance.now() > signalled.untilMs) return false
+  return 'code' in ending && isExitCodeOfStop(ending.code, signalled.signal)
 }
 
 /** A worker may end with 0 now and then. It has failed if a change makes it end sooner. */
@@ -187,6 +194,8 @@ export class Supervisor implements UnitProgram {
     }
     if (isSameEnvironment(environment, run.environment)) run.latest = revision
     else if (onChange === 'restart') {
+      // A new program would not know that its pod is to stop.
+      if (this.#health.mayBeStopping) return this.#after(pause(askAgainMs, run.over.signal))
       note(`${changed} Restarting the program.`)
       return this.#after(this.#drainAndStop(run))
     }
@@ -228,6 +237,7 @@ export class Supervisor implements UnitProgram {
     this.#run?.program.passOn(signal)
     if (this.#options.ignored.includes(signal)) return
     this.#sent.add(signal)
+    this.#allowStop(signal)
     const isWaiting = this.#run === undefined && this.#former === undefined
     // Once there is a program, that program decides what SIGHUP means.
     if (!(isWaiting ? asksToStop(signal) : asksToEnd(signal))) return
@@ -236,6 +246,14 @@ export class Supervisor implements UnitProgram {
     void this.#source.unit.stop()
     this.#run?.over.abort()
     this.#wake()
+  }
+
+  /** SIGUSR1 stops HAProxy and makes nginx reopen its logs, so only what follows shows what a signal means. */
+  #allowStop(signal: NodeJS.Signals): void {
+    if (this.#run === undefined) return
+    const withinMs = Math.max(usualGraceMs, this.#options.stopMs)
+    this.#run.signalled = { signal, untilMs: performance.now() + withinMs }
+    this.#health.allowStop(withinMs)
   }
 
   #after(work: Promise<void>): 'later' {
@@ -250,6 +268,7 @@ export class Supervisor implements UnitProgram {
   }
 
   #isReady(): boolean {
+    if (this.#health.mayBeStopping) return false
     return this.#run?.state === 'healthy' && !this.#run.over.signal.aborted
   }
 
@@ -377,7 +396,7 @@ export class Supervisor implements UnitProgram {
     const isClean = 'code' in ending && ending.code === 0
     const hasObeyed =
       'signal' in ending ? this.#sent.has(ending.signal) : isClean && run.told !== run.environment
-    if (hasObeyed || this.#endedBy !== undefined) return true
+    if (hasObeyed || hasStoppedAtSignal(run, ending) || this.#endedBy !== undefined) return true
     const how = 'code' in ending ? `exit code ${ending.code}` : ending.signal
     this.#report(run.revision, `the program ended with ${how}`)
     // A command that has done its work was healthy, however soon it has ended.

@@ -120,6 +120,34 @@ await t.test('a signal that the caller ignores is ignored', onLinux, async (t) =
   t.same(await ran.ended, [7, null])
 })
 
+for (const signal of ['USR1', 'WINCH'] as const) {
+  await t.test(`a program that stops at SIG${signal} has not failed`, async (t) => {
+    const name = signal.toLowerCase()
+    const checks = path.join(workingDirectory, name)
+    const first = await change(`--set=/prod/${name}/N=1`)
+    // The first signal is a reload. After the second, it fails its checks while it finishes its requests.
+    const script = `stop() { : >${name}; echo draining; read line; exit 0; }
+      trap 'trap stop ${signal}; echo reloaded' ${signal}; echo "run $N"; while kill -0 $PPID; do sleep 0.1; done`
+    writeFileSync(`${checks}.sh`, `[ ! -e ${name} ] || { echo >>${name}; exit 1; }`)
+    const options = ['--as=alice', `--unit=${name}`, '--stop-timeout=5m']
+    const ran = start(...under(name, script, ...options, `--health=sh ${name}.sh`))
+    await reported(first, '"applied":1')
+    ran.child.kill(`SIG${signal}`)
+    await ran.printed('reloaded')
+    const second = await change(`--set=/prod/${name}/N=2`)
+    await reported(second, '"applied":1')
+    ran.child.kill(`SIG${signal}`)
+    await ran.printed('run 2\nreloaded')
+    ran.child.kill(`SIG${signal}`)
+    await ran.printed('draining')
+    while (readFileSync(checks).length < 5) await delay(100)
+    ran.child.stdin.write('\n')
+    t.same(await ran.ended, [0, null])
+    t.notMatch(ran.said.stderr, 'unhealthy')
+    t.notMatch((await countersign('show', second, '--as=alice')).stdout, 'the program ended')
+  })
+}
+
 await t.test('a unit waits for its first values, and again after their rollback', async (t) => {
   const ready = path.join(workingDirectory, 'ready')
   const options = ['--as=alice', '--unit=new-1', '--health=test -e ready']

@@ -1,6 +1,7 @@
 // @slow
 /** cluster/portable/keep-running.c, under which the agent of agent.yaml runs. */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { repositoryRoot } from '../../support/repository.js'
@@ -42,6 +43,29 @@ await t.test('keep-running', { skip }, async (t) => {
       await started.says(/runs as/)
       t.match(await started.kill(signal), { code: 7 })
     })
+  }
+
+  const inPod = ['--map-root-user', '--pid', '--kill-child']
+  const withPods = {
+    skip: spawnSync('unshare', [...inPod, 'true']).status !== 0 && 'needs namespaces',
+  }
+  for (const signal of ['SIGUSR1', 'SIGWINCH', 'SIGPWR'] as const) {
+    await t.test(
+      `stops at ${signal} only if it comes from outside the pod`,
+      withPods,
+      async (t) => {
+        const script = `${program}
+        process.on('${signal}', () => console.log('passed on'))
+        process.kill(process.ppid, '${signal}')`
+        const pod = spawn('unshare', [...inPod, file, process.execPath, '-e', script])
+        const started = followOutput(pod, 'keep-running')
+        t.teardown(() => started.kill('SIGKILL'))
+        await started.says(/passed on/)
+        const pid = String(pod.pid)
+        process.kill(parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), signal)
+        t.match(await started.ended, { code: 7 })
+      },
+    )
   }
 
   await t.test('can be stopped between two starts', async (t) => {
