@@ -12,7 +12,8 @@ export async function withStagedSecret(
   identity: string | undefined,
   latestEntries: () => Promise<readonly EntryView[]>,
 ): Promise<Fault> {
-  const { error, closedSecret } = fault
+  const { error } = fault
+  const closedSecret = fault.kind === 'vague' ? fault.closedSecret : undefined
   const paths = closedSecret === undefined ? fault.paths : [closedSecret]
   if (identity === undefined || error.details['cause'] !== 'CANNOT_OPEN') return fault
   for (const { path, content, rollout } of await latestEntries()) {
@@ -23,7 +24,7 @@ export async function withStagedSecret(
     const details = { ...error.details, why, rollout: rollout.changeId }
     return {
       ...fault,
-      isStaged: true,
+      kind: 'staged',
       error: new CountersignError(error.code, why, { details, cause: error }),
     }
   }

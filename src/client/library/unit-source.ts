@@ -12,7 +12,7 @@ import type { EntryView } from '../../domain/queries/index.js'
 import {
   contactOf,
   Feed,
-  forCache,
+  trimForCache,
   ledgerOf,
   replicasOf,
   withReplicas,
@@ -20,7 +20,7 @@ import {
   Reporter,
   storedOf,
   Unit,
-  withoutCutOffs,
+  forgetCutOffs,
   type Program,
 } from '../replica/index.js'
 import type { CacheFile, CachedValues } from './cache-file.js'
@@ -75,7 +75,7 @@ export class UnitSource {
     const ledger = trust && ledgerOf({ client, trust, reader, signal: this.#stop.signal })
     this.unit = new Unit({
       ...rangeOf(prefixes),
-      record: options.revertAfterMs === undefined ? withoutCutOffs(record) : record,
+      record: options.revertAfterMs === undefined ? forgetCutOffs(record) : record,
       keep: () => this.#writeCache(),
       reporter,
       ledger: withReplicas(ledger, replicasOf(reporter, client, ledger)),
@@ -272,7 +272,7 @@ export class UnitSource {
 
   async #writeCache(): Promise<void> {
     const { cache, kept, role } = this.#parts
-    const record = forCache(this.unit.record)
+    const record = trimForCache(this.unit.record)
     const stored = cache && storedOf(record)
     if (!cache || !stored) return
     const { follower, revision, needsListing } = this.#feed

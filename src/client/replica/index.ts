@@ -4,18 +4,21 @@
  *     feed.ts ─► mirror.ts ─► snapshot ─┐
  *            record, health, turn, now ─┴► decision/decide.ts ─► action ─► unit.ts ─► program.ts
  *
- * Read decision/types.ts first, and then decision/decide.ts. That folder is pure.
+ * Read decision/decide.ts first. That folder is pure.
  */
 export { contactOf } from './contact.js'
-export { digestOf, forCache, withoutCutOffs } from './decision/record.js'
-export type { Fault, Health, Selection, UnitRecord } from './decision/types.js'
+export { forgetCutOffs } from './decision/cut-offs.js'
+export { wasTried, type Fault } from './decision/faults.js'
+export { trimForCache } from './decision/record.js'
+export { digestOf } from './decision/refusals.js'
+export type { Health, Selection, UnitRecord } from './decision/types.js'
 export { isUnset, Values, type VersionedValue } from './decision/values.js'
 export { Feed } from './feed.js'
 export { ledgerOf, type Ledger } from './ledger.js'
 export { retryMs, revertAfterMsMin, timerMsMax } from './limits.js'
 export type { Listing, Snapshot } from './mirror.js'
 export { waitingText } from './problems.js'
-export { blameOf, refusalBy, type Program, type Rejection, type Step } from './program.js'
+export { faultOf, refusalBy, type Program, type Rejection, type Step } from './program.js'
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { replicasOf, withReplicas } from './replicas.js'
 export { Reporter, type DatedProblem } from './reporter.js'

@@ -1,8 +1,9 @@
 /** Runs the decision, and fetches the answers to its questions. One inquiry serves one snapshot, and remembers them. */
 import { decide } from './decision/decide.js'
+import { isVague, type Fault } from './decision/faults.js'
 import type { Delivered, Questions } from './decision/questions.js'
-import { afterRejection } from './decision/record.js'
-import type { Apply, Decision, Fault, Selection, Situation } from './decision/types.js'
+import { recordRejection } from './decision/refusals.js'
+import type { Apply, Decision, Selection, Situation } from './decision/types.js'
 import { Values } from './decision/values.js'
 import type { Ledger } from './ledger.js'
 import { lookUpMsMax, refusalsMax, searchMsMax, startLookUps } from './limits.js'
@@ -79,7 +80,7 @@ export class Inquiry {
   async *alternativesTo(action: Apply, situation: Situation): AsyncIterable<Values> {
     let { record } = situation
     for (let rejected = action, left = refusalsMax; left > 0; left--) {
-      record = afterRejection(record, rejected, { why: '', isBlamed: true })
+      record = recordRejection(record, rejected, '')
       const { target } = await this.#decideOnce({ ...situation, record, hasGivenUp: true })
       if (target === undefined || target.values.equals(action.target.values)) return
       yield target.values
@@ -115,7 +116,7 @@ export class Inquiry {
     const found = await this.#program.check(values)
     this.#refusingMs = found === null ? 0 : this.#refusingMs + this.#clock.now() - beganMs
     // A slow check that refuses everything must not be led through the whole history.
-    const isHopeless = found?.isVague === true && this.#refusingMs > searchMsMax
+    const isHopeless = found !== null && isVague(found) && this.#refusingMs > searchMsMax
     const fault = isHopeless ? { ...found, paths: [] } : found
     this.#faults.set(key, fault)
     return fault

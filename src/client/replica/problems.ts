@@ -1,7 +1,8 @@
 /** Words for the log and for the cluster why a unit does not run the cluster's values. */
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type { Choice, Fault, HeldChange, Obstacle, Selection } from './decision/types.js'
+import { wasTried, type Fault } from './decision/faults.js'
+import type { Choice, HeldChange, Obstacle, Selection } from './decision/types.js'
 import { isUnset, type Values } from './decision/values.js'
 import type { Program } from './program.js'
 import type { DatedProblem, UnitState } from './reporter.js'
@@ -33,18 +34,18 @@ export function isWaiting({ choice: { target, obstacle }, snapshot, running }: P
   if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? []))
     return false
   const { fault } = obstacle
-  return isUnset(snapshot ?? []) || fault.isStaged === true || causeOf(fault) === 'UNKNOWN_PATH'
+  return isUnset(snapshot ?? []) || fault.kind === 'staged' || causeOf(fault) === 'UNKNOWN_PATH'
 }
 
 const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
   held && { revision: held.deliveredAt, fault: held.fault }
 
 const blamedIn = (target: Choice['target']): readonly HeldChange[] =>
-  (target?.held ?? []).filter(({ fault }) => fault.isPutOff !== true)
+  (target?.held ?? []).filter(({ isPutOff }) => !isPutOff)
 
 /** Returns what other units should not try, or cannot take either. A change that a check holds back harms nobody. */
 export const harmIn = ({ obstacle, target }: Choice): Obstacle | undefined =>
-  obstacle ?? obstacleOf(blamedIn(target).findLast(({ fault }) => fault.tried !== undefined))
+  obstacle ?? obstacleOf(blamedIn(target).findLast(({ fault }) => wasTried(fault)))
 
 export function problemOf(position: Position): Problem | undefined {
   const { choice, snapshot, running } = position
@@ -53,7 +54,8 @@ export function problemOf(position: Position): Problem | undefined {
   const { revision, fault } = found
   const isLeftOver = snapshot !== undefined && isUnset(snapshot) && !isUnset(running?.values ?? [])
   const lead = isLeftOver ? 'it still runs with values that were rolled back or deleted: ' : ''
-  return { kind: fault.tried ?? 'refused', revision, why: lead + whyOf(fault.error) }
+  const kind = fault.kind === 'reverted' ? 'reverted' : 'refused'
+  return { kind, revision, why: lead + whyOf(fault.error) }
 }
 
 export function stateOf(position: Position, restarts: boolean): UnitState {
@@ -64,7 +66,7 @@ export function stateOf(position: Position, restarts: boolean): UnitState {
   const held = revision === 0 ? [] : (target?.held ?? [])
   const deliveriesOf = (isTried: boolean): readonly number[] =>
     held
-      .filter(({ fault }) => isTried === (fault.tried !== undefined || fault.isPutOff === true))
+      .filter(({ fault, isPutOff }) => isTried === (wasTried(fault) || isPutOff))
       .map(({ deliveredAt }) => deliveredAt)
   const problem = choice.obstacle || held.length > 0 ? problemOf(position) : undefined
   return {
@@ -99,19 +101,19 @@ export function noticesOf(
 ): readonly Notice[] {
   const notices = blamedIn(target).map((held): Notice => ({
     key: held.changeId,
-    isTried: held.fault.tried !== undefined,
+    isTried: wasTried(held.fault),
     tell: (program) => program.problem(heldError(held)),
   }))
   if (warning !== undefined)
     notices.push({ key: warning, isTried: false, tell: (program) => program.warn(warning) })
   if (obstacle !== undefined) {
-    const { error, tried, isStaged = false } = obstacle.fault
+    const { error, kind } = obstacle.fault
     notices.push({
       key: `${obstacle.revision} ${whyOf(error)}`,
-      isTried: tried !== undefined,
+      isTried: wasTried(obstacle.fault),
       tell: (program) => {
         if (!waits) program.problem(error)
-        else if (isStaged) program.warn(`${whyOf(error)} Waiting for that.`)
+        else if (kind === 'staged') program.warn(`${whyOf(error)} Waiting for that.`)
         else program.waiting(whyOf(error))
       },
     })

@@ -2,7 +2,8 @@
 import { CountersignError, messageOf } from '../../base/errors.js'
 import type { Reads } from '../../base/prefixes.js'
 import { Undeliverable } from '../../domain/formats/settings/undeliverable.js'
-import type { Apply, Fault, Health, Traits } from './decision/types.js'
+import type { Fault } from './decision/faults.js'
+import type { Apply, Health, Traits } from './decision/types.js'
 import type { Values } from './decision/values.js'
 
 export interface Step extends Pick<Apply, 'reason'> {
@@ -56,25 +57,29 @@ export function refusalBy(
   const details = { why, ...(thrown instanceof CountersignError && { cause: thrown.code }) }
   const error = new CountersignError('VALUES_REFUSED', message, { details })
   const reads = [prefixes].flat()
-  return { ...blameOf(thrown, reads[0] ?? '/', reads), error }
+  return faultOf(thrown, error, reads[0] ?? '/', reads)
 }
 
 /** Returns what a failed check blames. Without better knowledge, that is all that the program reads. */
-export function blameOf(
+export function faultOf(
   thrown: unknown,
+  error: CountersignError,
   prefix: string,
   reads: readonly string[],
-): Omit<Fault, 'error'> {
-  if (thrown instanceof Undeliverable) return thrown.blame
+): Fault {
+  if (thrown instanceof Undeliverable) {
+    const { isClash, ...blame } = thrown.blame
+    return { kind: isClash === true ? 'clash' : 'named', error, ...blame }
+  }
   const { code, details } = (thrown ?? {}) as Partial<CountersignError>
   const path = details?.['path']
   if (code === 'UNKNOWN_PATH' && typeof path === 'string') {
     // A name that the library misses may have been deleted from any of its prefixes.
     const isName = reads[0] === prefix && path.startsWith(prefix)
     const paths = isName ? reads.map((one) => one + path.slice(prefix.length)) : [path]
-    return { paths: paths.flatMap((one) => [one, `${one}/`]) }
+    return { kind: 'named', error, paths: paths.flatMap((one) => [one, `${one}/`]) }
   }
   const mayLackIdentity = code === 'CANNOT_OPEN'
   const closed = mayLackIdentity && typeof path === 'string' && { closedSecret: path }
-  return { paths: reads, whole: prefix, isVague: true, mayLackIdentity, ...closed }
+  return { kind: 'vague', error, paths: reads, whole: prefix, mayLackIdentity, ...closed }
 }

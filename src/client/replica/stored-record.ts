@@ -2,7 +2,8 @@
 import { maxOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
 import type { Json } from '../../core/signing/index.js'
-import { emptyRecord, revertedWhy, selectionOf } from './decision/record.js'
+import { revertedWhy } from './decision/cut-offs.js'
+import { emptyRecord } from './decision/record.js'
 import type { Refusal, Selection, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset, Values, type VersionedValue } from './decision/values.js'
 import { formerKeptMs } from './limits.js'
@@ -68,7 +69,7 @@ export function recordOf(stored: StoredRecord | undefined, nowMs: number): UnitR
   const selectionAt = (position: StoredPosition, its: Values): Selection => {
     const { revision, upTo = revision, ahead = [] } = position
     const isWhole = stored.needsListing !== true && position.needsListing !== true
-    return { ...selectionOf(its, isWhole), upTo, ahead }
+    return { values: its, isWhole, upTo, ahead, held: [] }
   }
   return {
     running: selectionAt(stored, values),

@@ -3,19 +3,18 @@ import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
 import type { Contact } from './contact.js'
+import { confirmCutOff, excuseCutOff, recordContact } from './decision/cut-offs.js'
+import { wasTried, type Fault } from './decision/faults.js'
+import { advanceProbation, recordApply, recordOver, recordVerdict } from './decision/record.js'
 import {
-  afterApply,
-  afterContact,
-  afterGoingBack,
-  afterRejection,
-  afterRejectionElsewhere,
-  afterTime,
-  afterVerdict,
+  beginAttempt,
+  beginRetry,
   covers,
-  forAttempt,
-  withOver,
-} from './decision/record.js'
-import type { Apply, Choice, Decision, Fault, Situation, UnitRecord } from './decision/types.js'
+  pauseAttempt,
+  recordRejection,
+  recordRejectionElsewhere,
+} from './decision/refusals.js'
+import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset } from './decision/values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
@@ -140,7 +139,7 @@ export class Unit {
 
   /** Call it each time a node confirms the snapshot. It resolves when the unit has done what it can. */
   async update(snapshot: Snapshot): Promise<void> {
-    this.#keep(afterTime(this.#record, this.#clock.now()))
+    this.#keep(advanceProbation(this.#record, this.#clock.now()))
     if (snapshot === this.#snapshot && this.#inquiry?.isIncomplete !== true) return
     this.#snapshot = snapshot
     await this.wake()
@@ -161,7 +160,7 @@ export class Unit {
   /** Records how the program does with this revision, also after `stop`. A further `stop` waits until that is stored. */
   noteHealth(revision: number, isHealthy: boolean): void {
     if (revision === this.#record.running?.values.revision)
-      this.#keep(afterVerdict(this.#record, isHealthy, this.#clock.now()))
+      this.#keep(recordVerdict(this.#record, isHealthy ? 'healthy' : 'failed', this.#clock.now()))
   }
 
   /** Makes the unit decide again. It does not reject: a unit that fails to decide leaves its program as it is. */
@@ -204,7 +203,7 @@ export class Unit {
       if (isNew && target === undefined && obstacle !== undefined && explain !== undefined)
         decision = { ...decision, obstacle: { ...obstacle, fault: await explain(obstacle.fault) } }
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
-      this.#keep(withOver(this.#record, decision.over))
+      this.#keep(recordOver(this.#record, decision.over))
       const { action } = decision
       if (action.kind !== 'apply') {
         this.#rest(program, situation, decision)
@@ -227,7 +226,7 @@ export class Unit {
     if (!isSame && this.#snapshot !== undefined) this.#isSearching = false
     const isRetry = last === undefined || (isSame && this.#finished === this.#snapshot)
     // It is stored with the outcome, so that a crash in between forgets no rejection.
-    this.#record = forAttempt(this.#record, isRetry && !isBlind)
+    this.#record = isRetry && !isBlind ? beginRetry(this.#record) : beginAttempt(this.#record)
     // A retry reuses the fetched history, unless a look-up has failed, a stage may have begun or a stand-in may have ended.
     if (!isSame || this.#choice.standInEndsAt !== undefined || last.mayBeOutdated)
       return (this.#inquiry = new Inquiry(this.#snapshot, program, ledger, this.#clock))
@@ -246,7 +245,7 @@ export class Unit {
       const own = writes.filter(
         ({ path, undoes }) => undoes === undefined && isReadBy(this.#options, path),
       )
-      this.#record = afterRejectionElsewhere(this.#record, own, values)
+      this.#record = recordRejectionElsewhere(this.#record, own, values)
     }
   }
 
@@ -254,7 +253,7 @@ export class Unit {
     const { prefix, within, askTurn, contact, ledger, mayStop = false } = this.#options
     const { delayMs = 0, spreadMs = 0 } = program.delays?.() ?? {}
     const nowMs = this.#clock.now()
-    this.#keep(afterTime(this.#record, nowMs))
+    this.#keep(advanceProbation(this.#record, nowMs))
     return {
       snapshot: this.#snapshot?.values,
       record: this.#record,
@@ -274,7 +273,7 @@ export class Unit {
       isCutOff: this.#isCutOff,
       hasGivenUp:
         this.#isSearching ||
-        (this.#finished === this.#snapshot && harmIn(this.#choice)?.fault.tried !== undefined),
+        (this.#finished === this.#snapshot && wasTried(harmIn(this.#choice)?.fault)),
     }
   }
 
@@ -302,13 +301,14 @@ export class Unit {
     })
     if (typeof outcome === 'object') {
       const { error, isBlamed } = outcome
-      this.#keep(afterRejection(this.#record, action, { why: whyOf(error), isBlamed }))
+      const recordFailure = isBlamed ? recordRejection : pauseAttempt
+      this.#keep(recordFailure(this.#record, action, whyOf(error)))
       this.#isSearching = true
       program.problem(error)
     } else {
       if (outcome === 'taken') {
         const now = { record: this.#record, nowMs: this.#clock.now() }
-        this.#keep(afterApply({ ...situation, ...now }, action))
+        this.#keep(recordApply({ ...situation, ...now }, action))
       }
       this.#tell(program, decision)
       if (outcome === 'later') return outcome
@@ -351,7 +351,7 @@ export class Unit {
   }
 
   #tell(program: Program, choice: Choice): void {
-    const isLogged = this.#isSearching || harmIn(this.#choice)?.fault.tried !== undefined
+    const isLogged = this.#isSearching || wasTried(harmIn(this.#choice)?.fault)
     this.#choice = choice
     const notices = noticesOf(choice, this.isWaiting)
     for (const { key, isTried, tell } of notices) {
@@ -375,7 +375,7 @@ export class Unit {
       if (this.#isStopped()) return
       this.#isCutOff = !isReached
       if (!isReached) await this.wake()
-      else if (isDue && open === this.#record.unconfirmed) this.#keep(afterContact(this.#record))
+      else if (isDue && open === this.#record.unconfirmed) this.#keep(recordContact(this.#record))
     }
     this.#isCutOff = false
     this.#isWatchingContact = false
@@ -391,7 +391,8 @@ export class Unit {
     program.problem(revertedError(refusal.revision, revision))
     const isReached = await this.#options.contact?.reach(this.#stop.signal)
     if (this.#isStopped()) return
-    this.#keep(afterGoingBack(this.#record, refusal, isReached === true))
+    const settleCutOff = isReached === true ? confirmCutOff : excuseCutOff
+    this.#keep(settleCutOff(this.#record, refusal))
     await this.wake()
   }
 

@@ -1,7 +1,7 @@
 /** Says why values cannot become the files of a plan, before anything is written. */
 import { readFile } from 'node:fs/promises'
 import { CountersignError } from '../../base/errors.js'
-import { blameOf, type Fault, type Values } from '../../client/replica/index.js'
+import { faultOf, type Fault, type Values } from '../../client/replica/index.js'
 import type { InstallerOptions } from './installer.js'
 import { readingOf } from './layouts-above.js'
 import { configurationOf } from './memory.js'
@@ -41,26 +41,25 @@ export class FileCheck {
 
   async faultIn(values: Values): Promise<Fault | null> {
     const { plan, memory, isOnce, key } = this.#options
-    const faultOf = (error: CountersignError): Fault => ({
-      ...blameOf(error, plan.prefix, readingOf(plan).reads),
-      error,
-    })
+    const blame = (error: CountersignError): Fault =>
+      faultOf(error, error, plan.prefix, readingOf(plan).reads)
     try {
       const opened = await openValues(plan, configurationOf(values))
       const files = renderFiles(plan, opened)
       for (const { to, template } of files.filter(isEmptyByMistake)) {
         const former = await readFile(to).catch(() => memory.taken(to))
-        if (former?.toString().trim()) return { error: emptyRefusal(to), paths: template.reads }
+        if (former?.toString().trim())
+          return { kind: 'named', error: emptyRefusal(to), paths: template.reads }
       }
       const objection = await this.#validator?.objectTo(files, opened.values)
       if (!objection) return null
-      const { error, text, doubt } = objection
+      const { error, text, kind } = objection
       // The later objections are to values that the unit only tries in its search.
-      if (!this.#hasObjected && doubt !== 'broken') this.warnOnce(text)
+      if (!this.#hasObjected && kind !== 'broken check') this.warnOnce(text)
       this.#hasObjected = true
-      return { ...faultOf(error), doubt }
+      return { ...blame(error), kind }
     } catch (thrown) {
-      const fault = { mustKeep: plan.prefix, ...faultOf(CountersignError.from(thrown)) }
+      const fault = { mustKeep: plan.prefix, ...blame(CountersignError.from(thrown)) }
       // A single run that does not report has only its exit code to say that its identity is out of date.
       const mustFail = fault.mayLackIdentity && isOnce && (key ?? plan.revertAfterMs) === undefined
       return mustFail ? { ...fault, paths: [] } : fault

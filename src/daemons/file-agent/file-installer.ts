@@ -11,8 +11,9 @@ import {
   retryMs,
   Unit,
   waitingText,
-  withoutCutOffs,
+  forgetCutOffs,
   withReplicas,
+  wasTried,
   type Fault,
   type Health,
   type Ledger,
@@ -88,7 +89,7 @@ export class FileInstaller implements Installer, Program {
     const askReplicas = replicasOf(reporter, client, ledger)
     const unit = (this.#unit = new Unit({
       ...range,
-      record: plan.revertAfterMs === undefined ? withoutCutOffs(record) : record,
+      record: plan.revertAfterMs === undefined ? forgetCutOffs(record) : record,
       keep: (changed) => {
         memory.learnRecord(changed)
         return this.#keep()
@@ -134,9 +135,9 @@ export class FileInstaller implements Installer, Program {
       this.#drifting = this.#drift.run()
       return
     }
-    const { error, tried } = obstacle?.fault ?? {}
+    const { error } = obstacle?.fault ?? {}
     // A run before the start of the service must not keep it from starting with its last good files.
-    const isRefusal = tried !== undefined || error?.code === 'VALUES_REFUSED'
+    const isRefusal = wasTried(obstacle?.fault) || error?.code === 'VALUES_REFUSED'
     const mayStart = hasFiles && plan.reload === undefined && isRefusal
     this.#failure ??= (mayStart ? undefined : error) ?? this.#unloaded?.error
     if (!isReached && plan.reload !== undefined) this.#failure ??= this.#lastRejection()

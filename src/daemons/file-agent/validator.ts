@@ -6,7 +6,6 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { sha256Hex } from '../../core/signing/index.js'
-import type { Fault } from '../../client/replica/index.js'
 import { cleanLines, shortened } from '../output-text.js'
 import { inFolder, quotesKey, runCommand, variablesFor, type CommandRun } from '../sandbox/index.js'
 import type { InstallerOptions } from './installer.js'
@@ -18,7 +17,9 @@ const outputBytesMax = 600
 
 type Options = Pick<InstallerOptions, 'plan' | 'memory' | 'variables'>
 
-export interface Objection extends Pick<Fault, 'doubt'> {
+export interface Objection {
+  /** The kind of fault that it is for the unit. */
+  readonly kind: 'vague' | 'untested check' | 'broken check'
   /** It goes into reports, so it has nothing of the command's output. */
   readonly error: CountersignError
   /** For the agent's own log. */
@@ -60,14 +61,19 @@ export class Validator {
         ? 'its output is withheld, because it may quote secrets'
         : shortened(cleanLines(output, values).join(' | '), outputBytesMax)
     const text = quote === '' ? `${said}.` : `${said} (${quote}).`
-    if (ending === 'trouble') return { error, text, doubt: 'broken' }
+    if (ending === 'trouble') return { error, text, kind: 'broken check' }
 
     const former = files.flatMap(({ to }, at) => found[at] ?? memory.taken(to) ?? [])
     // An edit by hand may have spoilt the files in place.
     const unedited = files.flatMap(({ to }, at) => memory.taken(to) ?? found[at] ?? [])
-    if (former.length < files.length) return { error, text, doubt: 'untested' }
-    if ((await this.#passes(former)) || (await this.#passes(unedited))) return { error, text }
-    return { error, text: `${text} It does not pass the previous files either.`, doubt: 'broken' }
+    if (former.length < files.length) return { error, text, kind: 'untested check' }
+    if ((await this.#passes(former)) || (await this.#passes(unedited)))
+      return { error, text, kind: 'vague' }
+    return {
+      error,
+      text: `${text} It does not pass the previous files either.`,
+      kind: 'broken check',
+    }
   }
 
   async #passes(contents: readonly Buffer[]): Promise<boolean> {

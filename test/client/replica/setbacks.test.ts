@@ -134,7 +134,7 @@ await t.test('a check that breaks lets in none of the values that it has refused
   shop.world.check = () => Promise.resolve(fault)
   await shop.list(20, { '/a': 'first' })
   await shop.list(30, { '/a': 'second' })
-  shop.world.check = () => Promise.resolve({ ...fault, doubt: 'broken' })
+  shop.world.check = () => Promise.resolve({ ...fault, kind: 'broken check' })
   await shop.list(40, { '/b': 'new' })
   t.same(shop.both(), ['old', 'new'])
 })

@@ -4,7 +4,11 @@ import t from 'tap'
 import { gapsIn } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { textsIn } from '../../../src/domain/formats/settings/deliver.js'
-import { forCache, withoutSecrets, type StoredRecord } from '../../../src/client/replica/index.js'
+import {
+  trimForCache,
+  withoutSecrets,
+  type StoredRecord,
+} from '../../../src/client/replica/index.js'
 import { probationMs, retryMs, retryRevertedMs } from '../../../src/client/replica/limits.js'
 import { afterMs, good, testUnit } from './test-unit.js'
 
@@ -267,7 +271,7 @@ for (const [name, healthyMs, marks, cached] of [
     await shop.change(3, '/a', 'new', marks)
     await shop.clock.pass(healthyMs)
     shop.unit.noteHealth(3, false)
-    t.equal(forCache(shop.unit.record).running?.values.get('/a')?.value, cached)
+    t.equal(trimForCache(shop.unit.record).running?.values.get('/a')?.value, cached)
   })
 }
 

@@ -2,12 +2,13 @@
 import { isAtOrBelow } from '../../../core/approval/index.js'
 import { maxOf, minOf } from '../../../base/lists.js'
 import { heldChangesMax } from '../limits.js'
-import { checkOf, gapAfter } from './faults.js'
+import { checkOf, gapAfter } from './check.js'
+import { isVague, type Fault } from './faults.js'
 import { holdBack } from './hold-back.js'
 import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import type { Asking } from './questions.js'
-import { selectionOf } from './record.js'
-import type { Choice, Fault, Obstacle, Selection, Situation } from './types.js'
+import { selectAll } from './record.js'
+import type { Choice, Obstacle, Selection, Situation } from './types.js'
 import { isSame, isUnset, type Values } from './values.js'
 
 /**
@@ -17,7 +18,7 @@ import { isSame, isUnset, type Values } from './values.js'
  * 3. the running values, with each missed delivery that passes the check.
  */
 export function* choose(situation: Situation, snapshot: Values, missed: Missed): Asking<Choice> {
-  const newest = selectionOf(snapshot, true)
+  const newest = selectAll(snapshot)
   const isAdded = missed.undoing.length === 0
   if (situation.traits.mayStop && isUnset(snapshot) && !isAdded) return { target: newest }
   const found = yield* acceptable(situation, newest, isAdded)
@@ -91,5 +92,5 @@ function obstacleIn(snapshot: Values, fault: Fault): Obstacle {
     .filter(([path]) => fault.paths.some((blamed) => isAtOrBelow(path, blamed)))
     .map(([, { revision }]) => revision)
   if (revisions.length === 0) return { revision: snapshot.revision, fault }
-  return { revision: fault.isVague === true ? minOf(revisions) : maxOf(revisions), fault }
+  return { revision: isVague(fault) ? minOf(revisions) : maxOf(revisions), fault }
 }

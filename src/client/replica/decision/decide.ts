@@ -8,7 +8,7 @@ import { goBack, withoutCluster } from './offline.js'
 import { overwrittenEnds } from './overwritten-ends.js'
 import { pace } from './pace.js'
 import type { Asking } from './questions.js'
-import { lastGood } from './record.js'
+import { findLastGood } from './record.js'
 import type { Apply, Choice, Decision, Selection, Situation } from './types.js'
 import type { Values } from './values.js'
 
@@ -43,7 +43,7 @@ function* whatIsLeft(
   { target, obstacle }: Choice,
 ): Asking<Pick<Decision, 'over'> & Pick<Apply, 'fallback'>> {
   const { running } = situation.record
-  const last = lastGood(situation)
+  const last = findLastGood(situation)
   if (missed.undoing.length === 0 || running === undefined || last === undefined) return {}
   // A rollback has brought a value that is held back, and the running ones stand in for it.
   if (obstacle === undefined && running.values.equals(target?.values)) return {}

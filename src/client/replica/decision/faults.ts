@@ -1,66 +1,35 @@
-/** Says whether a program can take some values, by the record and by its own check. */
-import { CountersignError } from '../../../base/errors.js'
-import { isUndoing, type Delivery } from './missed.js'
-import { ask, type Asking } from './questions.js'
-import { covers, failedCheckIn, isInForce } from './record.js'
-import type { Fault, Refusal, Situation } from './types.js'
-import { isSame, twinsOf, type Values } from './values.js'
+/** Why a program cannot take some values. The kind of a fault says where to look for the change that caused it. */
+import type { CountersignError } from '../../../base/errors.js'
+import type { Blame } from '../../../domain/formats/settings/undeliverable.js'
 
-export type Check = (values: Values) => Asking<Fault | null>
+export type Fault = Cause & Omit<Blame, 'isClash'> & { readonly error: CountersignError }
 
-/** With `isLenient`, a check counts only if it has shown that it works. */
-export function checkOf(situation: Situation, isLenient = false): Check {
-  const { snapshot, record, health, nowMs, traits } = situation
-  return function* (values) {
-    const refusal = record.refused.findLast((one) => isInForce(one, nowMs) && covers(one, values))
-    if (refusal !== undefined) return { ...faultOfRefusal(refusal), whole: traits.prefix }
-    if (health !== 'idle' && values.equals(record.running?.values)) return null
-    const fault = yield* ask('check', values)
-    if (fault?.doubt === undefined || (fault.doubt === 'untested' && !isLenient)) return fault
-    // The values between the running one and a refused one may have been refused too.
-    const unchecked = failedCheckIn(record, snapshot ?? values).filter(
-      (path) => !isSame(values.get(path), record.running?.values.get(path)),
-    )
-    const paths = [...failedCheckIn(record, values), ...unchecked]
-    return paths.length === 0 ? null : { error: fault.error, paths }
-  }
+type Cause =
+  /** The program's check has named the paths that it refuses or misses. */
+  | { readonly kind: 'named' }
+  /** The paths give one name from two prefixes. */
+  | { readonly kind: 'clash' }
+  /** The check does not say which value it refuses, so `paths` has all that the program reads. */
+  | { readonly kind: 'vague'; readonly closedSecret?: string }
+  /** A vague refusal by a check that has no earlier values with which to show that it works. */
+  | { readonly kind: 'untested check' }
+  /** A vague refusal by a check that cannot run, or that refuses the earlier values too. */
+  | { readonly kind: 'broken check' }
+  /** A deletion must wait for the change that moves its value to another prefix. */
+  | { readonly kind: 'gap' }
+  /** The program got these values, and rejected them. */
+  | { readonly kind: 'refused' }
+  /** The program got these values, and the unit then lost the cluster. */
+  | { readonly kind: 'reverted' }
+  /** A change that ends the fault is still in its stages. */
+  | { readonly kind: 'staged' }
+
+/** True if any value that the program reads may be the cause. */
+export function isVague({ kind }: Fault): boolean {
+  return kind === 'vague' || kind === 'untested check' || kind === 'broken check'
 }
 
-/** A delivery that is taken out of order must not delete a value whose move to another prefix the unit still lacks. */
-export function gapAfter(
-  { snapshot, traits }: Situation,
-  writes: Delivery['writes'],
-  values: Values,
-): Fault | null {
-  for (const { path } of writes.filter((one) => one.value === null && !isUndoing(one))) {
-    const twins = twinsOf(traits, path)
-    const moved = twins.find((one) => snapshot?.get(one) !== undefined)
-    if (moved !== undefined && twins.every((one) => values.get(one) === undefined))
-      return faultOfGap(path, moved)
-  }
-  return null
-}
-
-export function faultOfGap(deleted: string, moved: string): Fault {
-  const why = `The deletion of ${deleted} waits for ${moved}, which is held back.`
-  return { error: new CountersignError('VALUES_REFUSED', why), paths: [deleted] }
-}
-
-export function faultOfRefusal({ kind, why, paths }: Refusal): Fault {
-  const error =
-    kind === 'reverted'
-      ? new CountersignError('VALUES_REVERTED', 'The cluster was lost with these values.', {
-          details: { why },
-        })
-      : new CountersignError(
-          'RELOAD_FAILED',
-          'The last reload failed with these values, so the previous files stay.',
-          {
-            details: {
-              why,
-              next: 'Correct the values. An agent that reloads the service tries them again.',
-            },
-          },
-        )
-  return { error, paths, tried: kind }
+/** True if the values passed the check, and were given up only after a program had got them. */
+export function wasTried(fault: Fault | undefined): boolean {
+  return fault?.kind === 'refused' || fault?.kind === 'reverted'
 }

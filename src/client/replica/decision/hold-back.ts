@@ -6,9 +6,10 @@
 import { isAtOrBelow, isLayoutPath } from '../../../core/approval/index.js'
 import { prefixesIn } from '../../../base/prefixes.js'
 import { heldChangesMax } from '../limits.js'
-import { faultOfGap, type Check } from './faults.js'
+import { faultOfGap, type Check } from './check.js'
+import { isVague, wasTried, type Fault } from './faults.js'
 import { ask, hasEnded, type Asking, type PastWrite } from './questions.js'
-import type { Choice, Fault, Selection, Situation } from './types.js'
+import type { Choice, Selection, Situation } from './types.js'
 import { isReadBy, isSame, isUnset, twinsOf, type Values } from './values.js'
 
 interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs' | 'hasGivenUp'> {
@@ -23,6 +24,7 @@ interface Suspect {
   readonly fault: Fault
   /** True if it passes the check, but would leave a moved value missing. */
   readonly isWaiting?: boolean
+  readonly isPutOff?: boolean
 }
 
 interface Attempt {
@@ -40,7 +42,7 @@ interface Attempt {
 export function* holdBack(search: Search, first: Fault): Asking<Choice | undefined> {
   const { values } = search.newest
   // A service whose values were all deleted was retired, and must not start again with its last ones.
-  if (first.isVague === true && isUnset(values)) return undefined
+  if (isVague(first) && isUnset(values)) return undefined
   const found = yield* holdMore(search, { held: [], values, unproven: [] }, first)
   if (found === undefined) return undefined
   const attempt = yield* withoutGaps(search, found)
@@ -109,7 +111,8 @@ function* deletionAfter(
 }
 
 function selectionAfter({ newest, record }: Search, attempt: Attempt): Selection {
-  const held = attempt.held.map(({ write, fault }) => ({
+  const held = attempt.held.map(({ write, fault, isPutOff = false }) => ({
+    isPutOff,
     changeId: write.changeId,
     revision: write.revision,
     deliveredAt: write.deliveredAt ?? write.revision,
@@ -119,7 +122,7 @@ function selectionAfter({ newest, record }: Search, attempt: Attempt): Selection
   const latest = held.find(({ deliveredAt }) => deliveredAt === newest.upTo)
   if (latest === undefined) return { ...newest, values: attempt.values, held, isWhole: false }
   const { running } = record
-  if (latest.fault.tried !== undefined && running?.values.equals(attempt.values) === true)
+  if (wasTried(latest.fault) && running?.values.equals(attempt.values) === true)
     return { ...running, held }
   // Nodes of release 0.3 take a change as applied once a unit reports its revision, so the unit stays just below it.
   let { upTo } = newest
@@ -134,14 +137,15 @@ function* withoutHarmless(search: Search, all: Attempt): Asking<Attempt> {
     const others = attempt.held.filter(({ write }) => write !== one.write)
     const fewer = yield* without(search, others)
     const isPutOff = search.hasGivenUp && isSecondGuess(search, attempt, fewer)
-    const fault: Fault | null = isPutOff
-      ? { ...one.fault, isPutOff }
-      : yield* search.check(fewer.values)
+    const fault: Fault | null = isPutOff ? one.fault : yield* search.check(fewer.values)
     // The first fault may have been that of another change.
     attempt =
       fault === null
         ? fewer
-        : { ...attempt, held: attempt.held.with(attempt.held.indexOf(one), { ...one, fault }) }
+        : {
+            ...attempt,
+            held: attempt.held.with(attempt.held.indexOf(one), { ...one, fault, isPutOff }),
+          }
   }
   // A change that is taken again may correct an older one.
   return attempt.held.length === all.held.length ? attempt : yield* withoutHarmless(search, attempt)
@@ -154,7 +158,7 @@ function isSecondGuess({ record: { running } }: Search, attempt: Attempt, next: 
     return (value?.revision ?? 0) > (own?.revision ?? 0) && !isSame(value, own)
   }
   return (
-    attempt.held.some(({ fault }) => fault.tried === 'refused') &&
+    attempt.held.some(({ fault }) => fault.kind === 'refused') &&
     [...attempt.values].some(isNew) &&
     [...attempt.values.editsTo(next.values)].some(isNew)
   )
@@ -180,7 +184,7 @@ function* newestSuspect(
     if (latestOf(path) <= newestAt) break
     const write = standIns?.get(path) ?? (yield* ask('originOf', path, values.get(path)))
     if (typeof write === 'string' || held.some((one) => one.write.group === write.group)) continue
-    const at = fault.isClash === true ? yield* dateInClash(search, write) : write.revision
+    const at = fault.kind === 'clash' ? yield* dateInClash(search, write) : write.revision
     if (at > newestAt) [newest, newestAt] = [write, at]
   }
   return newest
@@ -196,11 +200,11 @@ function* dateInClash(search: Search, write: PastWrite): Asking<number> {
 function* blamedPaths(search: Search, fault: Fault, values: Values): Asking<readonly string[]> {
   const { values: running = values } = search.record.running ?? {}
   // All that is new stays out until the cause is found, or each attempt would bring a newer change back in.
-  if (fault.tried === 'refused' && search.hasGivenUp && fault.paths.length > 0)
+  if (fault.kind === 'refused' && search.hasGivenUp && fault.paths.length > 0)
     return [...new Set([...fault.paths, ...running.editsTo(values).keys()])]
-  if (fault.tried !== undefined) return fault.paths
+  if (wasTried(fault)) return fault.paths
   const isBlamed = (path: string): boolean => fault.paths.some((one) => isAtOrBelow(path, one))
-  if (fault.isVague === true && search.isAdded && (yield* canRunOn(search)))
+  if (isVague(fault) && search.isAdded && (yield* canRunOn(search)))
     return [...running.editsTo(values).keys()].filter(isBlamed)
   const named = fault.paths.filter((path) => !path.endsWith('/'))
   const recent: (readonly string[])[] = []
@@ -276,7 +280,7 @@ function* isFirst(search: Search, { write, fault }: Suspect, attempt: Attempt): 
   // The change has replaced an earlier value, even if no node can prove that one.
   if (left.length > 0 && attempt.unproven.includes(write.path)) return false
   const running = [...(search.record.running?.values ?? [])]
-  const isNamed = fault.isVague !== true && fault.tried === undefined
+  const isNamed = !isVague(fault) && !wasTried(fault)
   if (isNamed && running.some(isOwn) && (yield* canRunOn(search))) return false
   for (const [path] of left) if (yield* ask('wasSet', path, write.revision)) return false
   return true

@@ -1,7 +1,7 @@
 /** What a unit does while it has only its record. */
-import { checkOf, faultOfRefusal } from './faults.js'
+import { checkOf, faultOfRefusal } from './check.js'
 import type { Asking } from './questions.js'
-import { isInForce } from './record.js'
+import { isInForce } from './refusals.js'
 import type { Decision, Obstacle, Selection, Situation } from './types.js'
 import { isUnset, type VersionedValue } from './values.js'
 

@@ -2,7 +2,7 @@
 import { unwrittenEnd } from '../../../core/approval/index.js'
 import { passingMax } from '../limits.js'
 import { acceptable } from './choose.js'
-import { checkOf, gapAfter } from './faults.js'
+import { checkOf, gapAfter } from './check.js'
 import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
 import type { Action, Apply, Selection, Situation } from './types.js'

@@ -2,7 +2,8 @@
  * The decision does no I/O. Where it needs a fact that is too costly to fetch beforehand, it yields a question, and goes on
  * with the answer. No question changes anything.
  */
-import type { Fault, Selection } from './types.js'
+import type { Fault } from './faults.js'
+import type { Selection } from './types.js'
 import type { Values, VersionedValue } from './values.js'
 
 /** A write as this unit got it. */

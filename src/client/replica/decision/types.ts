@@ -1,7 +1,6 @@
 /** What goes into the decision of a unit, and what comes out. */
-import type { CountersignError } from '../../../base/errors.js'
 import type { Range } from '../../../base/prefixes.js'
-import type { Blame } from '../../../domain/formats/settings/undeliverable.js'
+import type { Fault } from './faults.js'
 import type { Values, VersionedValue } from './values.js'
 
 export interface Situation {
@@ -90,6 +89,8 @@ export interface HeldChange {
   readonly revision: number
   readonly deliveredAt: number
   readonly fault: Fault
+  /** True if the change is not known to be at fault, and only waits while the program tries another. */
+  readonly isPutOff: boolean
   /** A path that stays unset, because no node can prove its earlier value. */
   readonly unproven?: string | undefined
 }
@@ -114,23 +115,6 @@ export interface End {
   readonly revision: number
   readonly atMs: number
   readonly earlier: VersionedValue | null
-}
-
-/** Why a program cannot take some values. */
-export interface Fault extends Blame {
-  readonly error: CountersignError
-  /** True if the check does not say which value it refuses. `paths` then has all that the program reads. */
-  readonly isVague?: boolean
-  /** The path of the secret that such a check could not open. */
-  readonly closedSecret?: string
-  /** `broken`: the check does not work now. `untested`: it has no earlier values with which to show that it works. */
-  readonly doubt?: 'broken' | 'untested' | undefined
-  /** Set if the fault is a refusal of the record. */
-  readonly tried?: Refusal['kind']
-  /** True if the change is not known to be at fault, and only waits while the program tries another. */
-  readonly isPutOff?: boolean
-  /** True if a change that ends the fault is in its stages. */
-  readonly isStaged?: boolean
 }
 
 /** A delivery that the unit cannot take, and for which it finds no earlier values. */

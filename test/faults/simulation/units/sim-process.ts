@@ -5,7 +5,7 @@ import { rangeOf } from '../../../../src/base/prefixes.js'
 import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import type { Clock as Timers } from '../../../../src/server/node/ports/index.js'
 import {
-  forCache,
+  trimForCache,
   recordOf,
   Reporter,
   storedOf,
@@ -176,7 +176,7 @@ export class SimProcess {
   #keep(record: UnitRecord): void {
     const { disk } = this.#around
     if (disk === undefined || !this.survives()) return
-    const stored = storedOf(this.#behaviour.kind === 'agent' ? record : forCache(record))
+    const stored = storedOf(this.#behaviour.kind === 'agent' ? record : trimForCache(record))
     if (stored === undefined) return
     disk.text = JSON.stringify(stored)
     disk.seen = Math.max(disk.seen ?? 0, this.#feed.revision)

@@ -99,7 +99,7 @@ export class SimProgram implements Program {
       return Promise.resolve(refusalBy(paths, values, [prefix, ...shared]))
     const vague = refusalBy(refused, values, [prefix, ...shared])
     return Promise.resolve(
-      paths.length === 0 ? vague : { error: vague.error, paths, whole: prefix },
+      paths.length === 0 ? vague : { kind: 'named', error: vague.error, paths, whole: prefix },
     )
   }
 
