@@ -1,12 +1,25 @@
 /**
- * Decides what a unit does next. It looks at states and never at events, so it gives the same answer after a watch, a
- * listing and a restart.
+ * Decides what a unit, which is one replica of a service, does next.
+ *
+ * An example: a healthy program under `exec` runs POOL=5 and LOG=info, from revision 10. Revision 11 sets POOL=null,
+ * which no environment can hold. Revision 12 sets LOG=debug.
+ *
+ * 1. `findMissed` compares the running values with the cluster's snapshot. The unit lacks the deliveries 11 and 12.
+ * 2. `chooseTarget` checks the snapshot, and gets a fault that names POOL. It holds change 11 back, and lets the value
+ *    from before that change stand in. The target is POOL=5 and LOG=debug.
+ * 3. `pruneFallbacks` has nothing to do, because no running value is over: none was rolled back or has ended.
+ * 4. `chooseAction` sees that the target needs a restart, and returns `ask for turn`.
+ *
+ * When a node answers `go`, the unit decides again. The first three steps give the same, and the last returns `apply`.
+ *
+ * The decision looks at states and never at events, so it gives the same answer after a watch, a listing and a restart.
+ * It does no I/O: read `yield*` as `await` (questions.ts).
  */
-import { acceptable, choose } from './choose.js'
-import { missedBy, withWrites, type Missed } from './missed.js'
-import { goBack, withoutCluster } from './offline.js'
-import { overwrittenEnds } from './overwritten-ends.js'
-import { pace } from './pace.js'
+import { chooseTarget, findValidValues } from './choose.js'
+import { applyWrites, findMissed, type Missed } from './missed.js'
+import { decideOffline, revertCutOff } from './offline.js'
+import { findOverwrittenEnds } from './overwritten-ends.js'
+import { chooseAction } from './pace.js'
 import type { Asking } from './questions.js'
 import { findLastGood } from './record.js'
 import type { Apply, Choice, Decision, Selection, Situation } from './types.js'
@@ -14,49 +27,56 @@ import type { Values } from './values.js'
 
 export function* decide(situation: Situation): Asking<Decision> {
   const { snapshot, record, nowMs } = situation
-  const back = situation.isCutOff ? yield* goBack(situation) : undefined
-  if (back !== undefined) return back
-  if (snapshot === undefined) return yield* withoutCluster(situation)
+  const reverting = situation.isCutOff ? yield* revertCutOff(situation) : undefined
+  if (reverting !== undefined) return reverting
+  if (snapshot === undefined) return yield* decideOffline(situation)
 
-  const missed = yield* missedBy(record.running, snapshot, nowMs)
-  const choice = yield* choose(situation, snapshot, missed)
-  const { over, fallback } = yield* whatIsLeft(situation, snapshot, missed, choice)
+  const missed = yield* findMissed(record.running, snapshot, nowMs)
+  const choice = yield* chooseTarget(situation, snapshot, missed)
+  const { over, fallback } = yield* pruneFallbacks(situation, snapshot, missed, choice)
   const { target } = choice
   if (target === undefined) return { ...choice, over, action: { kind: 'stay' } }
 
   const reason = missed.undoing.some(({ kind }) => kind === 'rollback') ? 'rollback' : 'change'
   const apply: Apply = { kind: 'apply', target, reason, fallback, ends: missed.ends }
-  const { edits, nextAt = choice.standInEndsAt } = yield* overwrittenEnds(
-    situation,
-    snapshot,
-    missed,
-  )
-  const action = yield* pace(situation, apply, missed, edits)
-  return { ...choice, standInEndsAt: nextAt, over, action }
+  const ended = yield* findOverwrittenEnds(situation, snapshot, missed)
+  const action = yield* chooseAction(situation, apply, missed, ended.edits)
+  return { ...choice, standInEndsAt: ended.nextAt ?? choice.standInEndsAt, over, action }
 }
 
-/** If running values were rolled back or have ended, nothing to which the unit might go back may keep them. */
-function* whatIsLeft(
+/**
+ * Removes rolled-back and ended values from both fallbacks. Those are the running values, which a program keeps if it
+ * rejects the target, and the last good ones, to which the unit returns after a crash or a cut-off.
+ */
+function* pruneFallbacks(
   situation: Situation,
   snapshot: Values,
   missed: Missed,
   { target, obstacle }: Choice,
 ): Asking<Pick<Decision, 'over'> & Pick<Apply, 'fallback'>> {
   const { running } = situation.record
-  const last = findLastGood(situation)
-  if (missed.undoing.length === 0 || running === undefined || last === undefined) return {}
+  const lastGood = findLastGood(situation)
+  if (missed.undoing.length === 0 || running === undefined || lastGood === undefined) return {}
   // A rollback has brought a value that is held back, and the running ones stand in for it.
   if (obstacle === undefined && running.values.equals(target?.values)) return {}
-  function* leftOf(own: Selection, its: Missed): Asking<Selection | undefined> {
-    const left = withWrites(own, its, its.undoing)
-    if (left.values.equals(target?.values)) return target
-    const found = yield* acceptable(situation, left)
-    return 'target' in found ? found.target : undefined
-  }
-  const left = yield* leftOf(running, missed)
-  const good = yield* leftOf(last, yield* missedBy(last, snapshot, situation.nowMs))
+
+  const fallback = yield* pruneSelection(situation, running, missed, target)
+  const missedByGood = yield* findMissed(lastGood, snapshot, situation.nowMs)
+  const good = yield* pruneSelection(situation, lastGood, missedByGood, target)
   return {
-    over: { good: good && { ...good, replacedAtMs: last.replacedAtMs } },
-    fallback: left ?? (obstacle === undefined ? target : undefined),
+    over: { good: good && { ...good, replacedAtMs: lastGood.replacedAtMs } },
+    fallback: fallback ?? (obstacle === undefined ? target : undefined),
   }
+}
+
+/** Applies the rollbacks and ends that a selection has missed. Returns undefined if the program cannot take the result. */
+function* pruneSelection(
+  situation: Situation,
+  selection: Selection,
+  missed: Missed,
+  target: Selection | undefined,
+): Asking<Selection | undefined> {
+  const pruned = applyWrites(selection, missed, missed.undoing)
+  if (pruned.values.equals(target?.values)) return target
+  return (yield* findValidValues(situation, pruned)).target
 }

@@ -5,7 +5,7 @@ import { ask, hasEnded, type Asking, type Delivered } from './questions.js'
 import type { End, Selection } from './types.js'
 import { isSame, type Values } from './values.js'
 
-type Write = Delivered & { readonly path: string }
+export type Write = Delivered & { readonly path: string }
 
 /** The writes that reached the unit with one revision. It takes all or none of them. */
 export interface Delivery {
@@ -20,23 +20,33 @@ export interface Missed {
   readonly undoing: readonly Write[]
   /** False if it is not known to which delivery a deletion belongs. */
   readonly isDivisible: boolean
+  /** When the temporary values among the deliveries end. */
   readonly ends: readonly End[]
 }
 
 export const isUndoing = ({ kind }: Pick<Delivered, 'kind'>): boolean =>
   kind === 'rollback' || kind === 'end'
 
-export function* missedBy(
+/** Returns when the first of these writes ends, or undefined if none is temporary. */
+export function findFirstEnd(writes: readonly Pick<Delivered, 'endsAt'>[]): number | undefined {
+  const times = writes.flatMap(({ endsAt }) => endsAt ?? [])
+  return times.length === 0 ? undefined : minOf(times)
+}
+
+/** Traces each path at which the snapshot differs from the unit's own values. */
+export function* findMissed(
   own: Selection | undefined,
   snapshot: Values,
   nowMs: number,
 ): Asking<Missed> {
-  const [writes, ends]: [Write[], End[]] = [[], []]
+  if (own === undefined) return { deliveries: [], undoing: [], isDivisible: true, ends: [] }
+  const writes: Write[] = []
+  const ends: End[] = []
   let isDivisible = true
-  if (own === undefined) return { deliveries: [], undoing: [], isDivisible, ends }
   for (const [path, value] of own.values.editsTo(snapshot)) {
     const since = yield* ask('writesSince', path, own)
     if (since === 'unknown') {
+      // A value tells its own revision, but a deletion does not.
       isDivisible &&= value !== null
       writes.push({
         path,
@@ -47,7 +57,8 @@ export function* missedBy(
       continue
     }
     let earlier = own.values.get(path) ?? null
-    for (const write of standingIn(since, earlier)) {
+    for (const write of dropUndone(since, earlier)) {
+      // The snapshot's own value stays until the cluster ends it, whatever the unit's clock says.
       if (hasEnded(write, nowMs) && !isSame(write.value, value)) continue
       if (write.endsAt !== undefined && write.value !== null)
         ends.push({ path, revision: write.value.revision, atMs: write.endsAt, earlier })
@@ -55,34 +66,37 @@ export function* missedBy(
       earlier = write.value
     }
   }
-  const deliveries = Array.from(
-    groupedBy(writes, ({ deliveredAt }) => deliveredAt),
-    ([revision, its]) => ({ revision, writes: its }),
-  ).sort((a, b) => a.revision - b.revision)
   // A path that is still unset after the rollback of its deletion has a value that is held back, and none that is over.
   const undoing = writes.filter(
     (one) =>
       isUndoing(one) && (one.deliveredAt > own.upTo || own.values.get(one.path) !== undefined),
   )
-  return { deliveries, undoing, isDivisible, ends }
+  return { deliveries: groupByDelivery(writes), undoing, isDivisible, ends }
+}
+
+function groupByDelivery(all: readonly Write[]): readonly Delivery[] {
+  const groups = groupedBy(all, ({ deliveredAt }) => deliveredAt)
+  const deliveries = Array.from(groups, ([revision, writes]) => ({ revision, writes }))
+  return deliveries.sort((a, b) => a.revision - b.revision)
 }
 
 /** Leaves out what was undone, with what undid it. A rollback or an end remains only if it has undone the unit's value. */
-function standingIn(writes: readonly Delivered[], own: Delivered['value']): readonly Delivered[] {
+function dropUndone(writes: readonly Delivered[], own: Delivered['value']): readonly Delivered[] {
   let standing: Delivered[] = []
   for (const write of writes) {
-    if (!isUndoing(write)) standing.push(write)
-    else {
-      const restored = standing.findLastIndex(({ value }) => isSame(value, write.value))
-      standing =
-        restored >= 0 || isSame(own, write.value) ? standing.slice(0, restored + 1) : [write]
+    if (!isUndoing(write)) {
+      standing.push(write)
+      continue
     }
+    const restored = standing.findLastIndex(({ value }) => isSame(value, write.value))
+    if (restored >= 0) standing = standing.slice(0, restored + 1)
+    else standing = isSame(own, write.value) ? [] : [write]
   }
   return standing
 }
 
 /** Returns the unit's values with some of the writes that it has missed. */
-export function withWrites(own: Selection, missed: Missed, writes: readonly Write[]): Selection {
+export function applyWrites(own: Selection, missed: Missed, writes: readonly Write[]): Selection {
   if (writes.length === 0) return own
   const taken = new Set([...own.ahead, ...writes.map(({ deliveredAt }) => deliveredAt)])
   const lacked = missed.deliveries

@@ -1,115 +1,86 @@
-/** Says when a unit may take its target (docs/reference/rollout-rules.md#rolling-restarts). A node's answer can only delay verified values. */
-import { unwrittenEnd } from '../../../core/approval/index.js'
-import { passingMax } from '../limits.js'
-import { acceptable } from './choose.js'
-import { checkOf, gapAfter } from './check.js'
-import { isUndoing, withWrites, type Delivery, type Missed } from './missed.js'
+/**
+ * Says when a unit may take its target (docs/reference/rollout-rules.md#rolling-restarts). A node's answer can only delay
+ * verified values.
+ */
+import { findValidValues } from './choose.js'
+import type { Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
+import { passStoppedTurns } from './stopped-turns.js'
 import type { Action, Apply, Selection, Situation } from './types.js'
 import { isUnset, type Edits } from './values.js'
 
-export function* pace(
+/** Returns `apply` if the unit may do that now, and otherwise what it does meanwhile. `ended` is from overwritten-ends.ts. */
+export function* chooseAction(
   situation: Situation,
   apply: Apply,
   missed: Missed,
   ended: Edits,
 ): Asking<Action> {
-  const { record, health, turn, traits, nowMs } = situation
+  const { record, health, turn, traits } = situation
   const { running } = record
-  const { answer, sinceMs = nowMs } = turn
   const { values, upTo } = apply.target
   if (running === undefined) return apply
   if (values.equals(running.values)) {
-    const isNews = values.revision !== running.values.revision || upTo !== running.upTo
-    return isNews || health === 'idle' ? apply : { kind: 'stay' }
+    const hasNewRevision = values.revision !== running.values.revision || upTo !== running.upTo
+    return hasNewRevision || health === 'idle' ? apply : { kind: 'stay' }
   }
   const isFirstOrLast = isUnset(running.values) || (traits.mayStop && isUnset(values))
   if (isFirstOrLast || !(yield* ask('interrupts', values))) return apply
-  // A rollback can leave it with values that its program rejects. Holding those back takes nothing new, and needs no turn.
-  const own = health === 'idle' ? undefined : yield* acceptable(situation, running)
-  if (own && 'target' in own && own.target && !own.target.values.equals(running.values))
-    return { kind: 'apply', target: own.target, reason: 'change' }
-  if (answer?.state === 'stopped') return yield* passStop(situation, running, apply, missed, ended)
+
+  const repair = yield* repairRunning(situation, running)
+  if (repair !== undefined) return repair
+  if (turn.answer?.state === 'stopped') {
+    return yield* passStoppedTurns(situation, apply, { running, missed, ended })
+  }
   // A unit that has given values up has had its turn with them, and the others wait for the outcome.
-  if (health === 'idle' || situation.hasGivenUp) return apply
+  if (situation.hasGivenUp) return apply
 
-  const inTurn = { ...apply, isTurn: true }
-  const isRollback = apply.reason === 'rollback'
-  if (health === 'failing' || health === 'unready') return inTurn
-  // If a start were cut short, its failure would count against the next change.
-  if (health === 'starting') return isRollback ? inTurn : { kind: 'wait' }
-  const delayed = (untilMs: number): Action | undefined =>
-    isRollback || nowMs >= untilMs ? undefined : { kind: 'wait', untilMs }
-  const delay = traits.delayMs > 0 ? delayed(sinceMs + traits.delayMs) : undefined
-  if (delay !== undefined || !traits.takesTurns) return delay ?? apply
-  if (answer?.state === 'go') return inTurn
-  const isFree = answer?.state === 'free' && answer.revision === values.revision
-  if (!isFree && answer?.state !== 'unknown')
-    return { kind: 'ask for turn', revision: values.revision, alone: [] }
-  // The nodes know nothing of a stand-in that ends, which it does on all replicas at the same moment.
-  const mayHaveEnded = [...running.values.editsTo(values).values()].some(
-    (held) => (held?.revision ?? 0) <= running.upTo,
-  )
-  const isKnown = isFree && (apply.target.isWhole || !mayHaveEnded)
-  return (isKnown ? undefined : delayed(answer.atMs + traits.spreadMs)) ?? apply
-}
-
-/** Behind stopped turns, a unit offers to take emergencies, choices, rollbacks and ends alone. Each has turns of its own. */
-function* passStop(
-  situation: Situation,
-  running: Selection,
-  { target: { values }, ends = [] }: Apply,
-  missed: Missed,
-  ended: Edits,
-): Asking<Action> {
-  const { health, turn } = situation
-  if (health === 'starting' || health === 'unready') return { kind: 'wait' }
-  const offers = yield* offersOf(situation, running, missed, ended)
-  const passing = offers.find(({ alone }) => alone === turn.answer?.passes)
-  if (passing !== undefined)
-    return { ...passing, kind: 'apply', ends, reason: 'change', isTurn: true }
-  // The program was stopped for a delivery that is gone again.
-  if (health === 'idle') return { kind: 'apply', target: running, reason: 'start' }
-  return {
-    kind: 'ask for turn',
-    revision: values.revision,
-    alone: offers.map(({ alone }) => alone),
+  switch (health) {
+    case 'idle':
+      return apply
+    case 'failing':
+    case 'unready':
+      return takeTurn(apply)
+    case 'starting':
+      // If a start were cut short, its failure would count against the next change.
+      return apply.reason === 'rollback' ? takeTurn(apply) : { kind: 'wait' }
+    case 'healthy':
+      return awaitTurn(situation, running, apply)
   }
 }
 
-type Offer = Pick<Apply, 'target' | 'fallback'> & { readonly alone: number }
-
-function* offersOf(
-  situation: Situation,
-  running: Selection,
-  missed: Missed,
-  ended: Edits,
-): Asking<readonly Offer[]> {
-  const offers: Offer[] = []
-  const written = new Set<string>()
-  const current = { ...running, values: running.values.with(ended), isWhole: false }
-  let hasEnd = false
-  for (const { revision, writes } of missed.deliveries.filter(mayPass).reverse()) {
-    if (!missed.isDivisible || offers.length === passingMax) break
-    if (writes.every(({ path }) => written.has(path))) continue
-    // A temporary change ends as a whole, also if only some of its paths were overwritten.
-    const isEnd = writes.some(({ kind }) => kind === 'end')
-    const target = withWrites(isEnd ? current : running, missed, writes)
-    if (gapAfter(situation, writes, target.values) !== null) continue
-    if ((yield* checkOf(situation, true)(target.values)) !== null) continue
-    for (const { path } of writes) written.add(path)
-    if (target.values.equals(running.values)) continue
-    hasEnd ||= isEnd
-    offers.unshift({
-      target,
-      fallback: writes.every(isUndoing) ? target : undefined,
-      alone: revision,
-    })
-  }
-  if (hasEnd || current.values.equals(running.values)) return offers
-  const found = yield* acceptable(situation, current)
-  if (!('target' in found) || found.target === undefined) return offers
-  return [...offers, { target: found.target, fallback: found.target, alone: unwrittenEnd }]
+/** A rollback can leave a program with values that it rejects. Holding those back takes nothing new, and needs no turn. */
+function* repairRunning(situation: Situation, running: Selection): Asking<Apply | undefined> {
+  if (situation.health === 'idle') return undefined
+  const { target } = yield* findValidValues(situation, running)
+  if (target === undefined || target.values.equals(running.values)) return undefined
+  return { kind: 'apply', target, reason: 'change' }
 }
 
-const mayPass = ({ writes }: Delivery): boolean => writes.some(({ kind }) => kind !== 'change')
+/** Keeps healthy replicas from restarting together: by the nodes' turns, or else by a random delay. */
+function awaitTurn({ turn, traits, nowMs }: Situation, running: Selection, apply: Apply): Action {
+  const { answer, sinceMs = nowMs } = turn
+  const { revision } = apply.target.values
+  const applyAt = (untilMs: number): Action =>
+    apply.reason === 'rollback' || nowMs >= untilMs ? apply : { kind: 'wait', untilMs }
+
+  const delayed = traits.delayMs > 0 ? applyAt(sinceMs + traits.delayMs) : apply
+  if (delayed.kind === 'wait' || !traits.takesTurns) return delayed
+  if (answer?.state === 'go') return takeTurn(apply)
+  if (answer?.state === 'unknown') return applyAt(answer.atMs + traits.spreadMs)
+  if (answer?.state === 'free' && answer.revision === revision) {
+    return mayEndStandIn(running, apply.target) ? applyAt(answer.atMs + traits.spreadMs) : apply
+  }
+  return { kind: 'ask for turn', revision, alone: [] }
+}
+
+/** The nodes know nothing of a stand-in that ends, which it does on all replicas at the same moment. */
+function mayEndStandIn(running: Selection, target: Selection): boolean {
+  if (target.isWhole) return false
+  const edits = [...running.values.editsTo(target.values).values()]
+  return edits.some((value) => (value?.revision ?? 0) <= running.upTo)
+}
+
+function takeTurn(apply: Apply): Apply {
+  return { ...apply, isTurn: true }
+}

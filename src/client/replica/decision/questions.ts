@@ -63,6 +63,7 @@ export interface Question {
   readonly about: readonly unknown[]
 }
 
+/** A computation that may ask questions before it returns. ../inquiry.ts runs it, and answers them. */
 export type Asking<Result> = Generator<Question, Result, unknown>
 
 export function* ask<Name extends keyof Questions>(
@@ -72,7 +73,10 @@ export function* ask<Name extends keyof Questions>(
   return (yield { name, about }) as ReturnType<Questions[Name]>
 }
 
-export const hasEnded = (
-  { endsAt = Infinity }: Pick<Delivered, 'endsAt'>,
-  nowMs: number,
-): boolean => endsAt <= nowMs
+export function isProven(found: Found): found is PastWrite {
+  return found !== 'unset' && found !== 'unknown'
+}
+
+export function hasEnded({ endsAt }: Pick<Delivered, 'endsAt'>, nowMs: number): boolean {
+  return endsAt !== undefined && endsAt <= nowMs
+}

@@ -1,4 +1,12 @@
-/** What goes into the decision of a unit, and what comes out. */
+/**
+ * What goes into the decision of a unit, and what comes out. This folder uses five terms of its own:
+ *
+ * - A *delivery* is the writes that reach a unit with one revision.
+ * - A value is *over* once it was rolled back, or was temporary and has ended.
+ * - A change is *held back* if the program cannot take it, and runs without it.
+ * - A *stand-in* is the earlier value that a path has meanwhile.
+ * - A *turn* is a unit's slot in a rolling restart.
+ */
 import type { Range } from '../../../base/prefixes.js'
 import type { Fault } from './faults.js'
 import type { Values, VersionedValue } from './values.js'
@@ -106,9 +114,11 @@ export interface Refusal {
   readonly digest: string
   /** From when they may be tried again, so 0 means now. Null until the unit's next retry, or for good after two cut-offs. */
   readonly retryAt: number | null
+  /** True if these values have cut the unit off before. */
   readonly isRepeated?: boolean
 }
 
+/** When a temporary value ends, and what replaces it. A unit needs that for a start without the cluster. */
 export interface End {
   readonly path: string
   /** The revision that wrote the temporary value. */

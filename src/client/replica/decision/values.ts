@@ -37,7 +37,7 @@ export function twinsOf({ within = [] }: Range, path: string): readonly string[]
   return within.filter((one) => one !== own).map((prefix) => prefix + path.slice(own.length))
 }
 
-/** They never change. An edit gives new ones. */
+/** An immutable map from paths to values. */
 export class Values {
   /** The latest delivery that they include. */
   readonly revision: number

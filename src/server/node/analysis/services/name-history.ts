@@ -26,7 +26,7 @@ export function* rateTakeovers(
 const textOf = (content: EntryContent | undefined): string | undefined =>
   content === undefined || content.kind === 'sealed' ? undefined : canonicalText(content.value)
 
-/** Like a unit (replica/decision/hold-back.ts), it leaves out the newest writes until one path is unset or both are copies. */
+/** Like a unit (replica/decision/hold-back/search.ts), it leaves out the newest writes until one path is unset or both are copies. */
 function isHeirHeldBack(scene: ChangeScene, { path, heir, values }: Takeover): boolean {
   const [deleted, kept] = [[...scene.lastingWrites(path)], [...scene.lastingWrites(heir)]]
   const latest = textOf(kept[0]?.content)
