@@ -5,7 +5,6 @@ import { isId } from '../../core/approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
-import { shortId } from '../../base/short-id.js'
 import { parseTime } from '../../base/time-text.js'
 import {
   checkMsMax,
@@ -228,13 +227,10 @@ See docs/guides/reading-configuration.md and docs/guides/trials.md`
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
 function throwWithNextStep(thrown: unknown): never {
   if (!(thrown instanceof CountersignError) || thrown.code !== 'VALUES_REFUSED') throw thrown
-  const { rollout, changeId, next: advice } = thrown.details
+  const { changeId, next: advice } = thrown.details
   if (changeId !== undefined && typeof advice === 'string')
     throw withAdvice(thrown, `The program was not started. ${advice}`)
-  const next =
-    typeof rollout === 'string'
-      ? `Run this again after that rollout. See: countersign show ${shortId(rollout)}`
-      : 'Correct the options or the values, and run this again.'
+  const next = 'Correct the options or the values, and run this again.'
   throw withAdvice(thrown, `The program was not started. ${next}`)
 }
 

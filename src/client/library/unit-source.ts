@@ -12,8 +12,10 @@ import type { EntryView } from '../../domain/queries/index.js'
 import {
   contactOf,
   Feed,
+  FirstValues,
   trimForCache,
   ledgerOf,
+  listIfStaged,
   replicasOf,
   withReplicas,
   recordOf,
@@ -22,10 +24,10 @@ import {
   Unit,
   forgetCutOffs,
   type Program,
+  type StagedSource,
 } from '../replica/index.js'
 import type { CacheFile, CachedValues } from './cache-file.js'
 import { keepConfirmedEveryMs, usualStartMs } from './limits.js'
-import { withStagedSecret } from './staged-secret.js'
 import type { Role, UnitOptions } from './types.js'
 import type { ReportKey } from './unit-options.js'
 
@@ -81,8 +83,7 @@ export class UnitSource {
       ledger: withReplicas(ledger, replicasOf(reporter, client, ledger)),
       askTurn: takesTurns ? reporter?.turnsAt(client, supervised === undefined) : undefined,
       contact: contactOf(aside.client, options.revertAfterMs),
-      explain: (fault) =>
-        withStagedSecret(fault, options.identity, () => this.latestEntries(this.#stop.signal)),
+      firstValues: new FirstValues(this.#stagedSource(this.#stop.signal)),
       restarts: supervised !== undefined,
       mayStop: supervised !== undefined && reporter !== undefined,
     })
@@ -132,19 +133,7 @@ export class UnitSource {
   /** The latest writes under its prefixes, also those that no stage has brought to it. Empty unless a node says that one is staged. */
   async latestEntries(signal: AbortSignal): Promise<readonly EntryView[]> {
     if (!this.freshness.isFresh) return []
-    const { client, plain } = this.#opened
-    const { prefix, within } = rangeOf(this.#parts.prefixes)
-    const how = { reader: 'tree', within, signal, deadlineMs: usualStartMs } as const
-    // An edge has no status, and a node that is behind may not know of a rollout yet.
-    const status = await client
-      .status(this.#feed.follower.address ?? undefined, how)
-      .catch(() => undefined)
-    if (status?.rollouts.length === 0 && status.appliedIndex >= this.#feed.revision) return []
-    const listBy = async (reads: OpenedClient['plain']) =>
-      (await reads.list(prefix, how).catch(() => undefined))?.value ?? []
-    // No receipt shows that nothing is staged, so that answer is not worth verifying every value again.
-    const isStaged = (await listBy(plain)).some(({ rollout }) => rollout !== undefined)
-    return isStaged ? listBy(client) : []
+    return listIfStaged(this.#stagedSource(signal), this.#feed.revision).catch(() => [])
   }
 
   /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */
@@ -182,6 +171,14 @@ export class UnitSource {
     return (
       (await contactOf(aside.client, options.revertAfterMs)?.reach(this.#stop.signal)) === false
     )
+  }
+
+  #stagedSource(signal: AbortSignal): StagedSource {
+    const { prefixes, trust } = this.#parts
+    const { client, plain } = this.#opened
+    const ledger = trust && ledgerOf({ client, trust, reader: undefined, signal })
+    const address = (): string | undefined => this.#feed.follower.address ?? undefined
+    return { ...rangeOf(prefixes), client, plain, address, ledger, signal }
   }
 
   #newFeed(): Feed {

@@ -51,13 +51,19 @@ export class Inquiry {
   ) {
     this.snapshot = snapshot
     this.#program = program
-    this.#past = ledger && new PastWrites(ledger)
+    this.#past = ledger && new PastWrites(ledger, snapshot?.early?.revisions)
     this.#clock = clock
     this.forgetChecks()
   }
 
+  /** The revisions of the earlier writes that it has found to be staged. */
+  get staged(): readonly number[] {
+    return this.#past?.staged ?? []
+  }
+
+  /** Once a staged write is overwritten, no watch says when its stages reach the unit. */
   get mayBeOutdated(): boolean {
-    return this.isIncomplete || this.#past?.hasStaged === true
+    return this.isIncomplete || this.staged.length > 0
   }
 
   forgetChecks(): void {
@@ -98,7 +104,9 @@ export class Inquiry {
   }
 
   async #run(situation: Situation): Promise<Decision> {
-    const asking = decide(situation)
+    const { values, early } = this.snapshot ?? {}
+    const isAheadOfStages = early !== undefined && values !== early.delivered.values
+    const asking = decide({ ...situation, isAheadOfStages })
     let step = asking.next()
     while (step.done !== true) {
       const { name, about } = step.value

@@ -18,9 +18,17 @@ export interface Snapshot {
   readonly values: Values
   /** The latest deliveries of the watch, by path. They only save asking a node for the same facts. */
   readonly recent: readonly ReadonlyMap<string, Delivered & { before: VersionedValue | null }>[]
+  /** Set by first-values.ts if the unit has taken the changes of these revisions ahead of their stages. */
+  readonly early?: { readonly delivered: Snapshot; readonly revisions: ReadonlySet<number> }
 }
 
 const recentMax = 32
+
+/** True if `recent` has every delivery since the earlier snapshot. */
+export function continuesFrom({ recent }: Snapshot, earlier: Snapshot): boolean {
+  const last = earlier.recent.at(-1)
+  return last === undefined ? recent.length > 0 && recent.length < recentMax : recent.includes(last)
+}
 
 export class Mirror {
   readonly #stored: Map<string, VersionedValue>

@@ -22,19 +22,23 @@ export function isOwnWrite(
 /** It remembers every answer, so one object serves one snapshot. Its calls reject while no node answers. */
 export class PastWrites {
   readonly #ledger: Ledger
+  readonly #early: ReadonlySet<number>
   readonly #writes = new Map<string, PastWrite>()
   readonly #read = new Set<string>()
   readonly #missed = new Set<string>()
   readonly #histories = new Map<string, readonly ClaimedWrite[]>()
   readonly #recentPaths = new Map<string, readonly string[]>()
 
-  constructor(ledger: Ledger) {
+  /** The changes of the `early` revisions count as delivered, whatever their stages. */
+  constructor(ledger: Ledger, early: ReadonlySet<number> = new Set()) {
     this.#ledger = ledger
+    this.#early = early
   }
 
-  /** True if it has read a write whose stages have not reached the unit. Once that is overwritten, no watch says when they do. */
-  get hasStaged(): boolean {
-    return [...this.#writes.values()].some(({ deliveredAt }) => deliveredAt === undefined)
+  /** The revisions of the writes that it has read, and whose stages have not reached the unit. */
+  get staged(): readonly number[] {
+    const writes = [...this.#writes.values()].filter((write) => this.#isStaged(write))
+    return [...new Set(writes.map(({ revision }) => revision))]
   }
 
   /** Gives only the last write if the unit's own is not among the latest. */
@@ -80,7 +84,7 @@ export class PastWrites {
     // An emergency can replace a write that is still in its stages.
     const isSkipped =
       undoes !== undefined ||
-      earlier.deliveredAt === undefined ||
+      this.#isStaged(earlier) ||
       (write.kind === 'urgent' && earlier.isRolledBack === true)
     return isSkipped ? this.before(earlier) : this.#throughRollbacks(earlier)
   }
@@ -111,6 +115,10 @@ export class PastWrites {
     const paths = this.#recentPaths.get(prefix) ?? (await this.#ledger.recentPaths(prefix))
     this.#recentPaths.set(prefix, paths)
     return paths
+  }
+
+  #isStaged({ deliveredAt, revision }: PastWrite): boolean {
+    return deliveredAt === undefined && !this.#early.has(revision)
   }
 
   /** Returns the write that gave the path this value, which may be a rollback. */

@@ -29,12 +29,12 @@ export function whyOf({ message, details: { why } }: CountersignError): string {
 
 const causeOf = ({ error }: Fault): unknown => error.details['cause'] ?? error.code
 
-/** True if the unit only misses its first values. A stage may keep them until it selects this unit, so nothing is blamed. */
+/** True if the unit only misses its first values. They may not be approved yet, so nothing is blamed. */
 export function isWaiting({ choice: { target, obstacle }, snapshot, running }: Position): boolean {
   if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? []))
     return false
   const { fault } = obstacle
-  return isUnset(snapshot ?? []) || fault.kind === 'staged' || causeOf(fault) === 'UNKNOWN_PATH'
+  return isUnset(snapshot ?? []) || causeOf(fault) === 'UNKNOWN_PATH'
 }
 
 const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
@@ -107,13 +107,12 @@ export function noticesOf(
   if (warning !== undefined)
     notices.push({ key: warning, isTried: false, tell: (program) => program.warn(warning) })
   if (obstacle !== undefined) {
-    const { error, kind } = obstacle.fault
+    const { error } = obstacle.fault
     notices.push({
       key: `${obstacle.revision} ${whyOf(error)}`,
       isTried: wasTried(obstacle.fault),
       tell: (program) => {
         if (!waits) program.problem(error)
-        else if (kind === 'staged') program.warn(`${whyOf(error)} Waiting for that.`)
         else program.waiting(whyOf(error))
       },
     })

@@ -4,7 +4,7 @@ import { minOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
 import type { Contact } from './contact.js'
 import { confirmCutOff, excuseCutOff, recordContact } from './decision/cut-offs.js'
-import { wasTried, type Fault } from './decision/faults.js'
+import { wasTried } from './decision/faults.js'
 import { advanceProbation, recordApply, recordOver, recordVerdict } from './decision/record.js'
 import {
   beginAttempt,
@@ -16,6 +16,7 @@ import {
 } from './decision/refusals.js'
 import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset } from './decision/values.js'
+import { deliveredIn, type FirstValues } from './first-values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
 import { retryMs, timerMsMax } from './limits.js'
@@ -49,8 +50,8 @@ export interface UnitOptions extends Range {
   readonly askTurn: AskNode | undefined
   /** Set if the program can reject values that have passed its check. */
   readonly askReplicas?: AskReplicas | undefined
-  /** Adds what the cluster knows of a fault that leaves the program without values. It does not reject. */
-  readonly explain?: (fault: Fault) => Promise<Fault>
+  /** Without it, a new unit waits for its stage like any other. */
+  readonly firstValues?: FirstValues
   readonly contact: Contact | undefined
   /** True if new values take a restart or a reload of another process. */
   readonly restarts: boolean
@@ -140,8 +141,11 @@ export class Unit {
   /** Call it each time a node confirms the snapshot. It resolves when the unit has done what it can. */
   async update(snapshot: Snapshot): Promise<void> {
     this.#keep(advanceProbation(this.#record, this.#clock.now()))
-    if (snapshot === this.#snapshot && this.#inquiry?.isIncomplete !== true) return
-    this.#snapshot = snapshot
+    const isPending =
+      this.#inquiry?.isIncomplete === true || this.#options.firstValues?.isPending === true
+    if (this.#snapshot === undefined || snapshot !== deliveredIn(this.#snapshot))
+      this.#snapshot = snapshot
+    else if (!isPending) return
     await this.wake()
   }
 
@@ -190,18 +194,15 @@ export class Unit {
   }
 
   async #settle(program: Program): Promise<void> {
-    const { explain } = this.#options
+    const { firstValues } = this.#options
     for (let isFirst = true; !this.#isStopped(); isFirst = false) {
+      if (firstValues !== undefined) await this.#addFirstValues(firstValues, program)
       const last = this.#inquiry
       const inquiry = this.#inquire(program, isFirst)
       if (inquiry.snapshot !== last?.snapshot) await this.#learnRejections(program)
       const situation = this.#situation(program)
-      let decision = await inquiry.decide(situation, this.#stop.signal)
-      const { target, obstacle } = decision
-      // Asking takes time, in which a unit that has had values could already take their rollback.
-      const isNew = isUnset(this.#record.running?.values ?? [])
-      if (isNew && target === undefined && obstacle !== undefined && explain !== undefined)
-        decision = { ...decision, obstacle: { ...obstacle, fault: await explain(obstacle.fault) } }
+      const decision = await inquiry.decide(situation, this.#stop.signal)
+      if (firstValues !== undefined) await this.#unblockStart(firstValues, inquiry, decision)
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
       this.#keep(recordOver(this.#record, decision.over))
       const { action } = decision
@@ -213,6 +214,27 @@ export class Unit {
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
       if ((await this.#apply(program, inquiry, situation, decision, action)) === 'later') return
     }
+  }
+
+  async #addFirstValues(firstValues: FirstValues, program: Program): Promise<void> {
+    const snapshot = this.#snapshot
+    if (snapshot === undefined) return
+    const completed = await firstValues.complete(snapshot, this.#record, program)
+    if (snapshot === this.#snapshot) this.#snapshot = completed
+    else await this.#addFirstValues(firstValues, program)
+  }
+
+  async #unblockStart(
+    firstValues: FirstValues,
+    inquiry: Inquiry,
+    { target, obstacle }: Choice,
+  ): Promise<void> {
+    const { snapshot, isIncomplete } = inquiry
+    if (target !== undefined || obstacle === undefined || snapshot === undefined) return
+    // A node's silence does not show that the unit needs a staged change.
+    if (isIncomplete || !isUnset(this.#record.running?.values ?? [])) return
+    const unblocked = await firstValues.unblock(snapshot, obstacle.fault, inquiry.staged)
+    if (snapshot === this.#snapshot) this.#snapshot = unblocked
   }
 
   /** A new snapshot goes to the program before anything that it has rejected is tried again, so no emergency waits for that. */

@@ -1,6 +1,6 @@
 /**
- * The nodes select the units of each staged change on their own, a moment apart. A program that started in between would
- * get a part of its first values. What the nodes answer here can only delay the start, and not for long.
+ * A value that is added before a service has any replica is not among its first values, and waits for a stage. That is about
+ * to select the first replica. What the nodes answer here can only delay the start, and not for long.
  */
 import { isLayoutPath } from '../../core/approval/index.js'
 import type { UnitSource } from '../../client/library/open-config.js'
@@ -19,8 +19,6 @@ export async function expectsMoreValues(
     entries.flatMap(({ path, rollout }) => (present.has(path) ? [] : (rollout?.changeId ?? []))),
   )
   if (lacked.size === 0) return false
-  // No value has passed its stages, so the service is new.
-  if (entries.every(({ rollout }) => rollout !== undefined)) return true
   // A further replica of a running service does not wait for a stage that has its units.
   return (await unit.adoptions(signal, [...lacked])).some(
     ({ changeId, waitsFor, applied, failed }) =>

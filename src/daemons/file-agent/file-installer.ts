@@ -15,6 +15,7 @@ import {
   withReplicas,
   wasTried,
   type Fault,
+  type FirstValues,
   type Health,
   type Ledger,
   type Program,
@@ -46,6 +47,7 @@ const secondReloadMs = 1_000
 interface Cluster extends Range {
   readonly client: Pick<CountersignClient, 'turn'>
   readonly ledger: Ledger | undefined
+  readonly firstValues: FirstValues
 }
 
 export class FileInstaller implements Installer, Program {
@@ -68,7 +70,7 @@ export class FileInstaller implements Installer, Program {
   #retry = new AbortController()
   #retried: Promise<void> = Promise.resolve()
 
-  constructor(options: InstallerOptions, { client, ledger, ...range }: Cluster) {
+  constructor(options: InstallerOptions, { client, ledger, firstValues, ...range }: Cluster) {
     const { plan, memory, aside, isOnce, variables, wallMs, warn } = options
     this.#options = options
     const reporter = (this.#reporter = createReporter(options, {
@@ -95,6 +97,7 @@ export class FileInstaller implements Installer, Program {
         return this.#keep()
       },
       reporter,
+      firstValues,
       ledger: withReplicas(ledger, askReplicas),
       askReplicas:
         plan.reload !== undefined || options.skipsReload === true ? askReplicas : undefined,

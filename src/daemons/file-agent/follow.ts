@@ -4,7 +4,14 @@ import { CountersignError } from '../../base/errors.js'
 import { watchedIn, type Range } from '../../base/prefixes.js'
 import { isOutage, staleError, type Upstreams } from '../../client/api/follow/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
-import { Feed, ledgerOf, Values, type Listing, type Selection } from '../../client/replica/index.js'
+import {
+  Feed,
+  FirstValues,
+  ledgerOf,
+  Values,
+  type Listing,
+  type Selection,
+} from '../../client/replica/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
 import { rangeWithLayouts, rangeWithMeant, readingOf, rememberedRange } from './layouts-above.js'
@@ -47,9 +54,15 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   }
   const { trust } = upstreams
   const ledger = trust && ledgerOf({ client, trust, reader, signal })
+  const firstValues = new FirstValues({
+    ...range,
+    client,
+    signal,
+    ledger: trust && ledgerOf({ client, trust, reader: undefined, signal }),
+  })
   const installer =
     options.createInstaller?.(options, end) ??
-    new FileInstaller(options, { ...range, client, ledger })
+    new FileInstaller(options, { ...range, client, ledger, firstValues })
   const feed: Feed = new Feed({
     client,
     upstreams,
@@ -140,7 +153,12 @@ async function list(
     ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }),
   }
   try {
-    const get = (path: string): ReturnType<typeof client.get> => client.get(path, how)
+    const get = (path: string): ReturnType<typeof client.get> =>
+      client.get(path, how).catch((thrown: unknown) => {
+        if (CountersignError.from(thrown).code !== 'UNKNOWN_PATH') throw thrown
+        // The range must also cover a layout that is still in its stages, with the first values.
+        return client.get(path, { ...how, reader: 'tree' })
+      })
     const range = known ?? (await rangeWithLayouts(readingOf(plan), get))
     const { value: entries, revision } = await client.list(range.prefix, {
       ...how,

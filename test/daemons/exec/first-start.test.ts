@@ -36,7 +36,6 @@ function waits(entries: readonly EntryView[], fields: Partial<Adoption> = {}): P
 
 await t.test('a first start waits only for values that may be about to come', async (t) => {
   const added = [entry('/a'), staged('/b')]
-  t.ok(await waits([staged('/a'), staged('/b')]), 'a new service')
   t.ok(await waits(added, { waitsFor: 'a replica' }), 'the stage has no replica yet')
   t.notOk(await waits(added, { waitsFor: 'its time', applied: 1 }), 'another replica runs it')
   t.notOk(await waits(added), 'the stage selects nobody')

@@ -66,8 +66,9 @@ ${more}`,
 let revision = 1
 const standing = (a: Json): CountersignClient => ({
   ...lone,
-  list: () => {
-    revision += 1
+  list: (_prefix, options) => {
+    // Each start finds a new revision. Its look for staged values finds the same one.
+    if (options?.reader !== 'tree') revision += 1
     const entry = {
       path: '/shop/a',
       modRevision: revision,

@@ -169,17 +169,15 @@ await t.test('a unit waits for its first values, and again after their rollback'
   t.equal(ran.said.stdout, 'run 1\nrun 2\n')
 })
 
-await t.test('a first start waits for the rest of its staged first values', async (t) => {
+await t.test('a first start gets the rest of its staged first values', async (t) => {
   const stages = (label: string) => [`--stage=${label}=yes:1h`, '--stage=100%:15m']
   await change('--set=/prod/two/A=1', ...stages('near'))
-  const far = await change('--set=/prod/two/B=2', ...stages('far'))
+  await change('--set=/prod/two/B=2', ...stages('far'))
   await t.rejects(countersign('get', '/prod/two/', '--format=env'), /being rolled out/)
   const options = ['--as=alice', '--unit=two-1', '--label=near=yes']
-  const ran = start(...under('two', 'echo "run $A"; read line', ...options))
-  await ran.printed('still in their stages')
-  t.equal(ran.said.stdout, '')
-  await countersign('rollback', far, '--as=bob', '--yes')
+  const ran = start(...under('two', 'echo "run $A$B"; read line', ...options))
   await ran.printed('run 1')
+  t.equal(ran.said.stdout, 'run 12\n')
 })
 
 await t.test('a key file that is missing is named', async (t) => {

@@ -63,17 +63,12 @@ const reseal = idIn(await carry(`sealed reseal --identity ${identityOf('shop')}`
 // A running stage could select a new unit before that has seen the earlier secret.
 await textOf(start('team', `stage pause ${reseal} --as bob`))
 
-await t.test('a job names the rollout', async (t) => {
-  await t.rejects(
-    textOf(start('blog', 'exec --once -- true')),
-    /after that rollout. See: countersign show/,
-  )
+await t.test('a job gets the secret ahead of its stages', async (t) => {
+  t.match(await textOf(start('blog', 'exec --once -- sh -c "echo $PASSWORD"')), password)
 })
 
-await t.test('exec and the library wait for their stage', async (t) => {
+await t.test('so do exec and the library', async (t) => {
   const unit = start('blog', 'exec -- sh -c "echo has=$PASSWORD.; exec sleep 600"')
-  await unit.says(/(stages have not reached this replica. Waiting)/)
-  await textOf(start('team', `stage resume ${reseal} --as bob`))
   t.equal(await unit.says(/has=(\w*)\./), password)
   const config = await openConfig({
     cluster: at('search', 'c'),

@@ -26,7 +26,7 @@ export function* chooseTarget(
   missed: Missed,
 ): Asking<Choice> {
   const { record, traits } = situation
-  const newest = selectAll(snapshot)
+  const newest = { ...selectAll(snapshot), isWhole: situation.isAheadOfStages !== true }
   const isUndone = missed.undoing.length > 0
   // The first values are over. The program will be stopped, so there is nothing to check.
   if (traits.mayStop && isUndone && isUnset(snapshot)) return { target: newest }

@@ -21,8 +21,6 @@ type Cause =
   | { readonly kind: 'refused' }
   /** The program got these values, and the unit then lost the cluster. */
   | { readonly kind: 'reverted' }
-  /** A change that ends the fault is still in its stages. */
-  | { readonly kind: 'staged' }
 
 /** True if any value that the program reads may be the cause. */
 export function isVague({ kind }: Fault): boolean {

@@ -14,6 +14,8 @@ import type { Values, VersionedValue } from './values.js'
 export interface Situation {
   /** What the cluster has for this unit. Undefined until a node has said so, and again after a cut-off. */
   readonly snapshot: Values | undefined
+  /** True if the snapshot has first values that no watch has brought yet. */
+  readonly isAheadOfStages?: boolean
   readonly record: UnitRecord
   readonly health: Health
   readonly turn: TurnState
