@@ -10,7 +10,7 @@ import { isSettling, survivorsOf } from './recovery.js'
 import { explainWait, type StageTerms } from './stage-wait.js'
 import { standingsOf, stragglerOf, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
-import { allOf, countsOf, reportersOf } from './verdicts.js'
+import { allOf, countsOf, reportersOf } from './stage-evidence.js'
 
 export interface AdoptionOptions {
   /** False while the node does not know all units yet, as after its start. */

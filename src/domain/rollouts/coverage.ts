@@ -8,7 +8,7 @@ import { isOutage, needsCure } from './cure.js'
 import { isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import { allOf, type Reporters } from './verdicts.js'
+import { allOf, type Reporters } from './stage-evidence.js'
 
 interface Chosen {
   /** The names that the selection has already. */

@@ -4,7 +4,7 @@ import type { Steps } from '../../base/steps.js'
 import { endedRunsOf, isFailing, isLost } from './accidents.js'
 import { serviceOf } from './own-labels.js'
 import type { Standing } from './standing.js'
-import { allOf, isEnough, type Reporters } from './verdicts.js'
+import { allOf, isEnough, type Reporters } from './stage-evidence.js'
 
 /** When a database returns, its clients recover within this time of each other. A longer lead is the change's doing. */
 export const curedAfterMs = 5000

@@ -28,7 +28,7 @@ export {
   type Criteria,
   type Failure,
   type Reporters,
-} from './verdicts.js'
+} from './stage-evidence.js'
 export { firstHarmOf, isFailing, isLost, recoveredWithinMs } from './accidents.js'
 export { findingOf, hadRunWell, isHealthyWith, type Finding } from './evidence.js'
 export { namesForServices } from './coverage.js'

@@ -21,7 +21,7 @@ import type { Reach } from './reach.js'
 import { provenMs, triedRevisionOf } from './services.js'
 import type { Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
-import { isEnough } from './verdicts.js'
+import { isEnough } from './stage-evidence.js'
 
 /** The parts of a service that may take something at once: before any unit has run it well, and at most. */
 const share = { first: 1 / 100, most: 1 / 4 }

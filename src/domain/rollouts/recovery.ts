@@ -6,7 +6,7 @@ import { withFields } from '../../base/with-fields.js'
 import { isProblemOlder } from './blame.js'
 import { isWaiting } from './own-labels.js'
 import { hasRestartedAfter, type Standing } from './standing.js'
-import { allOf, countsOf, isEnough, type Criteria, type Reporters } from './verdicts.js'
+import { allOf, countsOf, isEnough, type Criteria, type Reporters } from './stage-evidence.js'
 
 /** A unit that has not come back this long after its end, while others report, is no longer wanted. */
 const goneAfterMs = 60_000

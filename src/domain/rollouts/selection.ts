@@ -8,7 +8,7 @@ import { firstOf, isLive, nameOf, namesOf, sharedNamesOf } from './candidates.js
 import { namesForServices } from './coverage.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import { allOf, independentOf, isEvidence, isHeir, type Reporters } from './verdicts.js'
+import { allOf, independentOf, isEvidence, isHeir, type Reporters } from './stage-evidence.js'
 
 const ppmPerPercent = 10_000
 

@@ -17,7 +17,7 @@ import {
   reportersOf,
   type Criteria,
   type Reporters,
-} from './verdicts.js'
+} from './stage-evidence.js'
 
 export interface SignalProblem {
   readonly name: string

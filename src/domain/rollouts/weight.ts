@@ -7,7 +7,7 @@ import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import { allOf, type Reporters } from './verdicts.js'
+import { allOf, type Reporters } from './stage-evidence.js'
 
 export interface Register {
   services(): readonly ServiceRecord[]

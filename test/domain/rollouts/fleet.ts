@@ -10,7 +10,7 @@ import type { History } from '../../../src/domain/rollouts/blame.js'
 import { Reach } from '../../../src/domain/rollouts/reach.js'
 import { standingsOf } from '../../../src/domain/rollouts/standing.js'
 import type { KnownUnit } from '../../../src/domain/rollouts/types.js'
-import { reportersOf } from '../../../src/domain/rollouts/verdicts.js'
+import { reportersOf } from '../../../src/domain/rollouts/stage-evidence.js'
 
 export const canary = [{ name: 'canary', value: 'yes' }]
 export const ofService = (name: string) => [

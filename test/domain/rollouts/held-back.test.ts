@@ -2,7 +2,7 @@ import t from 'tap'
 import { gapsIn, withGaps } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit } from '../../../src/domain/rollouts/types.js'
-import { failureOf } from '../../../src/domain/rollouts/verdicts.js'
+import { failureOf } from '../../../src/domain/rollouts/stage-evidence.js'
 import { evaluated, plainChange, problem, unit } from './fleet.js'
 
 const changes = [10, 20, 30, 40].map((index) => plainChange(index))

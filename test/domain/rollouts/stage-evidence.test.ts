@@ -4,7 +4,7 @@ import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit, Reach } from '../../../src/domain/rollouts/index.js'
 import { countsAgainst } from '../../../src/domain/rollouts/blame.js'
 import { recoveryOf } from '../../../src/domain/rollouts/recovery.js'
-import { failureOf, lackOf } from '../../../src/domain/rollouts/verdicts.js'
+import { failureOf, lackOf } from '../../../src/domain/rollouts/stage-evidence.js'
 import '../../support/property-seed.js'
 import {
   canary,
