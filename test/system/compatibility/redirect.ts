@@ -66,15 +66,16 @@ function renameOptions(release: Build, folder: string): void {
   }
 }
 
+const reworded = (text: string): string =>
+  rewordings.reduce((done, [old, now]) => done.replaceAll(old, () => now), text)
+
 function reword(release: Build, folder: string): void {
   for (const file of release.modules.keys()) {
     if (!file.endsWith('.test.js')) continue
     const copy = path.join(folder, 'dist', file)
-    const text = readFileSync(copy, 'utf8')
-    writeFileSync(
-      copy,
-      rewordings.reduce((done, [old, now]) => done.replaceAll(old, () => now), text),
-    )
+    // The two runs are compared test by test, so the names stay. They are at the odd places.
+    const parts = readFileSync(copy, 'utf8').split(/(\bt\.test\(\s*"[^"\n]*")/)
+    writeFileSync(copy, parts.map((part, at) => (at % 2 === 1 ? part : reworded(part))).join(''))
   }
 }
 
