@@ -93,6 +93,9 @@ export class Service {
     else if (before.report.revision !== report.revision) {
       // Behind a relay, revision 0 may be the only sign of a new run.
       run.hasTakenChange = before.report.revision > 0 && report.revision > 0
+      // A loop that this run has outlived must not seem to go on while the run is new to the next values.
+      const last = run.stops.length > 1 ? run.stops.at(-1)?.trouble : undefined
+      if (last !== undefined && run.wellMs > settleMsOf(last)) run.stops = []
     }
     this.#noteRevision(entry)
     this.#noteHealth(entry, before)
