@@ -158,9 +158,12 @@ async function proposeEmergency(
   // A gate with --max-age waits for a value that is there already.
   const mayRenew =
     copied && isOpen(copied) && copied.paths.every((path) => path.startsWith(deploymentsPrefix))
+  // The values of a rollout are set already, but have not reached every replica.
+  const isStaged =
+    copied?.state === 'ACTIVE' && (copied.rollout?.state ?? 'everywhere') !== 'everywhere'
   const awaited = await proposeChange(session, async () => ({
     ...(await compose()),
-    ...(mayRenew && { isRewrite: true }),
+    ...((isStaged || mayRenew) && { isRewrite: true }),
   })).catch((thrown: unknown) => throwWithRuleAdvice(session, thrown))
   if (copied) await warnOfWaiting(session, copied)
   if (copied) session.output.note(await linkedLines(session, copied))

@@ -92,13 +92,19 @@ function repeatedOptions({ options, dirOption }: Session): string {
 export function troubleJson({ symptoms, sections, ...rest }: Trouble): object {
   const linesOf = (wanted: string): readonly string[] =>
     sections.flatMap(({ kind, lines }) => (kind === wanted ? lines.map(plainText) : []))
+  const looks = sections.flatMap(({ kind, steps }) => (kind === 'first' ? steps : []))
+  const first = [
+    ...linesOf('first'),
+    ...looks.map(({ text, label, command }) => `${text} ${label}: ${command}`),
+  ]
   return {
     ...rest,
     symptoms: symptoms.map(plainText),
     changed: linesOf('changed'),
     response: linesOf('response'),
-    ...(linesOf('first').length > 0 && { first: linesOf('first') }),
-    steps: sections.flatMap(({ steps }) => steps),
+    ...(first.length > 0 && { first }),
+    // Programs take each of these for something that acts.
+    steps: sections.flatMap(({ kind, steps }) => (kind === 'first' ? [] : steps)),
     obstacles: linesOf('alone'),
   }
 }

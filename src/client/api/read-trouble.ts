@@ -123,7 +123,7 @@ class Reading {
       ifKnown(() => this.#worstUnit(service)),
       this.#switches(reads),
     ])
-    const ids = changesInQuestion(subject, events ?? [])
+    const ids = await this.#withSuspects(changesInQuestion(subject, events ?? []))
     const found = await Promise.all(ids.map((id) => this.#change(id)))
     return {
       service,
@@ -133,6 +133,13 @@ class Reading {
       unread: ids.filter((_id, at) => found[at] === undefined),
       ...switches,
     }
+  }
+
+  /** Adds the changes that the verdicts on these name as possible causes. */
+  async #withSuspects(ids: readonly Hex16[]): Promise<readonly Hex16[]> {
+    const found = await Promise.all(ids.map((id) => this.#change(id)))
+    const suspects = found.flatMap((one) => one?.adoption?.verdict?.suspects ?? [])
+    return [...new Set([...ids, ...suspects])].slice(0, 2 * changesMax)
   }
 
   #change(changeId: Hex16): Promise<ChangeFacts | undefined> {

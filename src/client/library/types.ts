@@ -84,6 +84,8 @@ export interface Role {
 
 interface Supervised {
   readonly takesTurns: boolean
+  /** False if the program only gets a signal when its values change. */
+  readonly restarts: boolean
   /** A job uses its key only to read. */
   readonly isJob: boolean
   /** A run on a developer's machine tells the nodes nothing about itself, so that they take it for no unit. */

@@ -82,6 +82,7 @@ export class UnitSource {
       reporter,
       ledger: withReplicas(ledger, replicasOf(reporter, client, ledger)),
       askTurn: takesTurns ? reporter?.turnsAt(client, supervised === undefined) : undefined,
+      askOrder: supervised?.restarts === false ? undefined : reporter?.ordersAt(client),
       contact: contactOf(aside.client, options.revertAfterMs),
       firstValues: new FirstValues(this.#stagedSource(this.#stop.signal)),
       restarts: supervised !== undefined,

@@ -2,6 +2,7 @@
 import {
   deliveredAt,
   durationMs,
+  unitReportsTrigger,
   type ProposeBody,
   type Reader,
 } from '../../core/approval/index.js'
@@ -11,6 +12,7 @@ import {
   PastState,
   type Receipt,
 } from '../../core/audit/receipt/index.js'
+import type { Activation } from '../../core/state-machine/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { valueOf, type CountersignClient, type TrustOptions } from '../api/index.js'
@@ -27,6 +29,8 @@ export interface Ledger {
   /** The writes of a change, and those of its rollback or end. */
   writesOf(changeId: string): Promise<readonly PastWrite[]>
   recentPaths(prefix: string): Promise<readonly string[]>
+  /** Until when failing replicas can make the nodes restore the values from before a change. It is 0 if they cannot. */
+  automaticRollbackUntil(changeId: string): Promise<number>
 }
 
 interface LedgerOptions {
@@ -42,12 +46,14 @@ type Marks = Partial<Pick<ProvenWrites, 'at' | 'isRollback' | 'isEnd'>>
 export function ledgerOf({ client, trust, reader, signal }: LedgerOptions): Ledger {
   const how = { local: true, deadlineMs: lookUpMsMax, signal }
   let proofs: Proofs | undefined
-  async function readReceipt(changeId: string): Promise<readonly PastWrite[]> {
+  async function open(changeId: string): Promise<readonly [ProvenWrites, Receipt | undefined]> {
     proofs ??= new Proofs(trust)
     const file = await client.receipt(changeId, { ...how, level: proofs.level })
-    const change = proofs.open(file)
+    return [proofs.open(file), receiptIn(file)]
+  }
+  async function readReceipt(changeId: string): Promise<readonly PastWrite[]> {
+    const [change, receipt] = await open(changeId)
     const { index, takenBack: undoing } = change
-    const receipt = receiptIn(file)
     const stages = receipt && deliveryIn(receipt, change.changeId)
     const delivered = stages === undefined ? index : deliveredAt(stages, reader)
     const isRolledBack = Boolean(undoing) && undoing?.isEnd !== true
@@ -66,6 +72,10 @@ export function ledgerOf({ client, trust, reader, signal }: LedgerOptions): Ledg
       }))
     },
     writesOf: async (changeId) => (await readReceipt(changeId).catch(unlessPassing)) ?? [],
+    async automaticRollbackUntil(changeId) {
+      const [change, receipt] = (await open(changeId).catch(unlessPassing)) ?? []
+      return change?.changeId === changeId && receipt ? automaticRollbackEnd(change, receipt) : 0
+    },
     async recentPaths(prefix) {
       const query = { ...how, prefix, states: ['ACTIVE'], limit: heldChangesMax } as const
       const read = await client.listChanges(query).catch(unlessPassing)
@@ -85,10 +95,26 @@ function receiptIn(file: Uint8Array): Receipt | undefined {
     : undefined
 }
 
+const proposalIn = ({ revision }: Receipt): ProposeBody =>
+  JSON.parse(new TextDecoder().decode(revision.body)) as ProposeBody
+
+function automaticRollbackEnd(change: ProvenWrites, receipt: Receipt): number {
+  const { kind, standing, ops, stages = [] } = proposalIn(receipt)
+  const { grant } = receipt.leaf['body'] as Pick<Activation, 'grant'>
+  const isSensitive =
+    kind === 'emergency' || standing !== undefined || ops.some((op) => 'sealed' in op)
+  if (isSensitive || change.takenBack !== undefined || grant?.plan !== 'inverse') return 0
+  if (grant.stays.length > 0 || !grant.triggers.includes(unitReportsTrigger)) return 0
+  // An old receipt does not show the later stages, so those that it lacks are taken to have begun on time.
+  const begun = deliveryIn(receipt, change.changeId)?.moves.length ?? 1
+  const stagesMs = stages.slice(begun - 1, -1).reduce((sum, { bake }) => sum + durationMs(bake), 0)
+  return (change.laterStages.at(-1)?.at ?? change.at ?? 0) + stagesMs + grant.forMs
+}
+
 function termsOf({ at, isRollback, isEnd }: Marks, receipt?: Receipt): Terms {
   if (isRollback === true) return { kind: isEnd ? 'end' : 'rollback' }
   if (receipt === undefined) return { kind: 'change' }
-  const body = JSON.parse(new TextDecoder().decode(receipt.revision.body)) as ProposeBody
+  const body = proposalIn(receipt)
   const kind = body.kind === 'emergency' || body.standing !== undefined ? 'urgent' : 'change'
   if (body.lasts === undefined) return { kind }
   const { until, endedAt } = new PastState(receipt.state.records, Infinity).endTimes(body.changeId)

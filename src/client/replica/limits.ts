@@ -17,6 +17,10 @@ export const probationMs = 60_000
 export const formerKeptMs = 24 * 60 * 60 * 1000
 /** Time for which no node answers a replica's first request to restart. Exceeded: it goes on without one. */
 export const turnUnansweredMsMax = 10_000
+/** Time for which a replica fails. Exceeded: it offers to try earlier values. */
+export const failingMsMin = 15_000
+/** Time for which it tries them. Exceeded: it goes back to the approved values. */
+export const attemptMsMax = 30 * 60 * 1000
 /** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
 export const revertAfterMsMin = 100
 /** Largest `revertAfterMs`. It is the longest delay of a timer. Exceeded: `INPUT_INVALID`. Unlisted. */

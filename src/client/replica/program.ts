@@ -6,7 +6,8 @@ import type { Fault } from './decision/faults.js'
 import type { Apply, Health, Traits } from './decision/types.js'
 import type { Values } from './decision/values.js'
 
-export interface Step extends Pick<Apply, 'reason'> {
+export interface Step {
+  readonly reason: Apply['reason'] | 'comparison'
   readonly values: Values
   /** What the program must be left with if it rejects the values. Undefined means what it has. */
   readonly fallback: Values | undefined
@@ -17,7 +18,7 @@ export interface Step extends Pick<Apply, 'reason'> {
   /** Set if they lack a change that a node has delivered. A job fails with this error. */
   readonly outdated?: CountersignError | undefined
   /** Works out what the unit would choose if the program rejected them, and what if it rejected that too. */
-  readonly alternatives: () => AsyncIterable<Values>
+  readonly alternatives: () => AsyncIterable<Values> | Iterable<Values>
 }
 
 export interface Rejection {
@@ -35,6 +36,8 @@ export interface Program {
   interrupts?(values: Values): Promise<boolean>
   /** After `later` it calls `Unit.wake`, and the unit decides again, because a rollback may have come meanwhile. */
   apply(step: Step): Promise<'taken' | 'later' | Rejection>
+  /** The next values are to restart or reload the program, even if it has them. Absent if it takes values in place. */
+  expectRestart?(): void
   /** Begins to find out how the program does with the values that it has now, for `Unit.runsWith` and `Unit.noteHealth`. */
   probe(values: Values): void
   health(): Health

@@ -9,6 +9,7 @@ import {
   restartDueLabel,
   unreadyLabel,
   waitingLabel,
+  withAttempt,
   withGaps,
   withLabel,
   withReadMode,
@@ -17,6 +18,7 @@ import {
   type Reader,
   type ReadMode,
   type ReportBody,
+  type ReportedAttempt,
   type ReportedTurn,
   type UnitProblem,
   type UnitReport,
@@ -26,6 +28,8 @@ import { CountersignError, messageOf } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../api/index.js'
+import type { TurnQuestion } from '../../domain/rollouts/index.js'
+import type { AskForOrder } from './comparison/attempts.js'
 import {
   lookUpMsMax,
   announceMsMax,
@@ -76,6 +80,7 @@ export interface UnitState {
   readonly problem?: DatedProblem | undefined
   readonly isWaiting?: boolean
   readonly isRestartDue?: boolean
+  readonly attempt?: ReportedAttempt | undefined
 }
 
 const latestIn = ({ revision, ahead = [] }: UnitState): number => maxOf([revision, ...ahead])
@@ -134,13 +139,24 @@ export class Reporter {
 
   /** Returns how this unit asks for its turn. `client` must be allowed to read what the unit reads. */
   turnsAt(client: Pick<CountersignClient, 'turn'>, isInPlace: boolean): AskNode {
-    const { reader, reads, key } = this.#options
-    const unit = { person: key?.person ?? '', relay: '', unit: reader.unit, reads }
+    const unit = this.#asker()
     return ({ wasStopped, ...question }, signal) =>
       client.turn(
         { ...unit, ...question, isInPlace: isInPlace && !wasStopped },
         { signal, deadlineMs: lookUpMsMax },
       )
+  }
+
+  /** Returns how this unit asks about a comparison while it fails. */
+  ordersAt(client: Pick<CountersignClient, 'turn'>): AskForOrder {
+    const question = { ...this.#asker(), running: 0, revision: 0, waitedMs: 0, isInPlace: false }
+    return (deadlineMs, signal) =>
+      client.turn({ ...question, isFailing: true }, { signal, deadlineMs })
+  }
+
+  #asker(): Pick<TurnQuestion, 'person' | 'relay' | 'unit' | 'reads'> {
+    const { reader, reads, key } = this.#options
+    return { person: key?.person ?? '', relay: '', unit: reader.unit, reads }
   }
 
   /** Reports the turn, and resolves when a node has that report or is slow to take it. */
@@ -162,7 +178,8 @@ export class Reporter {
     const before = this.#state
     this.#state = state
     const isSame = state.revision === before.revision && latestIn(state) === latestIn(before)
-    if (isSame && isSameProblem(state.problem, before.problem)) return
+    if (isSame && state.attempt === before.attempt && isSameProblem(state.problem, before.problem))
+      return
     if (latestIn(state) > latestIn(before) && state.problem?.kind !== 'reverted')
       this.#appliedAt = this.#clock.now()
     this.#wake.abort()
@@ -296,7 +313,11 @@ export class Reporter {
     }
     const report = readMode === undefined ? state : withReadMode(state, readMode)
     if (this.#state.isWaiting === true) return withLabel(report, waitingLabel, 'yes')
-    const inTurn = withGaps(withTurn(report, this.#turn), 'ahead', ahead)
+    const inTurn = withGaps(
+      withTurn(withAttempt(report, this.#state.attempt), this.#turn),
+      'ahead',
+      ahead,
+    )
     const lacking = withGaps(withGaps(inTurn, 'held-back', heldBack), 'skipped', skipped)
     return this.#withNotes(isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking)
   }

@@ -2,6 +2,8 @@
 import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
+import { Attempts, type AskForOrder } from './comparison/attempts.js'
+import { findEarlierValues } from './comparison/earlier-values.js'
 import type { Contact } from './contact.js'
 import { confirmCutOff, excuseCutOff, recordContact } from './decision/cut-offs.js'
 import { wasTried } from './decision/faults.js'
@@ -48,6 +50,8 @@ export interface UnitOptions extends Range {
   /** Without it, the unit knows no earlier values but its own. */
   readonly ledger: Ledger | undefined
   readonly askTurn: AskNode | undefined
+  /** Set if the unit can make its program use other values, as a comparison needs. */
+  readonly askOrder?: AskForOrder | undefined
   /** Set if the program can reject values that have passed its check. */
   readonly askReplicas?: AskReplicas | undefined
   /** Without it, a new unit waits for its stage like any other. */
@@ -68,6 +72,8 @@ export class Unit {
   readonly #turns: Turns
   readonly #stop = new AbortController()
   #program: Program | undefined
+  #attempts: Attempts | undefined
+  #isSuspended = false
 
   // What the decision looks at.
   #snapshot: Snapshot | undefined
@@ -124,13 +130,20 @@ export class Unit {
     return this.#options.reporter !== undefined && isWaiting(this.#position())
   }
 
+  /** True if the nodes wait to hear how the program does with its latest values. */
   get isTakingTurn(): boolean {
-    return this.#turns.isTaking
+    return this.#turns.isTaking || this.#attempts?.failure !== undefined
+  }
+
+  /** True while a comparison may have given the program other values than those of the record. */
+  get isComparing(): boolean {
+    return this.#attempts?.isAway === true
   }
 
   /** Gives the program its first values, and resolves with what was chosen. */
   async start(program: Program, { isCutOff = false } = {}): Promise<Choice> {
     this.#program = program
+    this.#attempts = this.#newAttempts(program)
     this.#isCutOff = isCutOff
     const first = this.#settle(program)
     this.#work = first.catch(() => undefined)
@@ -157,13 +170,14 @@ export class Unit {
     else if (revision !== upTo && !ahead.includes(revision))
       this.#used = { upTo: revision, ahead: [] }
     this.#failure = failure
+    if (!this.#isSuspended) this.#attempts?.observe()
     this.#report()
     void this.wake()
   }
 
   /** Records how the program does with this revision, also after `stop`. A further `stop` waits until that is stored. */
   noteHealth(revision: number, isHealthy: boolean): void {
-    if (revision === this.#record.running?.values.revision)
+    if (revision === this.#record.running?.values.revision && !this.isComparing)
       this.#keep(recordVerdict(this.#record, isHealthy ? 'healthy' : 'failed', this.#clock.now()))
   }
 
@@ -181,6 +195,21 @@ export class Unit {
     return this.#next
   }
 
+  /** Call it as soon as the program has ended by itself. The unit then decides nothing until {@link resume}. */
+  suspend(): void {
+    this.#isSuspended = true
+    this.#turns.leave()
+  }
+
+  /** Resolves to true if a comparison needs the program again. `prepare` makes ready for its start. */
+  async resume(isFailure: boolean, prepare: () => Promise<void>): Promise<boolean> {
+    if ((await this.#attempts?.afterEnd(isFailure)) !== true) return false
+    await prepare()
+    this.#isSuspended = false
+    void this.wake()
+    return true
+  }
+
   async stop(): Promise<void> {
     this.#stop.abort()
     this.#timer.abort()
@@ -190,7 +219,27 @@ export class Unit {
   }
 
   #isStopped(): boolean {
-    return this.#stop.signal.aborted
+    return this.#stop.signal.aborted || this.#isSuspended
+  }
+
+  #newAttempts(program: Program): Attempts | undefined {
+    const { askOrder: ask, ledger } = this.#options
+    if (ask === undefined || ledger === undefined) return undefined
+    const [clock, range] = [this.#clock, this.#options]
+    return new Attempts({
+      program,
+      ask,
+      clock,
+      signal: this.#stop.signal,
+      findEarlier: (id, running) =>
+        findEarlierValues(id, running, { ledger, range, nowMs: clock.now() }),
+      running: () => this.#record.running?.values,
+      failure: () => this.#failure,
+      changed: () => {
+        this.#report()
+        void this.wake()
+      },
+    })
   }
 
   async #settle(program: Program): Promise<void> {
@@ -207,7 +256,9 @@ export class Unit {
       this.#keep(recordOver(this.#record, decision.over))
       const { action } = decision
       if (action.kind !== 'apply') {
+        this.#attempts?.observe()
         this.#rest(program, situation, decision)
+        await this.#attempts?.carryOut()
         return
       }
       await this.#turns.begin(action, situation.health === 'healthy')
@@ -279,7 +330,7 @@ export class Unit {
     return {
       snapshot: this.#snapshot?.values,
       record: this.#record,
-      health: program.health(),
+      health: this.isComparing ? 'failing' : program.health(),
       turn: this.#turns.state,
       nowMs,
       traits: {
@@ -331,6 +382,7 @@ export class Unit {
       if (outcome === 'taken') {
         const now = { record: this.#record, nowMs: this.#clock.now() }
         this.#keep(recordApply({ ...situation, ...now }, action))
+        this.#attempts?.overtake()
       }
       this.#tell(program, decision)
       if (outcome === 'later') return outcome
@@ -394,7 +446,7 @@ export class Unit {
       await this.#clock.pause(Math.min(contact.afterMs / 4, 1_000), signal)
       const isDue = this.#clock.now() >= open.sinceMs + contact.afterMs
       const isReached = signal.aborted || (await contact.reach(signal))
-      if (this.#isStopped()) return
+      if (signal.aborted) return
       this.#isCutOff = !isReached
       if (!isReached) await this.wake()
       else if (isDue && open === this.#record.unconfirmed) this.#keep(recordContact(this.#record))
@@ -430,12 +482,12 @@ export class Unit {
       snapshot: this.#snapshot?.values,
       running: this.#record.running,
       used: this.#used,
-      failure: this.#failure,
+      failure: this.#attempts?.failure ?? this.#failure,
     }
   }
 
   #report(): void {
     const { reporter, restarts } = this.#options
-    reporter?.set(stateOf(this.#position(), restarts))
+    reporter?.set({ ...stateOf(this.#position(), restarts), attempt: this.#attempts?.reported })
   }
 }

@@ -21,7 +21,10 @@ export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
 export {
   driftedLabel,
+  attemptOf,
   gapsIn,
+  withAttempt,
+  type ReportedAttempt,
   restartDueLabel,
   stoppedLabel,
   turnOf,

@@ -88,3 +88,38 @@ export function turnOf({ labels }: Pick<UnitReport, 'labels'>): ReportedTurn | u
       }
     : undefined
 }
+
+/**
+ * A failing replica's part in a comparison. It offers an attempt, tries the values from before a change, or has
+ * restarted with the approved ones. With `ended`, its program has crashed, and it will offer again after the next crash.
+ */
+export type ReportedAttempt =
+  | { readonly kind: 'offer' | 'ended'; readonly changeId?: undefined; readonly health?: undefined }
+  | {
+      readonly kind: 'earlier' | 'approved'
+      readonly changeId: string
+      readonly health: 'starting' | 'healthy' | 'failing'
+    }
+
+const attemptLabel = 'countersign/comparison'
+
+export function withAttempt(report: UnitReport, attempt: ReportedAttempt | undefined): UnitReport {
+  if (attempt === undefined) return report
+  const { kind, changeId, health } = attempt
+  return withLabel(
+    report,
+    attemptLabel,
+    changeId === undefined ? kind : `${kind} ${changeId} ${health}`,
+  )
+}
+
+export function attemptOf({ labels }: Pick<UnitReport, 'labels'>): ReportedAttempt | undefined {
+  const label = labels?.find(({ name }) => name === attemptLabel)
+  if (label === undefined) return undefined
+  const [kind, changeId = '', health] = label.value.split(' ')
+  if (kind === 'offer' || kind === 'ended') return { kind }
+  const isKnown = health === 'starting' || health === 'healthy' || health === 'failing'
+  return isKnown && (kind === 'earlier' || kind === 'approved')
+    ? { kind, changeId, health }
+    : undefined
+}

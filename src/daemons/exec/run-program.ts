@@ -62,6 +62,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
         // A job would never get the values of an added prefix.
         readBefore: isUnconfirmed && !isJob ? options.readBefore : undefined,
         isUnnamed: options.leftOut !== undefined,
+        restarts: onChange === 'restart',
         takesTurns: options.spreadMs !== 0,
         labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
         readMode: {

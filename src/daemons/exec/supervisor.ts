@@ -66,6 +66,8 @@ interface Run {
   /** The latest signal from outside, and until when the program's end counts as its answer. */
   signalled?: { readonly signal: NodeJS.Signals; readonly untilMs: number }
   ending?: Ending
+  /** True if it is to be restarted, whatever its next values are. */
+  isSpent?: boolean
 }
 
 function hasStoppedAtSignal({ signalled }: Run, ending: Ending): boolean {
@@ -130,7 +132,11 @@ export class Supervisor implements UnitProgram {
         const run = this.#run
         if (this.#fatal !== undefined) throw this.#fatal
         if (run?.ending !== undefined) {
-          hasLeft = await this.#reportEnding(run, run.ending)
+          const cause = await this.#reportEnding(run, run.ending)
+          const { unit } = this.#source
+          if (cause !== 'asked' && (await unit.resume(cause === 'crash', () => this.#stop())))
+            continue
+          hasLeft = cause !== 'crash'
           return run.ending
         }
         if (this.#endedBy !== undefined && run === undefined)
@@ -192,14 +198,19 @@ export class Supervisor implements UnitProgram {
       this.#sent.add(onChange)
       run.program.signal(onChange)
     }
-    if (isSameEnvironment(environment, run.environment)) run.latest = revision
+    if (isSameEnvironment(environment, run.environment) && run.isSpent !== true)
+      run.latest = revision
     else if (onChange === 'restart') {
       // A new program would not know that its pod is to stop.
       if (this.#health.mayBeStopping) return this.#after(pause(askAgainMs, run.over.signal))
-      note(`${changed} Restarting the program.`)
+      if (reason !== 'comparison') note(`${changed} Restarting the program.`)
       return this.#after(this.#drainAndStop(run))
     }
     return 'taken'
+  }
+
+  expectRestart(): void {
+    if (this.#run !== undefined) this.#run.isSpent = true
   }
 
   probe(): void {
@@ -387,21 +398,21 @@ export class Supervisor implements UnitProgram {
     this.#run = undefined
   }
 
-  /** Returns true if the unit has left, and false if it has crashed. */
-  async #reportEnding(run: Run, ending: Ending): Promise<boolean> {
-    void this.#source.unit.stop()
+  /** Returns why the program has ended. */
+  async #reportEnding(run: Run, ending: Ending): Promise<'asked' | 'done' | 'crash'> {
+    this.#source.unit.suspend()
     // A short command would spend much of its time in this wait, and it leaves in either case.
     const isShort = run.state === 'starting' && isOrdinaryEnd(run, ending)
     if (!isShort) await delay(lingerMs)
     const isClean = 'code' in ending && ending.code === 0
     const hasObeyed =
       'signal' in ending ? this.#sent.has(ending.signal) : isClean && run.told !== run.environment
-    if (hasObeyed || hasStoppedAtSignal(run, ending) || this.#endedBy !== undefined) return true
+    if (hasObeyed || hasStoppedAtSignal(run, ending) || this.#endedBy !== undefined) return 'asked'
     const how = 'code' in ending ? `exit code ${ending.code}` : ending.signal
     this.#report(run.revision, `the program ended with ${how}`)
     // A command that has done its work was healthy, however soon it has ended.
     this.#noteHealth(run, isOrdinaryEnd(run, ending))
-    return isOrdinaryEnd(run, ending)
+    return isOrdinaryEnd(run, ending) ? 'done' : 'crash'
   }
 
   #report(revision: number, why: string | null): void {

@@ -104,6 +104,7 @@ export class FileInstaller implements Installer, Program {
       // Files that nothing reloads or checks would show nothing in a turn.
       askTurn:
         !isOnce && (plan.reload ?? plan.health) ? reporter?.turnsAt(client, false) : undefined,
+      askOrder: !isOnce && plan.reload ? reporter?.ordersAt(client) : undefined,
       contact: contactOf(aside, isOnce ? undefined : plan.revertAfterMs),
       restarts: true,
       isBlind: plan.reload === undefined,
@@ -160,6 +161,7 @@ export class FileInstaller implements Installer, Program {
   async stop(): Promise<void> {
     await this.#unit.stop()
     await this.#endRetries()
+    await this.#endComparison()
     this.#drift.stop()
     this.#proof.stop()
     this.#watch.interrupt()
@@ -196,6 +198,10 @@ export class FileInstaller implements Installer, Program {
     }
   }
 
+  expectRestart(): void {
+    this.#options.memory.learnReloadDue(true)
+  }
+
   probe(values: Values): void {
     this.#follow(values.revision)
     if (this.#options.isOnce) return
@@ -223,6 +229,15 @@ export class FileInstaller implements Installer, Program {
 
   waiting(why: string): void {
     if (!this.#options.isOnce) this.warn(waitingText(why))
+  }
+
+  /** The service outlives the agent, and must not be left with the earlier values. */
+  async #endComparison(): Promise<void> {
+    const { values } = this.#unit.record.running ?? {}
+    if (values === undefined || !this.#unit.isComparing) return
+    await this.#install({ values, fallback: values }).catch((thrown: unknown) => {
+      this.#options.warn(CountersignError.from(thrown))
+    })
   }
 
   /** A job that fails because the service rejects the latest values must not pass just because the cluster is down. */

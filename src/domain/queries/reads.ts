@@ -42,6 +42,7 @@ import type { ServiceList, ServiceQuery } from './fleet/types.js'
 import { serviceDetail, serviceList, type FleetInput, type FoundService } from './fleet/view.js'
 import { listServices } from './services.js'
 import { changesDeliveredWith } from './values/catch-up.js'
+import { findRollbackObstacle } from './changes/rollback-obstacle.js'
 import { deliveredChange, deliveredChanges, type DeliveredChange } from './changes/deliveries.js'
 import { explainRefusal } from './changes/explain.js'
 import { firstWrites, type FirstWrites } from './changes/first-writes.js'
@@ -226,6 +227,8 @@ export interface MachineReads {
   delivered(changeId: Hex16): DeliveredChange | undefined
   /** Returns the running rollouts and the changes last activated or rolled back, in order of activation. */
   deliveries(): readonly DeliveredChange[]
+  /** Returns why reports of replicas could not roll the change back at that time. */
+  rollbackObstacle(changeId: Hex16, nowMs: number): ReturnType<typeof findRollbackObstacle>
   /** Returns the changes that reached some readers with this revision, however old it is. */
   deliveredWith(revision: Revision): readonly DeliveredChange[]
   services(): readonly ServiceRecord[]
@@ -324,6 +327,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     evidence: (changeId, withLineage) => evidenceOf(current(), changeId, withLineage),
     live: () => liveChanges(current()),
     delivered: (changeId) => deliveredChange(current(), changeId),
+    rollbackObstacle: (changeId, nowMs) => findRollbackObstacle(current(), changeId, nowMs),
     deliveries: () => deliveredChanges(current()),
     deliveredWith: (revision) =>
       changesDeliveredWith(current().state, revision).flatMap(

@@ -7,6 +7,8 @@ import type { KnownUnit, Trouble } from './types.js'
 
 /** Failures that begin further apart than this have different causes. */
 export const togetherMs = 30_000
+/** Units that fail for one reason have all said so within this time: a check, its repeats, and a report. */
+export const reportedWithinMs = 4000
 /** When a cause is gone, some units take this much longer to recover than others. */
 export const recoveredWithinMs = 60_000
 
@@ -51,6 +53,12 @@ export const isDown = ({ problem }: KnownUnit): boolean =>
 /** A unit in a loop of restarts has no problem just after each start. */
 export const isFailing = (unit: KnownUnit): boolean =>
   isDown(unit) || loopOf(unit) !== undefined || (unit.isSettling && unit.follows) !== undefined
+
+/** True if its last run has started, and has ended without a problem. */
+export function isJob(unit: KnownUnit): boolean {
+  const last = endedRunsOf(unit).at(-1)
+  return last !== undefined && last.revision > 0 && (last.problem ?? unit.problem) === undefined
+}
 
 /** True for a unit that has vanished once without a word, as with its host. */
 export function isLost(unit: KnownUnit): boolean {

@@ -4,7 +4,7 @@ import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { firstOf, isLive, nameOf, sharedNamesOf } from './candidates.js'
-import { isOutage, needsCure } from './cure.js'
+import { isCured, isOutage, needsCure } from './cure.js'
 import { isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
@@ -59,6 +59,34 @@ export function* namesForServices(
     }
   }
   return [...names].slice(named.length)
+}
+
+/**
+ * Returns a failing replica of each of these services, in which only the replicas with the change are healthy. It has
+ * nothing to lose. If the change cures it, the stage passes early.
+ */
+export function* namesInNeed(
+  reach: Reach,
+  reporters: Reporters,
+  services: ReadonlySet<string>,
+): Steps<readonly string[]> {
+  if (services.size === 0) return []
+  const begunAt = reach.change.delivery.moves.at(-1)?.index ?? 0
+  const shared = yield* sharedNamesOf(yield* filterInSteps(allOf(reporters), isLive))
+  const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
+  const names: string[] = []
+  for (const [key, service] of yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))) {
+    const isTrying = (one: Standing): boolean =>
+      (one.at ?? 0) >= begunAt &&
+      isLive(one) &&
+      (one.state !== 'applied' || one.unit.isSettling === true || isCured(one))
+    if (!services.has(key) || service.some(isTrying)) continue
+    const failing = service.filter(
+      (one) => needsCure(one) && isLive(one) && !shared.has(nameOf(one)),
+    )
+    for (const name of yield* firstOf(reach, failing)) names.push(name)
+  }
+  return names.sort(compareCodeUnits).slice(0, limits.unitsAddedMax)
 }
 
 /** Each replica may have a key of its own, so single units that look alike are one service. Every node gets the same order. */

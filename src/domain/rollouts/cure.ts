@@ -1,7 +1,7 @@
 /** Recognises a stage that cures failing units. The others should not have to fail for the rest of its time. */
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { endedRunsOf, isFailing, isLost } from './accidents.js'
+import { isFailing, isJob, isLost } from './accidents.js'
 import { serviceOf } from './own-labels.js'
 import type { Standing } from './standing.js'
 import { allOf, isEnough, type Reporters } from './stage-evidence.js'
@@ -10,11 +10,11 @@ import { allOf, isEnough, type Reporters } from './stage-evidence.js'
 export const curedAfterMs = 5000
 
 export function needsCure({ at, unit }: Standing): boolean {
-  const last = endedRunsOf(unit).at(-1)
-  const isJob =
-    last !== undefined && last.revision > 0 && (last.problem ?? unit.problem) === undefined
   return (
-    at === undefined && !isJob && (isFailing(unit) || unit.isSettling === true) && !isLost(unit)
+    at === undefined &&
+    !isJob(unit) &&
+    (isFailing(unit) || unit.isSettling === true) &&
+    !isLost(unit)
   )
 }
 

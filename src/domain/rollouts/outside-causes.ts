@@ -1,4 +1,4 @@
-/** Looks beyond a service whose units fail with values that they had run well: at other changes, and at what it calls. */
+/** Finds the changes that reached other units just before a service failed with values that it had run well. */
 import {
   globMatches,
   serviceScopeOf,
@@ -7,13 +7,14 @@ import {
   type Person,
   type Service,
 } from '../../core/approval/index.js'
-import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import {
   failedWithOf,
   harmedAtOf,
   hasRunWell,
   isFailing,
+  isLost,
   recoveredWithinMs,
   togetherMs,
 } from './accidents.js'
@@ -21,7 +22,9 @@ import type { History } from './blame.js'
 import { declaredServiceOf, serviceOf } from './own-labels.js'
 import type { Reach } from './reach.js'
 import type { Documents } from './reporters.js'
+import type { Reporters } from './stage-evidence.js'
 import type { KnownUnit } from './types.js'
+import { isOutweighed, type Register } from './weight.js'
 
 /** The failure of one reporter's service that something else may explain. */
 export interface OutsideCause {
@@ -33,7 +36,6 @@ export interface OutsideCause {
   readonly changes: readonly Reach[]
   /** Those of them that a service reads which this one calls, as its document says. */
   readonly called: readonly Reach[]
-  readonly isCalleeDown: boolean
 }
 
 interface Moment {
@@ -43,8 +45,8 @@ interface Moment {
   readonly troubled: readonly KnownUnit[]
 }
 
-/** Health checks run at their own pace, so a caller may notice a failure this long before the service that has it. */
-const noticedMs = 3000
+/** How long the failure of one unrelated service holds a stage. */
+const strangerMsMax = 120_000
 
 export const reportedServiceOf = (unit: KnownUnit): string => `${unit.signer} ${serviceOf(unit)}`
 
@@ -57,7 +59,6 @@ export function* findOutsideCauses(
   const causes = new Map<string, OutsideCause>()
   const down = yield* filterInSteps(troubled, isFailing)
   const surprised = yield* filterInSteps(down, hasRunWell)
-  const downSince = yield* firstFailuresOf(down)
   const readers = new Map<Reach, boolean>()
   let services: ReadonlyMap<string, readonly KnownUnit[]> | undefined
   for (const [key, failed] of yield* groupInSteps(surprised, reportedServiceOf)) {
@@ -80,14 +81,10 @@ export function* findOutsideCauses(
         readers.get(reach) === true && (callees.length === 0 || reach.isReadBy(first))
       if (mayMatter || called.includes(reach)) changes.push(reach)
     }
-    const isCalleeDown = callees.some(({ name }) => {
-      const leadMs = since - (downSince.get(name) ?? Infinity)
-      return leadMs >= -noticedMs && leadMs <= togetherMs
-    })
-    if (changes.length === 0 && !isCalleeDown) continue
+    if (changes.length === 0) continue
     services ??= yield* groupInSteps(yield* filterInSteps(units, isThere), reportedServiceOf)
     const size = Math.max(failed.length, services.get(key)?.length ?? 0)
-    causes.set(key, { failed, units: size, since, changes, called, isCalleeDown })
+    causes.set(key, { failed, units: size, since, changes, called })
   }
   return causes
 }
@@ -95,21 +92,32 @@ export function* findOutsideCauses(
 const isThere = ({ presence, isReplaced }: KnownUnit): boolean =>
   presence === 'reporting' && !isReplaced
 
-/** A unit can claim any name, so only a service's own key says that it is down. */
-function* firstFailuresOf(down: readonly KnownUnit[]): Steps<ReadonlyMap<Id, Ms>> {
-  const times = new Map<Id, Ms>()
-  yield* eachInSteps(down, (unit) => {
-    const { person, signer } = unit
-    if (signer === person)
-      times.set(person, Math.min(harmedAtOf(unit), times.get(person) ?? Infinity))
-  })
-  return times
+/**
+ * True if half of a service that does not read the change has failed since just after it went out. One service that no
+ * document connects with the change holds its stage only long enough for people to pause it.
+ */
+export function* isHeldByCallers(
+  causes: readonly OutsideCause[],
+  reach: Reach,
+  reporters: Reporters,
+  { nowMs, reads }: { readonly nowMs: Ms; readonly reads: Register },
+): Steps<boolean> {
+  const callers = causes.filter(
+    ({ failed, units, changes }) =>
+      changes.includes(reach) &&
+      2 * failed.filter((one) => !isLost(one)).length >= units &&
+      !failed.some((one) => reach.isReadBy(one)),
+  )
+  if (callers.some(({ called, since }) => called.includes(reach) || nowMs < since + strangerMsMax))
+    return true
+  const witnesses = callers.flatMap(({ failed }) => failed.slice(0, 1).map((unit) => ({ unit })))
+  return callers.length > 0 && !(yield* isOutweighed(witnesses, reach, reporters, reads))
 }
 
 const personOf = (documents: Documents, id: Id): Person | undefined =>
   documents.get(`/sys/people/${id}`, 'tree')?.content.value as Person | undefined
 
-type Callee = Pick<Service, 'name' | 'reads'>
+type Callee = Pick<Service, 'reads'>
 
 function calleesOf(documents: Documents, name: Id): readonly Callee[] {
   const documentOf = (id: Id): Service | undefined =>
@@ -117,7 +125,7 @@ function calleesOf(documents: Documents, name: Id): readonly Callee[] {
   return (documentOf(name)?.calls ?? []).map(({ service: id }) => {
     // What an invited service reads is its scope.
     const { scope = [] } = personOf(documents, id) ?? {}
-    return { name: id, reads: [...(documentOf(id)?.reads ?? []), ...scope] }
+    return { reads: [...(documentOf(id)?.reads ?? []), ...scope] }
   })
 }
 

@@ -7,7 +7,7 @@ import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { pushAll } from '../../base/lists.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
-import { harmedAtOf } from './accidents.js'
+import { harmedAtOf, isFailing, isJob, isLost } from './accidents.js'
 import {
   countsAgainst,
   isGoneBefore,
@@ -15,7 +15,7 @@ import {
   lackedFirstValues,
   type History,
 } from './blame.js'
-import { hasLabels, isAwaitingTurn, roleOf } from './own-labels.js'
+import { declaredServiceOf, hasLabels, isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
 import { withPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
 import { isReached, type Standing } from './standing.js'
@@ -150,18 +150,18 @@ function isTelling(
   blamed: readonly Standing[],
   reached: number,
 ): (standing: Standing) => boolean {
-  const isLost = ({ unit }: Standing): boolean =>
+  const isGone = ({ unit }: Standing): boolean =>
     unit.problem?.kind === 'silent' || unit.problem?.kind === 'died'
-  const lost = blamed.filter(isLost)
+  const lost = blamed.filter(isGone)
   const since = lost.reduce((first, { unit }) => Math.min(first, missedAt(unit)), Infinity)
   if (lost.length === 0) return () => true
   // A network failure also silences the reporter's other services.
   const own = reporters.filter((service) => keysOf(service).join() === keysOf(lost).join())
   const others = allOf(own).filter(({ at, unit }) => at === undefined && !unit.isReplaced)
   // A unit that has not been heard since then may be about to pass its own limit of silence.
-  const alike = others.filter((one) => isLost(one) || one.unit.heardAt < since)
+  const alike = others.filter((one) => isGone(one) || one.unit.heardAt < since)
   const isCommon = alike.length > 0 && 2 * alike.length * reached >= lost.length * others.length
-  return (standing) => !isCommon || !isLost(standing)
+  return (standing) => !isCommon || !isGone(standing)
 }
 
 /** One report may be lost by chance, so a silent unit is missed from its second missing report on. */
@@ -241,9 +241,34 @@ export function* lackOf(
     const person = units[0]?.unit.person ?? ''
     return `${good.length} of ${units.length} replicas of ${person} have applied it, and ${applied} % must${leftText(units)}`
   }
+  const unproven = yield* findUnproven(reporters, delivery)
+  if (unproven !== undefined)
+    return `the replicas of ${declaredServiceOf(unproven) ?? unproven.person} fail, and none has been healthy with it`
   const others = isShare(delivery) ? yield* independentOf(reporters) : []
   if (others.length === 0) return null
   return `all its replicas depend on one key, so it needs one that does not: ${awaitedText(others)}`
+}
+
+/** Returns a replica of a service that fails, for whatever reason, and so cannot show that the change is safe for it. */
+function* findUnproven(reporters: Reporters, delivery: Delivery): Steps<KnownUnit | undefined> {
+  const isApplied = ({ state, unit }: Standing): boolean => state === 'applied' && !isFailing(unit)
+  const fails = ({ state, unit }: Standing): boolean =>
+    state !== 'elsewhere' && isFailing(unit) && !isLost(unit) && !isJob(unit)
+  const tried = yield* groupInSteps(yield* filterInSteps(allOf(reporters), isApplied), ({ unit }) =>
+    roleOf(unit),
+  )
+  for (const own of (yield* groupInSteps(allOf(reporters), ({ unit }) =>
+    serviceOf(unit),
+  )).values()) {
+    const failing = own.filter(fails)
+    const { unit } = failing[0] ?? {}
+    if (unit === undefined || own.some(isApplied)) continue
+    // Each replica may have a key of its own.
+    if (own.length === 1 && tried.has(roleOf(unit))) continue
+    if (isShare(delivery) || failing.some(isReached)) return unit
+    yield 0
+  }
+  return undefined
 }
 
 function leftText(units: readonly Standing[]): string {

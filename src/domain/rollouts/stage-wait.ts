@@ -8,7 +8,7 @@ import { hasUnheardPlaces } from './places.js'
 import { distinctReporters, type Reporter } from './reporters.js'
 import { someOf } from './stage-warnings.js'
 import type { Standing } from './standing.js'
-import type { Adoption, Doubt } from './types.js'
+import type { Adoption, StageHold, Verdict } from './types.js'
 import {
   allOf,
   isEvidence,
@@ -34,8 +34,8 @@ export interface StageTerms {
   readonly isHeld?: boolean
   /** True if people can let it pass without reports now. */
   readonly isWaivable?: boolean
-  /** Why this node does not blame the change for failures. */
-  readonly doubts?: readonly Doubt[]
+  readonly verdict?: Verdict | undefined
+  readonly hold?: StageHold | undefined
   /** When this node will pass the stage, if only time has to pass. */
   readonly passesAt?: number | undefined
 }
@@ -45,10 +45,16 @@ interface Reason {
   readonly remedy?: string
 }
 
-const holdingDoubts: Readonly<Partial<Record<Doubt['kind'], Reason>>> = {
-  callers: { why: 'another service has failed since it went out' },
-  outweighed: { why: 'people must decide about the failures of one service' },
-  untried: { why: 'the services that it mostly concerns have not tried it' },
+const holds: Readonly<Record<StageHold, Reason>> = {
+  callers: {
+    why: 'another service has failed since it went out',
+    remedy:
+      'If that service calls this one, this change may be the cause. To see what fails: countersign status',
+  },
+  untried: {
+    why: 'the services that it mostly concerns have not tried it',
+    remedy: 'The stage waits for a replica of another service, or for the approvers.',
+  },
 }
 
 export function* explainWait(
@@ -58,7 +64,8 @@ export function* explainWait(
     applied,
     counts,
     signals = [],
-    doubts = [],
+    verdict,
+    hold,
     isHeld = false,
     isWaivable = false,
     listensSince = 0,
@@ -67,9 +74,11 @@ export function* explainWait(
 ): Steps<Pick<Adoption, 'waitsFor' | 'nextSteps'>> {
   const criteria = { delivery, applied, history }
   const reporters = yield* reportersOf(readers, counts, criteria)
-  const reasons = [
+  const isDisputed = verdict?.rows.some(({ kind }) => kind === 'outweighed') === true
+  const reasons: readonly Reason[] = [
     ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
-    ...doubts.flatMap(({ kind }) => holdingDoubts[kind] ?? []),
+    ...(isDisputed ? [{ why: 'people must decide about the failures of one service' }] : []),
+    ...(hold === undefined ? [] : [holds[hold]]),
     ...signals.map(({ name, problem }) => ({
       why: `the watched metric ${name} ${problem}`,
       remedy: 'To see the metrics and their sources: countersign signal list',
@@ -85,15 +94,17 @@ export function* explainWait(
   }
   const id = shortId(delivery.changeId)
   const nextSteps = [...new Set(reasons.flatMap(({ remedy }) => remedy ?? []))]
+  // eslint-disable-next-line local/no-sentence-matching -- It is a member of a union, so the compiler checks it.
+  const isMetricBad = signals.some(({ problem }) => problem === 'is bad')
+  // What to do about failing replicas is the verdict's to say.
+  if (isMetricBad || hold === 'callers')
+    nextSteps.push(`To undo the change: countersign rollback ${id}`)
   // A waiver is for evidence that is missing, not for evidence of harm, unless that is the word of one service.
-  const isDisputed = doubts.some(({ kind }) => kind === 'outweighed')
   const isHarmful =
-    // eslint-disable-next-line local/no-sentence-matching -- It is a member of a union, so the compiler checks it.
-    signals.some(({ problem }) => problem === 'is bad') ||
+    isMetricBad ||
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
     )
-  if (isHarmful || isDisputed) nextSteps.push(`To undo the change: countersign rollback ${id}`)
   const isUndecided =
     (yield* filterInSteps(readers, ({ state, unit }) => state === 'pending' && isTakingTurn(unit)))
       .length > 0

@@ -105,24 +105,82 @@ export interface Adoption extends UnitCounts {
   readonly waitsFor?: string
   /** What people can do about a stage that waits, or about units that have not recovered. It holds no text of users. */
   readonly nextSteps?: readonly string[]
+  /** Set while replicas that read the change fail. `nextSteps` has it in words. */
+  readonly verdict?: Advice
 }
 
-/** Why a node does not blame a change although units fail. server/reports/doubt-texts.ts has each kind in words. */
-export interface Doubt {
-  readonly kind:
-    | 'alike'
-    | 'few'
-    | 'brief'
-    | 'new'
-    | 'trusted'
-    | 'later-change'
-    | 'callee'
-    | 'callers'
-    | 'outweighed'
-    | 'untried'
-  /** Other changes that went out just before the failure. */
-  readonly changeIds: readonly Hex16[]
+export interface Counts {
+  readonly healthy: number
+  readonly failing: number
+  readonly silent: number
 }
+
+/** What the replicas of one service show about a change. verdict/explain.ts has each kind in words. */
+export type VerdictKind =
+  // The comparison of those with and without the change is clear.
+  | 'healthy'
+  | 'harmful'
+  | 'forward'
+  | 'unrelated'
+  // It is not.
+  | 'early'
+  | 'alike'
+  | 'few'
+  | 'unknown'
+  // People must decide.
+  | 'protected'
+  | 'new'
+  | 'outweighed'
+  // All have the change, so it is tested.
+  | 'untested'
+  | 'comparing'
+  | 'confirmed'
+  | 'cleared'
+  | 'restarted'
+  | 'lasting'
+  // The change is rolled back.
+  | 'needed'
+  | 'unhelped'
+
+export type NextStep = 'inspect' | 'rollback' | 'forward' | 'undo-rollback'
+
+/** Why reports cannot roll a change back, whatever they say. */
+export type RollbackObstacle =
+  'no-rollback' | 'no-reports' | 'no-detectors' | 'turned-off' | 'blocked'
+
+export interface VerdictRow {
+  readonly service: string
+  readonly kind: VerdictKind
+  readonly with: Counts
+  readonly without: Counts
+  readonly canCompare: boolean
+}
+
+/** What a node concludes about a change whose readers are in trouble. */
+export interface Verdict {
+  /** One for each such service, the most important first. */
+  readonly rows: readonly VerdictRow[]
+  /** The best comes first. */
+  readonly steps: readonly NextStep[]
+  /** The other changes that could be the cause. */
+  readonly suspects: readonly Hex16[]
+  readonly obstacle?: RollbackObstacle
+  readonly isOfRollback: boolean
+}
+
+/** A verdict as clients get it. Newer nodes may send kinds and steps that a client does not know. */
+export interface Advice {
+  /** The {@link VerdictKind} of the first row. */
+  readonly kind: string
+  /** Each is a {@link NextStep}. */
+  readonly steps: readonly string[]
+  readonly suspects: readonly Hex16[]
+  /** The sentences of `nextSteps` that only name these steps. A client that offers the steps leaves them out. */
+  readonly stepTexts: readonly string[]
+}
+
+/** Why a stage waits although its own replicas are healthy. */
+export type StageHold = 'callers' | 'untried'
 
 /** A healthy unit that runs the values of `running` asks whether it may take those of `revision`. */
 export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
@@ -135,6 +193,8 @@ export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
   readonly waitedMs: number
   /** True if it needs no restart. It then takes turns only for rollbacks and for changes with stages. */
   readonly isInPlace: boolean
+  /** Set by a failing unit, which asks about a comparison instead. Both revisions are then 0. */
+  readonly isFailing?: boolean
 }
 
 /** The changes that the replicas of a unit leave out, and that none of them runs. A question for revision 0 gets them. */
@@ -150,4 +210,11 @@ export interface Turn extends LeftOut {
   readonly askAgainMs: number
   /** With `stopped`: it is the unit's turn to take this delivery alone. */
   readonly passes?: Revision
+  /**
+   * For a failing unit, `go` orders an attempt in the comparison of this change. `wait` means that it should stay as it
+   * is, `stopped` that no attempt is wanted, and `free` that this node makes no comparisons.
+   */
+  readonly compared?: Hex16
+  /** True if the attempt is with the earlier values, and not a restart with the approved ones. */
+  readonly triesEarlier?: boolean
 }

@@ -19,7 +19,7 @@ export interface Register {
  * never outweighed.
  */
 export function* isOutweighed(
-  witnesses: readonly Standing[],
+  witnesses: readonly Pick<Standing, 'unit'>[],
   reach: Reach,
   reporters: Reporters,
   register: Register,

@@ -56,7 +56,7 @@ export async function startPorts(
   const shared = {
     maintenance,
     node: showingExpectedStages(node, machine.reads, {
-      passesAt: (changeId) => units.passesAt?.(changeId),
+      passesAt: (changeId) => units.findings?.()?.passesAt(changeId),
       wallMs: () => node.clock.wallMs(),
     }),
     signals,

@@ -53,8 +53,7 @@ export async function startWatching(
     engine,
     {
       signalProblems: (names) => findSignalProblems(names, signals, detector?.responder ?? null),
-      doubts: (changeId) => detector?.unitResponder.doubtsAbout(changeId) ?? [],
-      passesAt: (changeId) => detector?.unitResponder.passesAt(changeId),
+      findings: () => detector?.unitResponder,
     },
     stopOrder,
   )
@@ -87,7 +86,7 @@ export async function startWatching(
   replacedNodes.start()
 
   detector = await startDetector(parts, engine, { signals, units }, stopOrder)
-  return { signals, notifier, units, responder: detector?.responder ?? null }
+  return { signals, notifier, units, responder: detector.responder }
 }
 
 function findSignalProblems(
@@ -109,7 +108,7 @@ function findSignalProblems(
 async function startUnits(
   { config, genesis }: NodeParts,
   { node, machine }: Engine,
-  detected: Pick<Fleet, 'signalProblems' | 'doubts' | 'passesAt'>,
+  detected: Pick<Fleet, 'signalProblems' | 'findings'>,
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
   // Units that wait for their turn ask for them many times at one index.
@@ -137,7 +136,7 @@ async function startUnits(
 }
 
 interface Detector {
-  readonly responder: Responder
+  readonly responder: Responder | null
   readonly unitResponder: UnitResponder
 }
 
@@ -146,9 +145,8 @@ async function startDetector(
   { node, machine }: Engine,
   { signals, units }: Pick<Watching, 'signals' | 'units'>,
   stopOrder: StopOrder,
-): Promise<Detector | null> {
+): Promise<Detector> {
   const key = await readServiceKey(config, 'detector')
-  if (key === null) return null
   const options = {
     node,
     machine,
@@ -156,27 +154,26 @@ async function startDetector(
     clock: node.clock,
     nodeId: self.id,
     clusterId,
-    key,
     mode: config.response.mode,
     agreementMs: durationMs(genesis.agreementWindow),
     log: partLog(log, 'incidents', 'response'),
   }
-  const responder = new Responder(options)
-  const healer = new Healer(options)
   const isInTouch = (): boolean => node.leadership().leader !== null
-  const recordKeeper = new RecordKeeper({ ...options, units, timeSlices, isInTouch })
-  const unitResponder = new UnitResponder({
-    ...options,
-    units,
-    timeSlices,
-    isInTouch,
-    isSignalGood: (name) => responder.isSignalGood(name),
-  })
-  stopOrder.set('detector', responder, healer, unitResponder, recordKeeper)
-  responder.start()
-  healer.start()
-  unitResponder.start()
-  recordKeeper.start()
+  const watching = { ...options, units, timeSlices, isInTouch }
+  const responder = key && new Responder({ ...options, key })
+  const isSignalGood = (name: string): boolean => responder?.isSignalGood(name) === true
+  const unitResponder = new UnitResponder({ ...watching, key, isSignalGood })
+  const jobs = [
+    responder,
+    key && new Healer({ ...options, key }),
+    unitResponder,
+    key && new RecordKeeper({ ...watching, key }),
+  ].filter((job) => job !== null)
+  stopOrder.set(
+    'detector',
+    jobs.map((job) => () => job.stop()),
+  )
+  for (const job of jobs) job.start()
   return { responder, unitResponder }
 }
 

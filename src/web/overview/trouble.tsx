@@ -123,6 +123,10 @@ function pageOf({ kind, target }: TroubleStep): string | undefined {
       return linkTo(['rollback'], { change: target })
     case 'propose-rollback':
       return linkTo(['rollback'], { change: target, propose: 1 })
+    case 'inspect':
+      return serviceLink(target)
+    case 'follow':
+    case 'resume':
     case 'pause':
     case 'end':
       return linkTo(['changes', target])
@@ -130,6 +134,7 @@ function pageOf({ kind, target }: TroubleStep): string | undefined {
       return linkTo(['standing'], { q: target })
     case 'emergency':
       return linkTo(['values'], { prefix: target })
+    case 'hurry':
     case 'undo-rollback':
       return undefined
   }

@@ -105,6 +105,7 @@ export const ongoingIncident = message(() => v1.OngoingIncident, {
   failing: number,
   silent: number,
   hasEnded: optional(flag),
+  verdict: optional(text),
 }) satisfies Converts<OngoingIncident>
 
 const timelineEvent = message(() => v1.TimelineEvent, {

@@ -105,6 +105,14 @@ const adoption = message(() => v1.Adoption, {
   nextSteps: optional(list(text)),
   isOverwritten: optional(flag),
   written: optional(number),
+  verdict: optional(
+    message(() => v1.ChangeVerdict, {
+      kind: text,
+      steps: texts,
+      suspects: texts,
+      stepTexts: texts,
+    }),
+  ),
 }) satisfies Converts<Adoption>
 
 export const reportMethods = {
@@ -124,6 +132,7 @@ export const reportMethods = {
       waitedMs: uint64,
       relay: text,
       inPlace: as('isInPlace', flag),
+      isFailing: optional(flag),
     }),
     answer(() => v1.TurnResponse, {
       state: word('go', 'free', 'wait', 'stopped', 'unknown'),
@@ -131,6 +140,8 @@ export const reportMethods = {
       passes: optional(uint64),
       rejected: optional(texts),
       heldBack: optional(texts),
+      compared: optional(text),
+      triesEarlier: optional(flag),
     }),
   ),
   adoption: unary(

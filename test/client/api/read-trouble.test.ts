@@ -9,6 +9,7 @@ import { adoption, straggler } from '../../support/adoptions.js'
 import { FleetScene } from '../../support/fleet-scene.js'
 import { day, hour, outcome } from '../../support/state-machine/harness.js'
 import { twoStages, usualRule } from '../../support/state-machine/routine-scene.js'
+import { troubleSourceOf } from '../../support/trouble-source.js'
 
 const flag = 'shop/flag'
 
@@ -22,26 +23,10 @@ function shop(): FleetScene {
 }
 
 function sourceOf(scene: FleetScene): TroubleSource {
-  const { reads, harness } = scene
-  return {
-    async get(path) {
-      const value = reads.get(path, 'tree')
-      if (value === undefined) throw new CountersignError('UNKNOWN_PATH', 'Nothing is set.')
-      return { value, revision: harness.index }
-    },
-    list: async (prefix) => ({
-      value: reads.list(prefix, { limit: 100 }),
-      revision: harness.index,
-    }),
+  return troubleSourceOf(scene.harness, {
     service: async (name) => scene.service(name),
-    change: async (id) => harness.change(id),
     adoption: async () => adoption(1),
-    incident: async (id) => reads.incident(id)!,
-    async events(query) {
-      const { events } = atOnce(reads.timeline({ ...query, to: Infinity, examinedMax: 100 }))
-      return events.map((event) => ({ ...event, difference: undefined }))
-    },
-  }
+  })
 }
 
 async function ask(
@@ -66,7 +51,7 @@ async function ask(
     },
   )
   const { symptoms, sections } = trouble!
-  const steps = sections.flatMap((section) => section.steps)
+  const steps = sections.flatMap((section) => (section.kind === 'first' ? [] : section.steps))
   return {
     steps,
     alone: steps.filter(({ isAlone }) => isAlone).map(({ kind }) => kind),

@@ -27,6 +27,7 @@ async function newUnit(options: Partial<UnitOptions> = {}, heldByReplicas: reado
           .slice(0, limit),
       ),
     writesOf: (changeId) => answer(writes.filter((one) => one.changeId === changeId)),
+    automaticRollbackUntil: () => Promise.resolve(0),
     recentPaths: () => answer([]),
   }
   const askReplicas: AskReplicas = () =>

@@ -70,7 +70,7 @@ await t.test(
       waiting(healthy, { signals: [{ name: 'lag', problem: 'is bad' }] }),
       /lag is bad.*rollback cccccccc$/,
     )
-    t.match(waiting([unit('a', { revision: 11, ...problem('failing', 11) })]), /rollback cccccccc$/)
+    t.match(waiting([unit('a', { revision: 11, ...problem('failing', 11) })]), /and 90 % must$/)
   },
 )
 

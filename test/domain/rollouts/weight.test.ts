@@ -3,6 +3,7 @@ import t from 'tap'
 import type { ServiceRecord } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { isOutweighed, Reach, type KnownUnit } from '../../../src/domain/rollouts/index.js'
+import { decideNextSteps } from '../../../src/domain/rollouts/verdict/decide.js'
 import { explainWait } from '../../../src/domain/rollouts/stage-wait.js'
 import { evaluated, fleet, naming, problem, rollout, unit } from './fleet.js'
 
@@ -63,11 +64,25 @@ await t.test('two services decide, and so does a key without a scope', async (t)
   t.notOk(outweighed(mixed, [service('web')], unitsOf('reporter', 'shop/'), ['reporter']))
 })
 
-await t.test('people are told both ways to end a stage that one service holds', async (t) => {
+await t.test('approvers are told that they can pass a stage that one service holds', async (t) => {
   const failing = unit('shop-0', { revision: 11, ...problem('failing', 11) })
   const { criteria, standings } = evaluated(rollout(naming('shop-0')), [failing])
-  const doubts = [{ kind: 'outweighed', changeIds: [] }] as const
-  const terms = { applied: 90, counts: () => true, isWaivable: true, doubts }
+  const counts = { healthy: 0, failing: 1, silent: 0 }
+  const row = {
+    service: 'shop',
+    kind: 'outweighed',
+    with: counts,
+    without: counts,
+    canCompare: false,
+  } as const
+  const verdict = {
+    rows: [row],
+    steps: decideNextSteps([row.kind]),
+    suspects: [],
+    isOfRollback: false,
+  }
+  const terms = { applied: 90, counts: () => true, isWaivable: true, verdict }
   const { nextSteps } = atOnce(explainWait(criteria, standings, terms))
-  t.match(nextSteps, [/countersign rollback c+$/, /countersign stage resume c+$/])
+  t.same(verdict.steps, ['inspect', 'rollback'])
+  t.match(nextSteps, [/countersign stage resume c+$/])
 })

@@ -14,4 +14,6 @@ export interface OngoingIncident {
   readonly silent: number
   /** Set if the change was temporary, and its end has restored the earlier values. */
   readonly hasEnded?: boolean
+  /** The kind of the node's verdict on the change. */
+  readonly verdict?: string
 }

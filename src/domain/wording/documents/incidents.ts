@@ -42,15 +42,18 @@ interface Ongoing {
   readonly failing: number
   readonly silent: number
   readonly hasEnded?: boolean
+  readonly verdict?: string
 }
 
 /** Returns the rest of a sentence whose subject is the change. */
-export function ongoingText({ state, failing, silent, hasEnded }: Ongoing): string {
+export function ongoingText({ state, failing, silent, hasEnded, verdict }: Ongoing): string {
   const counted = (count: number, what: string): readonly string[] =>
     count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'replica' : 'replicas'}`]
   const units = [...counted(failing, 'failing'), ...counted(silent, 'silent')].join(' and ')
   if (hasEnded === true)
     return `was temporary and has ended${units === '' ? '' : `, but has ${units}`}`
+  if (state === 'unblamed' && (verdict === 'forward' || verdict === 'unrelated'))
+    return `has not reached ${units} yet`
   if (state === 'unblamed') return `has ${units}, and is still active`
   if (state === 'rolled-back') {
     return `was rolled back, but ${units === '' ? 'the service has not recovered yet' : `has ${units}`}`

@@ -10,7 +10,10 @@ import {
   lastStepOf,
   Reach,
   type Adoption,
-  type Doubt,
+  type StageHold,
+  type Turn,
+  type TurnQuestion,
+  type Verdict,
   type KnownUnit,
   type SignalProblem,
   type TurnTimes,
@@ -18,18 +21,26 @@ import {
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange, ReaderFinding } from '../../../domain/queries/index.js'
 import type { TrialDispatcher } from '../trials/index.js'
-import { explainDoubts } from './doubt-texts.js'
+import { withVerdict } from './advice.js'
 import type { FirstValuesCheck } from './first-values.js'
 import type { OlderReadersCheck } from './older-readers.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
 import { adoptionsMax } from './limits.js'
-import { explainSuspects } from './suspects.js'
 
 export interface AdoptionQuery {
   readonly changeIds: readonly Hex16[]
   readonly paths: readonly Path[]
   /** Reports whether the asker may read all that a unit reads under this prefix. */
   readonly seesAllOf: (prefix: string) => boolean
+}
+
+/** What this node has concluded from the reports. */
+interface Findings {
+  verdictOn(changeId: Hex16): Verdict | undefined
+  holdOn(changeId: Hex16): StageHold | undefined
+  /** Returns when its detector will pass the current stage, if only time has to pass. */
+  passesAt(changeId: Hex16): number | undefined
+  orderFor(question: TurnQuestion): Turn
 }
 
 /** A node's units, and what else decides about their stages and rollbacks. */
@@ -44,10 +55,8 @@ export interface Fleet extends UnitsPort {
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
-  /** Returns why this node's detector does not blame the change for failures. */
-  readonly doubts?: ((changeId: Hex16) => readonly Doubt[]) | undefined
-  /** Returns when this node's detector will pass the current stage, if only time has to pass. */
-  readonly passesAt?: ((changeId: Hex16) => number | undefined) | undefined
+  /** Returns undefined while the node starts. */
+  readonly findings?: (() => Findings | undefined) | undefined
   /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
   /** Returns a recent verifying reader from before feature level 16, whichever node it used. */
@@ -126,20 +135,13 @@ export function* adoptionsOf(
     if (change === undefined) continue
     const options = { isViewComplete, ...termsOf(now(), port, change) }
     const reach = reachOf(port, change)
-    const adoption = yield* adoptionOf(reach, units, options)
-    const isUnwell = adoption.of === 'rollback' && !adoption.isComplete
-    const readers = isUnwell ? yield* filterInSteps(units, (one) => reach.isReadBy(one)) : []
-    const doubts = adoption.of === 'change' ? (port.doubts?.(changeId) ?? []) : []
-    const nextSteps = [
-      ...(yield* paced(() => explainDoubts(changeId, doubts, now()))),
-      ...(adoption.nextSteps ?? []),
-      ...(yield* explainSuspects(now, port.deliveries, readers)),
-    ]
+    const counted = yield* adoptionOf(reach, units, options)
+    const verdict = port.findings?.()?.verdictOn(changeId)
+    const adoption = verdict ? yield* paced(() => withVerdict(counted, verdict, now())) : counted
     const isOverwritten =
       changeIds.includes(changeId) && (yield* isRollbackOverwritten(now, change))
     adoptions.push({
       ...adoption,
-      ...(nextSteps.length > 0 && { nextSteps: [...new Set(nextSteps)] }),
       ...(isOverwritten && { isOverwritten }),
     })
     yield 0
@@ -167,12 +169,14 @@ function termsOf(
 ) {
   if (reports === undefined) return {}
   const stage = { signals: port.signalProblems(watch), isHeld: !wants.includes('pass'), isWaivable }
+  const findings = port.findings?.()
   const heard = { counts: countingReporters(reads, reports), listensSince: port.listensSince() }
   return {
     reports: {
       applied: reports.applied,
-      doubts: port.doubts?.(changeId) ?? [],
-      passesAt: port.passesAt?.(changeId),
+      verdict: findings?.verdictOn(changeId),
+      hold: findings?.holdOn(changeId),
+      passesAt: findings?.passesAt(changeId),
       ...heard,
       ...stage,
     },

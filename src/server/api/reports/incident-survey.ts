@@ -46,7 +46,10 @@ type Recovery = Pick<IncidentSummary, 'endedBy' | 'endedByChange'> & { readonly 
 
 export class IncidentSurvey implements IncidentNews {
   ongoing: readonly OngoingIncident[] = []
-  readonly #fleet: Pick<Fleet, 'units' | 'isComplete' | 'deliveries' | 'signalProblems'>
+  readonly #fleet: Pick<
+    Fleet,
+    'units' | 'isComplete' | 'deliveries' | 'signalProblems' | 'findings'
+  >
   readonly #reads: SurveyReads
   readonly #episodes = new Map<Hex16, Episode>()
   /** The log records no recovery of a change that stays active. */
@@ -210,6 +213,7 @@ export class IncidentSurvey implements IncidentNews {
       const isFresh = this.#nowMs < episode.seenAt + calmMs
       const { failing, silent } = isFresh ? episode.units : { failing: 0, silent: 0 }
       const since = Math.min(episode.since, listed.get(changeId)?.since ?? Infinity)
+      const verdict = this.#fleet.findings?.()?.verdictOn(changeId)?.rows[0]?.kind
       listed.set(changeId, {
         changeId,
         title,
@@ -218,6 +222,7 @@ export class IncidentSurvey implements IncidentNews {
         failing,
         silent,
         ...(hasEnded && { hasEnded }),
+        ...(verdict && { verdict }),
       })
     }
     if (listed.size === 0) return []

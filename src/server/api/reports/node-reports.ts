@@ -25,7 +25,7 @@ import { TurnQueues, type DeliveryReads } from './turn-queues.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
-  'deliveries' | 'doubts' | 'passesAt' | 'review' | 'signalProblems' | 'trials'
+  'deliveries' | 'findings' | 'review' | 'signalProblems' | 'trials'
 > {
   readonly present: PresentState
   readonly reads: SurveyReads & FirstValuesReads & DeliveryReads & OlderReadersReads
@@ -59,8 +59,7 @@ interface Outgoing {
 export class NodeReports implements Fleet {
   readonly deliveries: Fleet['deliveries']
   readonly signalProblems: Fleet['signalProblems']
-  readonly doubts: Fleet['doubts']
-  readonly passesAt: Fleet['passesAt']
+  readonly findings: Fleet['findings']
   readonly review: Fleet['review']
   readonly trials: Fleet['trials']
   readonly incidents: IncidentSurvey
@@ -86,8 +85,7 @@ export class NodeReports implements Fleet {
   constructor(options: NodeReportsOptions) {
     const { present, clock, key } = options
     this.#options = options
-    this.doubts = options.doubts
-    this.passesAt = options.passesAt
+    this.findings = options.findings
     this.review = options.review
     this.trials = options.trials
     this.deliveries = options.deliveries

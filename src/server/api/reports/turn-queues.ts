@@ -42,7 +42,7 @@ export interface DeliveryReads extends Pick<MachineReads, 'deliveredWith'> {
 interface TurnQueuesOptions {
   /** Without it, no unit learns what its replicas leave out. */
   readonly reads?: DeliveryReads
-  readonly fleet: Pick<Fleet, 'units' | 'isComplete' | 'listensSince' | 'deliveries'>
+  readonly fleet: Pick<Fleet, 'units' | 'isComplete' | 'listensSince' | 'deliveries' | 'findings'>
   readonly present: Pick<PresentState, 'get' | 'revision'>
   readonly clock: { wallMs(): number }
   readonly timeSlices: Pick<TimeSlices, 'run'>
@@ -74,6 +74,8 @@ export class TurnQueues {
   async turn(question: TurnQuestion): Promise<Turn> {
     const { fleet, present, timeSlices } = this.#options
     const { reads, running, waitedMs } = question
+    if (question.isFailing === true)
+      return fleet.findings?.()?.orderFor(question) ?? { state: 'free', askAgainMs: 0 }
     if (question.revision === 0)
       return { state: 'free', askAgainMs: 0, ...(await this.#leftOut(question)) }
     const revision = present.revision()

@@ -8,12 +8,12 @@ import {
 } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
+import { compareCodeUnits } from '../../../core/signing/index.js'
 import {
   allOf,
   countingReporters,
   countsAgainst,
   countsOf,
-  failureOf,
   filterEach,
   firstHarmOf,
   lackOf,
@@ -29,19 +29,21 @@ import {
   survivorsOf,
   type Criteria,
   type Failure,
-  type Doubt,
+  type Ruling,
+  type Sight,
+  type StageHold,
+  isHeldByCallers,
+  isRollingOut,
+  namesInNeed,
   curedAfterMs,
   isCure,
   isCured,
   isEvidence,
   isOutweighed,
   namesForServices,
-  type KnownUnit,
   type Reporters,
   type Standing,
 } from '../../../domain/rollouts/index.js'
-import type { MachineReads } from '../../../domain/queries/index.js'
-import { callersHarmedBy, Doubts, isDelayedBy, type Circumstances } from './doubts.js'
 import type { RecentChange } from './recent-changes.js'
 
 export type Tally = Pick<
@@ -53,12 +55,8 @@ export type Conclusion =
   | { readonly kind: 'failure'; readonly failure: Failure }
   | { readonly kind: 'tally'; readonly tally: Tally }
 
-export interface Situation extends Circumstances {
-  readonly listensSince: Ms
-  readonly units: readonly KnownUnit[]
-  /** The units that have a problem, or have been stopped more than once. */
-  readonly troubled: readonly KnownUnit[]
-  readonly reads: Pick<MachineReads, 'get' | 'services'>
+export interface Situation extends Sight {
+  readonly rulingOn: (changeId: Hex16) => Ruling | undefined
   readonly isSignalGood: (name: Id) => boolean
   readonly hasOlderEdge?: boolean | undefined
   /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
@@ -91,12 +89,10 @@ export class Conclusions {
   readonly #harmedAt = new Map<Hex16, Ms>()
   /** From when silence counts against each change. Infinity while it is no failure. */
   readonly #silenceCountsAt = new Map<Hex16, Ms>()
-  readonly #doubts = new Map<Hex16, Doubts>()
-  /** The doubts of each change's last finished check. People may ask between two steps of the next. */
-  readonly #shown = new Map<Hex16, readonly Doubt[]>()
+  readonly #holds = new Map<Hex16, StageHold>()
 
-  doubtsAbout(changeId: Hex16): readonly Doubt[] {
-    return this.#shown.get(changeId) ?? []
+  holdOn(changeId: Hex16): StageHold | undefined {
+    return this.#holds.get(changeId)
   }
 
   /** Returns when this node will pass the current stage. Undefined unless only time has to pass. */
@@ -112,8 +108,7 @@ export class Conclusions {
       this.#emptySince,
       this.#harmedAt,
       this.#silenceCountsAt,
-      this.#doubts,
-      this.#shown,
+      this.#holds,
     ]) {
       for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
     }
@@ -126,12 +121,17 @@ export class Conclusions {
   }
 
   *about(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
-    const conclusion = yield* this.#conclude(change, situation)
-    this.#shown.set(change.changeId, this.#doubts.get(change.changeId)?.current ?? [])
-    return conclusion
+    const found = yield* this.#conclude(change, situation)
+    if (typeof found !== 'string') {
+      this.#holds.delete(change.changeId)
+      return found
+    }
+    this.#holds.set(change.changeId, found)
+    this.#good.delete(change.changeId)
+    return null
   }
 
-  *#conclude(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
+  *#conclude(change: RecentChange, situation: Situation): Steps<Conclusion | StageHold | null> {
     const { changeId, reach, delivery, reports, rollback } = change
     const { nowMs, history } = situation
     const isRecovering = rollback !== undefined && change.wants.includes('recovered')
@@ -141,8 +141,7 @@ export class Conclusions {
     }
     const terms = reports ?? anyReporter
     const criteria = { delivery, applied: terms.applied, history }
-    const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
-    const isWatched = isRecovering || (reports !== undefined && isRollingOut)
+    const isWatched = isRecovering || (reports !== undefined && isRollingOut(reach))
     const counts = countingReporters(situation.reads, terms)
     // Most changes only bake, and need no look at the healthy units.
     const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)
@@ -156,39 +155,27 @@ export class Conclusions {
     } else if (!isRecovering) this.#harmedAt.delete(changeId)
     const isAnySilent = blamed.some(({ state }) => state === 'silent')
     if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
-    const doubts = this.#doubts.get(changeId) ?? new Doubts()
-    this.#doubts.set(changeId, doubts)
-    const callers = callersHarmedBy(reach, situation).filter(
-      ({ failed: [one] }) => one && counts(one),
-    )
-    if (!isWatched) {
-      if (reports === undefined || blamed.length + callers.length === 0) {
-        doubts.current = []
-        return null
-      }
-      reporters = yield* reportersOf(yield* standingsOf(reach, situation.units), counts, criteria)
-    }
     if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
-    const suspected = yield* failureOf(reporters, criteria)
-    const failure = yield* doubts.weigh(change, suspected, reporters, situation)
-    if (failure !== null) {
+    const ruling = reports && situation.rulingOn(changeId)
+    if (ruling?.failure) {
+      const { failure } = ruling
       this.#good.delete(changeId)
-      if (!(yield* isOutweighed(failure.failed, reach, reporters, situation.reads)))
-        return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
-      // The stage cannot pass, but it still selects units of the other services, which may fail too.
-      doubts.add('outweighed')
+      return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
-    if (yield* isDelayedBy(callers, reach, reporters, situation)) {
-      doubts.add('callers')
-      this.#good.delete(changeId)
-      return null
-    }
+    if (!isWatched) return null
+    const causes = [...situation.outsideCauses.values()].filter(
+      ({ failed: [one] }) => one && counts(one),
+    )
+    if (yield* isHeldByCallers(causes, reach, reporters, situation)) return 'callers'
+    const kinds = ruling?.verdict.rows.map(({ kind }) => kind) ?? []
+    // Such a stage cannot pass, but it still selects units of the other services, which may fail too.
+    if (kinds.includes('outweighed')) this.#good.delete(changeId)
     // A unit that an accident has ended, and that has been replaced, will never come back.
-    if (failure === null && doubts.current.length > 0)
+    else if (blamed.length > 0 && !kinds.includes('early'))
       reporters = yield* filterEach(reporters, ({ unit }) => !unit.isReplaced)
     if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
-    return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
+    return yield* this.#stage(change, reporters, criteria, situation)
   }
 
   /**
@@ -249,8 +236,8 @@ export class Conclusions {
     { changeId, reach, delivery, wants, watch, mayPassEarly }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
-    { nowMs, isSignalGood, reads, hasOlderEdge = false }: Situation,
-  ): Steps<Conclusion | null> {
+    { nowMs, isSignalGood, reads, rulingOn, hasOlderEdge = false }: Situation,
+  ): Steps<Conclusion | StageHold | null> {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
@@ -265,6 +252,17 @@ export class Conclusions {
     else this.#emptySince.delete(changeId)
     const isGood = (yield* lackOf(reporters, criteria)) === null && watch.every(isSignalGood)
     if (!isGood) this.#good.delete(changeId)
+    const { isStageClosed = false, inNeed = new Set<string>() } = rulingOn(changeId) ?? {}
+    const isDue = isGood && nowMs >= (this.passesAt(changeId) ?? Infinity)
+    const named = isStageClosed ? untried : yield* namesInNeed(reach, reporters, inNeed)
+    if (named.length > 0 && wants.includes('select') && !isDue) {
+      const selection = {
+        cutPpm: selections.at(-1)?.cutPpm ?? 0,
+        units: named.toSorted(compareCodeUnits),
+      }
+      return { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
+    }
+    if (isStageClosed && !isGood) return null
     if (!isGood || untried.length > 0) {
       if (!(isEmpty || isByName) || !wants.includes('select') || !('share' in stage)) return null
       const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
@@ -277,11 +275,7 @@ export class Conclusions {
       )
     }
     const evidence = yield* filterInSteps(allOf(reporters), isEvidence)
-    if (yield* isOutweighed(evidence, reach, reporters, reads)) {
-      this.#good.delete(changeId)
-      this.#doubts.get(changeId)?.add('untried')
-      return null
-    }
+    if (yield* isOutweighed(evidence, reach, reporters, reads)) return 'untried'
     const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
     const isEarly = mayPassEarly === true && nowMs < sinceMs + durationMs(stage.bake)
     const cured =

@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import {
+  attemptOf,
   features,
   hasFeature,
   unitReportsTrigger,
@@ -15,7 +16,12 @@ import type { TimeSlices } from '../../../base/time-slices.js'
 import {
   findOutsideCauses,
   isFailing,
-  type Doubt,
+  Verdicts,
+  type RollbackObstacle,
+  type StageHold,
+  type Turn,
+  type TurnQuestion,
+  type Verdict,
   firstHarmOf,
   firstOf,
   stragglerOf,
@@ -45,7 +51,9 @@ const selectGap = { first: 1 / 64, longest: 1 / 4 }
 const certainPpm = 1_000_000
 
 /** Tallies are signed in `watch` mode too, or no stage could pass. */
-interface UnitResponderOptions extends DetectorOptions {
+interface UnitResponderOptions extends Omit<DetectorOptions, 'key'> {
+  /** A node without a detector's key signs nothing, and still has verdicts for those who ask it. */
+  readonly key: DetectorOptions['key'] | null
   readonly units: UnitsPort
   /** False while this node knows no leader. Silence may then be its own. */
   readonly isInTouch: () => boolean
@@ -63,11 +71,18 @@ interface Said {
   sentMs: number
 }
 
+type Sign = (
+  word: 'tally' | 'detect',
+  body: JsonObject,
+  detached?: readonly Uint8Array[],
+) => Statement
+
 const isTally = ({ gist }: Said): boolean => gist !== 'rollback' && gist !== 'freeze'
 
 export class UnitResponder {
   readonly #options: UnitResponderOptions
-  readonly #service: OwnService
+  readonly #service: OwnService | null
+  readonly #verdicts = new Verdicts()
   readonly #recent: RecentChanges
   readonly #conclusions = new Conclusions()
   readonly #harms = new HarmRecords()
@@ -80,13 +95,15 @@ export class UnitResponder {
   readonly #closed = new Set<Hex16>()
   #heardIndex = 0
   #isChecking = false
+  #isWatching = false
   #skipsRound = false
   #subscription: Subscription | null = null
   #cancel: () => void = () => undefined
 
   constructor(options: UnitResponderOptions) {
     this.#options = options
-    this.#service = new OwnService(options, features.unitReports)
+    const { key } = options
+    this.#service = key && new OwnService({ ...options, key }, features.unitReports)
     this.#recent = new RecentChanges(options.machine.reads)
   }
 
@@ -114,8 +131,20 @@ export class UnitResponder {
     this.#subscription = null
   }
 
-  doubtsAbout(changeId: Hex16): readonly Doubt[] {
-    return this.#conclusions.doubtsAbout(changeId)
+  verdictOn(changeId: Hex16): Verdict | undefined {
+    return this.#isWatching ? this.#verdicts.about(changeId)?.verdict : undefined
+  }
+
+  holdOn(changeId: Hex16): StageHold | undefined {
+    return this.#conclusions.holdOn(changeId)
+  }
+
+  /** Tells a failing replica what to try. */
+  orderFor(question: TurnQuestion): Turn {
+    if (this.#options.mode === 'watch') return { state: 'free', askAgainMs: 0 }
+    return this.#isWatching
+      ? this.#verdicts.answer(question)
+      : { state: 'unknown', askAgainMs: 2000 }
   }
 
   passesAt(changeId: Hex16): number | undefined {
@@ -134,11 +163,14 @@ export class UnitResponder {
     this.#skipsRound = known.length > manyUnits
     const troubled = yield* filterInSteps(
       known,
-      (unit) => unit.problem !== undefined || (unit.stops?.length ?? 0) > 1 || isFailing(unit),
+      (unit) =>
+        unit.problem !== undefined ||
+        (unit.stops?.length ?? 0) > 1 ||
+        isFailing(unit) ||
+        attemptOf(unit) !== undefined,
     )
-    const isWatching = known.length > 0 && isComplete && isInTouch()
-    const person = isWatching ? this.#service.person() : null
-    if (person === null || this.#service.isPending()) {
+    this.#isWatching = known.length > 0 && isComplete && isInTouch()
+    if (!this.#isWatching) {
       this.#conclusions.interrupt()
       return
     }
@@ -163,10 +195,32 @@ export class UnitResponder {
       history,
       outsideCauses,
       reads: machine.reads,
+      obstacleOf: (changeId) => this.#obstacleOf(changeId, nowMs),
+      rulingOn: (changeId) => this.#verdicts.about(changeId),
       isSignalGood,
       hasOlderEdge: units.hasOlderEdge?.(),
       hasHarmed: (changeId) => this.#harms.of(changeId) !== undefined,
     }
+    yield* this.#verdicts.update(changes, situation)
+    yield* this.#respond(changes, situation)
+  }
+
+  #obstacleOf(changeId: Hex16, nowMs: number): RollbackObstacle | undefined {
+    const { machine, mode } = this.#options
+    return (
+      machine.reads.rollbackObstacle(changeId, nowMs) ??
+      (mode === 'watch' ? 'turned-off' : undefined)
+    )
+  }
+
+  *#respond(changes: readonly RecentChange[], situation: Situation): Steps<void> {
+    const service = this.#service
+    const person = service?.person() ?? null
+    if (service === null || person === null || service.isPending()) {
+      this.#conclusions.interrupt()
+      return
+    }
+    const sign: Sign = (word, body, detached) => service.sign(word, person, body, detached)
     yield* this.#harms.observe(changes, situation)
     const wanted = new Map<Hex16, Said>()
     for (const change of changes) {
@@ -174,8 +228,8 @@ export class UnitResponder {
       if (conclusion === null) continue
       const said =
         conclusion.kind === 'tally'
-          ? this.#tally(person, change, conclusion.tally)
-          : this.#detection(person, change, conclusion.failure)
+          ? this.#tally(sign, change, conclusion.tally)
+          : this.#detection(sign, change, conclusion.failure)
       if (said !== null) wanted.set(change.changeId, said)
       yield 0
     }
@@ -214,7 +268,7 @@ export class UnitResponder {
     return { gist, statement: sign(), signedMs: nowMs, sentMs: -resendAfterMs }
   }
 
-  #tally(person: string, change: RecentChange, tally: Tally): Said | null {
+  #tally(sign: Sign, change: RecentChange, tally: Tally): Said | null {
     const { changeId, contentDigest, delivery, tallies } = change
     const { verdict, selection, counts, ...times } = tally
     const stage = delivery.moves.length - 1
@@ -225,7 +279,7 @@ export class UnitResponder {
     if (verdict === 'select' && this.#isBackingOff(changeId)) return null
     const gist = `${verdict} ${stage} ${verdict === 'select' ? textOf(tally) : times.since}`
     return this.#once(changeId, verdict === 'recovered' ? verdict : gist, () =>
-      this.#service.sign('tally', person, {
+      sign('tally', {
         changeId,
         contentDigest,
         stage,
@@ -261,7 +315,7 @@ export class UnitResponder {
     this.#selected.set(changeId, { atMs: clock.monotonicMs(), gapMs })
   }
 
-  #detection(person: string, change: RecentChange, failure: Failure): Said | null {
+  #detection(sign: Sign, change: RecentChange, failure: Failure): Said | null {
     const { clock, mode, log, nodeId } = this.#options
     const { changeId, contentDigest, triggers, until = Infinity, mayFreeze } = change
     const nowMs = clock.wallMs()
@@ -302,7 +356,7 @@ export class UnitResponder {
         leadPpm: certainPpm,
         evidenceDigest: evidence.digest,
       }
-      return this.#service.sign('detect', person, body, [evidence.bytes])
+      return sign('detect', body, [evidence.bytes])
     })
   }
 

@@ -6,7 +6,6 @@ import { atOnce, type Steps } from '../../../../src/base/steps.js'
 import {
   adoptionOf,
   type Adoption,
-  type Doubt,
   Reach,
   type Turn,
   type TurnQuestion,
@@ -14,6 +13,7 @@ import {
 import { UnitRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/server/node/ports/index.js'
 import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { noUnits, type Fleet } from '../../../../src/server/api/reports/adoptions.js'
 import { standsInBy } from '../../../../src/server/api/reports/stands-in.js'
 import { TurnQueues } from '../../../../src/server/api/reports/turn-queues.js'
 import { sha256OfText, verifyStrict } from '../../../../src/core/signing/index.js'
@@ -88,6 +88,7 @@ interface RunningNode {
   readonly registry: UnitRegistry
   readonly responder: UnitResponder
   readonly queues: TurnQueues
+  readonly fleet: Fleet
 }
 
 export class SimCluster {
@@ -143,8 +144,17 @@ export class SimCluster {
     return atOnce(adoptionOf(reach, node ? atOnce(node.registry.units()) : [], options))
   }
 
-  doubtsAbout(changeId: string): readonly Doubt[] {
-    return [...this.#running.values()].flatMap(({ responder }) => responder.doubtsAbout(changeId))
+  /** Returns the kinds of the nodes' verdicts on the change, and what else holds its stage. */
+  findingsAbout(changeId: string): readonly string[] {
+    return [...this.#running.values()].flatMap(({ responder }) => [
+      ...(responder.verdictOn(changeId)?.rows ?? []).map(({ kind }) => kind),
+      ...[responder.holdOn(changeId) ?? []].flat(),
+    ])
+  }
+
+  /** What the first node knows, as its ports get it. */
+  get fleet(): Fleet {
+    return [...this.#running.values()][0]?.fleet ?? noUnits
   }
 
   /** Any node may answer. */
@@ -238,8 +248,14 @@ export class SimCluster {
     }
     const timeSlices = { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) }
     const { reads } = harness.machine
+    const fleet: Fleet = {
+      ...noUnits,
+      ...units,
+      deliveries: () => reads.deliveries(),
+      findings: () => responder,
+    }
     const queues = new TurnQueues({
-      fleet: { ...units, deliveries: () => reads.deliveries() },
+      fleet,
       present: { get: (path, viewer) => reads.get(path, viewer), revision: () => harness.index },
       clock,
       timeSlices,
@@ -266,6 +282,6 @@ export class SimCluster {
       log: { info: () => undefined, warn: () => undefined },
     })
     responder.start()
-    this.#running.set(nodeId, { registry, responder, queues })
+    this.#running.set(nodeId, { registry, responder, queues, fleet })
   }
 }

@@ -10,6 +10,8 @@ export interface Habits extends Pick<Behaviour, 'symptom' | 'failsAfterMs' | 'st
   readonly restartMs: number
   /** False for a program that reports by itself, and takes all values at once. */
   readonly takesTurns: boolean
+  /** True for a release that makes no comparisons. */
+  readonly isOlder?: boolean
 }
 
 export interface Identity {
@@ -18,6 +20,8 @@ export interface Identity {
   readonly prefix: string
   /** Says whether a replica that starts with these changes fails. */
   readonly isBad: (changes: readonly string[], replica: Replica) => boolean
+  /** Says whether a replica that runs with these values fails at the moment. */
+  readonly failsNow?: (load: Load) => boolean
 }
 
 /** A place in the fleet, which one process after another fills. */
@@ -74,7 +78,12 @@ export class SimFleet {
   /** True if the replica runs, with values that work for it. */
   isServing({ process, isBroken }: Replica): boolean {
     const { running, loading } = process?.program ?? {}
-    return running === loading && running?.isBad === false && !isBroken
+    return (
+      running === loading &&
+      running?.isBad === false &&
+      !isBroken &&
+      this.#identity.failsNow?.(running) !== true
+    )
   }
 
   step(nowMs: number): void {
@@ -89,7 +98,7 @@ export class SimFleet {
 
   #start(replica: Replica): void {
     const { service, person, prefix, isBad } = this.#identity
-    const { names, takesTurns, restartMs } = this.#habits
+    const { names, takesTurns, restartMs, isOlder = false } = this.#habits
     const link = this.#link
     const around: Surroundings = {
       run: `run-${++this.#runs}`,
@@ -100,6 +109,7 @@ export class SimFleet {
       timers: link.clock,
       share: replica.number / this.#added,
       turn: takesTurns ? (question) => link.turn({ ...question, person }) : undefined,
+      rollbackUntil: isOlder ? undefined : (changeId) => link.rollbackUntil(changeId),
       send(report) {
         link.send(person, report)
       },
@@ -114,7 +124,7 @@ export class SimFleet {
       prefix,
       switchMs: 0,
       harms: (settings) => isBad([...settings.values()], replica),
-      isBroken: () => replica.isBroken,
+      isBroken: (load) => replica.isBroken || this.#identity.failsNow?.(load) === true,
     })
     void replica.process.start()
   }

@@ -53,6 +53,11 @@ export class SimLink {
     return this.#cluster.turn({ ...question, relay: this.#edge ? 'edge' : '' })
   }
 
+  rollbackUntil(changeId: string): number {
+    const change = this.#cluster.harness.machine.reads.delivered(changeId)
+    return change === undefined || change.triggers.length === 0 ? 0 : (change.until ?? Infinity)
+  }
+
   async step(): Promise<void> {
     // The units finish what they have begun before time goes on.
     await new Promise(setImmediate)

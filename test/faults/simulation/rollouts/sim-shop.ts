@@ -3,6 +3,7 @@ import type { Stage } from '../../../../src/core/approval/index.js'
 import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import type { ProposeFields } from '../../../support/state-machine/harness.js'
+import type { Load } from '../units/sim-program.js'
 import { SimCluster } from './sim-cluster.js'
 import { hasChange, SimFleet, type Habits, type Replica } from './sim-fleet.js'
 import { SimLink } from './sim-link.js'
@@ -28,6 +29,7 @@ export class SimShop {
   readonly fleets: Readonly<Record<ServiceName, SimFleet>>
   /** Says whether a replica that starts with these changes fails. */
   isBad: (changes: readonly string[], replica: Replica) => boolean = () => false
+  failsNow: (load: Load) => boolean = () => false
   /** The replicas that were serving until they were given values that do not work. */
   readonly harmed = new Set<Replica>()
   readonly #link: SimLink
@@ -44,6 +46,7 @@ export class SimShop {
         person,
         prefix: prefixes[service],
         isBad: (changes, replica) => this.isBad(changes, replica),
+        failsNow: (load) => service === 'shop' && this.failsNow(load),
       })
     this.fleets = {
       shop: fleetOf('shop'),

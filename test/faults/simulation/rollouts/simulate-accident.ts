@@ -31,7 +31,7 @@ function expectNoBlame(shop: SimShop, but?: string): void {
 }
 
 function expectDoubt(shop: SimShop, id: string): Promise<void> {
-  const isTold = (): boolean => shop.cluster.doubtsAbout(id).length > 0
+  const isTold = (): boolean => shop.cluster.findingsAbout(id).length > 0
   return shop.expectWithin(2 * minute, isTold, 'evidence: nobody was told why nothing is undone')
 }
 

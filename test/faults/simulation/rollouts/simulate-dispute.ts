@@ -18,7 +18,7 @@ function expectUndone(shop: SimShop, id: string): Promise<void> {
 }
 
 async function expectHeld(shop: SimShop, id: string, why: string): Promise<void> {
-  const isTold = (): boolean => shop.cluster.doubtsAbout(id).some(({ kind }) => kind === why)
+  const isTold = (): boolean => shop.cluster.findingsAbout(id).includes(why)
   await shop.expectWithin(3 * minute, isTold, 'people were not asked')
   await shop.pass(4 * minute)
   shop.expect(shop.undone.length === 0, 'one service had a change rolled back')

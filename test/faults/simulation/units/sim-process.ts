@@ -37,6 +37,8 @@ export interface Surroundings {
   readonly disk?: Disk
   readonly revertAfterMs?: number | undefined
   readonly turn: ((question: TurnQuestion) => Promise<Turn>) | undefined
+  /** Set if it takes part in comparisons. It returns what the change's receipt allows. */
+  readonly rollbackUntil?: ((changeId: string) => number) | undefined
   send(report: UnitReport): void
   ended(): void
   isConnected?(): boolean
@@ -87,6 +89,7 @@ export class SimProcess {
       },
       ledger: this.#newLedger(),
       askTurn: turn && reporter.turnsAt({ turn }, kind === 'library'),
+      askOrder: turn && around.rollbackUntil && reporter.ordersAt({ turn }),
       contact: afterMs === undefined ? undefined : { afterMs, reach: () => this.#reach() },
       restarts: kind !== 'library',
       mayStop: kind === 'exec',
@@ -134,6 +137,10 @@ export class SimProcess {
     void this.unit.stop()
     void this.#reporter.stop({ hasLeft: how === 'leaves' })
     this.#around.ended()
+  }
+
+  get compares(): boolean {
+    return this.#around.turn !== undefined && this.#around.rollbackUntil !== undefined
   }
 
   survives(): boolean {
@@ -192,6 +199,8 @@ export class SimProcess {
     return {
       history: (path, before, limit) => answer(() => log.history(path, before, limit)),
       writesOf: (changeId) => answer(() => log.writesOf(changeId, name)),
+      automaticRollbackUntil: (changeId) =>
+        answer(() => this.#around.rollbackUntil?.(changeId) ?? 0),
       recentPaths: () => answer(() => log.standing.flatMap(({ writes }) => [...writes.keys()])),
     }
   }

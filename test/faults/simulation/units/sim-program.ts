@@ -35,8 +35,8 @@ export interface Behaviour {
   refuses?(settings: Settings): readonly string[] | Error | null
   rejects?(settings: Settings): boolean
   harms(settings: Settings): boolean
-  /** It fails whatever its values are. */
-  isBroken?(): boolean
+  /** It fails now for a reason that may pass. */
+  isBroken?(load: Load): boolean
   /** The unit hands these values over, or names them as what to fall back to. */
   given?(settings: Settings, reason: Step['reason']): void
   interrupted?(): void
@@ -53,6 +53,7 @@ export interface Load {
 
 interface Process {
   readonly unit: Unit
+  readonly compares: boolean
   now(): number
   after(ms: number, callback: () => void): unknown
   /** It may crash here. Returns false if it has ended. */
@@ -82,6 +83,7 @@ export class SimProgram implements Program {
   #revision = 0
   #problem: DatedProblem | undefined
   #isStopping = false
+  #isSpent = false
   #isInTurn = false
   #wasHealthy = false
 
@@ -107,7 +109,8 @@ export class SimProgram implements Program {
     const [behaviour, process, settings] = [this.#behaviour, this.#process, settingsOf(values)]
     const { kind, switchMs } = behaviour
     if (this.#isStopping || !process.survives()) return 'later'
-    if (areSame(settings, this.loading?.settings)) return 'taken'
+    if (areSame(settings, this.loading?.settings) && !this.#isSpent) return 'taken'
+    this.#isSpent = false
     if (kind === 'exec' && this.loading !== undefined) return this.#stop()
     behaviour.given?.(settings, reason)
     const isRejected = behaviour.rejects?.(settings) === true
@@ -116,6 +119,10 @@ export class SimProgram implements Program {
     if (kind === 'agent') await new Promise<void>((resolve) => process.after(switchMs, resolve))
     if (left && behaviour.rejects?.(left) !== true) this.#load(left)
     return isRejected ? { error: reloadFailed, isBlamed: true } : 'taken'
+  }
+
+  expectRestart(): void {
+    this.#isSpent = true
   }
 
   probe({ revision }: Values): void {
@@ -156,7 +163,7 @@ export class SimProgram implements Program {
     const { symptom, failsAfterMs } = this.#behaviour
     const upMs = this.#process.now() - (loading?.readyMs ?? Infinity)
     if (loading === undefined || upMs < 0) return
-    const isFailing = loading.isBad || this.#behaviour.isBroken?.() === true
+    const isFailing = loading.isBad || this.#behaviour.isBroken?.(loading) === true
     const isDue = isFailing && upMs >= failsAfterMs
     const isNew = this.running !== loading
     if (isDue && (symptom === 'is killed' || symptom === 'hangs')) {
@@ -170,10 +177,19 @@ export class SimProgram implements Program {
     else if (!isFailing) this.#problem = undefined
     this.running = loading
     this.#wasHealthy ||= !isDue
+    const mayResume = isDue && symptom !== 'is unwell' && this.#process.compares
+    if (mayResume) this.#process.unit.suspend()
     if (isNew || before !== this.#problem) this.#report()
     if (isNew) this.#behaviour.gotVerdict?.(loading)
-    if (isDue && symptom !== 'is unwell')
-      this.#process.end(symptom === 'exits' ? 'leaves' : 'reports')
+    const ending = symptom === 'exits' ? 'leaves' : 'reports'
+    if (mayResume) void this.#endUnlessNeeded(ending)
+    else if (isDue && symptom !== 'is unwell') this.#process.end(ending)
+  }
+
+  async #endUnlessNeeded(ending: Ending): Promise<void> {
+    this.loading = undefined
+    const isNeeded = await this.#process.unit.resume(ending === 'reports', () => Promise.resolve())
+    if (!isNeeded) this.#process.end(ending)
   }
 
   #report(): void {

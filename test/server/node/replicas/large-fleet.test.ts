@@ -1,7 +1,7 @@
 /** No step of a conclusion does the costly work for a whole fleet: a hash of a name, or a search in the history. */
 import t from 'tap'
 import type { Delivery } from '../../../../src/core/approval/index.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import { Verdicts, type KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { Conclusions, type Situation } from '../../../../src/server/node/replicas/conclusions.js'
 import type { RecentChange } from '../../../../src/server/node/replicas/recent-changes.js'
 import { fleet, problem, rollout } from '../../../domain/rollouts/fleet.js'
@@ -66,7 +66,10 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
     } as unknown as RecentChange
     const units = fleet(size, fields)
     const person = { content: { kind: 'json', value: { status: 'active' } } }
-    const steps = new Conclusions().about(change, {
+    const verdicts = new Verdicts()
+    const situation: Situation = {
+      obstacleOf: () => undefined,
+      rulingOn: (id) => verdicts.about(id),
       nowMs: 100_000,
       listensSince: 0,
       units,
@@ -74,8 +77,12 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
       outsideCauses: new Map(),
       isSignalGood: () => true,
       history: { changes: [reach], revisionAt: counted((time) => Math.floor(time / 1000)) },
-      reads: { get: () => person, services: () => [] } as unknown as Situation['reads'],
-    })
+      reads: { get: () => person, services: () => [] },
+    }
+    const steps = (function* () {
+      yield* verdicts.update([change], situation)
+      return yield* new Conclusions().about(change, situation)
+    })()
     const inSteps: number[] = []
     let step
     do {

@@ -16,12 +16,15 @@ import type {
   Trouble,
   TroubleFacts,
   TroubleSection,
+  TroubleStep,
 } from './types.js'
 
 /** What took effect before this many hours is not shown as a recent change. */
 export const recentHours = 24
 const reasonLengthMax = 160
 const laterEventsMax = 2
+
+const isFirst = ({ kind }: TroubleStep): boolean => kind === 'inspect'
 
 export function explainTrouble(facts: TroubleFacts, circumstances: Circumstances): Trouble {
   const { service, changes } = facts
@@ -32,7 +35,7 @@ export function explainTrouble(facts: TroubleFacts, circumstances: Circumstances
     {
       kind: 'alone',
       title: `What ${who} can do alone`,
-      steps: steps.filter(({ isAlone }) => isAlone),
+      steps: steps.filter((one) => one.isAlone && !isFirst(one)),
       lines: obstacles,
     },
     {
@@ -46,7 +49,12 @@ export function explainTrouble(facts: TroubleFacts, circumstances: Circumstances
   const sections: readonly TroubleSection[] = [
     { kind: 'changed', title: 'What changed', steps: [], lines: changedLines(facts, nowMs) },
     { kind: 'response', title: 'What Countersign did', steps: [], lines: response },
-    { kind: 'first', title: 'What to do first', steps: [], lines: strandedLines(facts) },
+    {
+      kind: 'first',
+      title: 'What to do first',
+      steps: steps.filter(isFirst),
+      lines: strandedLines(facts),
+    },
     // While a rollback does harm, undoing it matters more than any switch.
     ...(steps.some(({ kind }) => kind === 'undo-rollback') ? choices.toReversed() : choices),
   ]

@@ -15,7 +15,8 @@ export function responseLines(facts: ChangeFacts, circumstances: Circumstances):
     change.state === 'ACTIVE'
       ? [keptLine(facts, circumstances), ...rolloutLines(facts)]
       : [undoneLine(facts, circumstances)]
-  return [...outcome, ...nextStepTexts(adoption)]
+  const offered = (adoption?.verdict?.stepTexts ?? []).map(escapeLine)
+  return [...outcome, ...nextStepTexts(adoption).filter((text) => !offered.includes(text))]
 }
 
 /** Log time stands still on an idle cluster, so a node may call a rollback open whose time is over. */
@@ -27,19 +28,6 @@ export function canRollBack({ wayBack: rollback }: ChangeView, nowMs: number): b
 export function isRollbackHarmful({ change, incident }: ChangeFacts): boolean {
   if (change.state !== 'ROLLED_BACK' || incident?.awaitsRecovery !== true) return false
   return incident.failedWith === 'rollback' || incident.failedWith === 'both'
-}
-
-/** A unit needs about this long to restart with the old values and to pass its health check. */
-const recoveryMs = 30_000
-
-/** True if units go on failing after the rollback. The old values may have stopped working meanwhile. */
-export function isRollbackInVain(
-  { change: { state, closed, end }, adoption }: ChangeFacts,
-  nowMs: number,
-): boolean {
-  if (state !== 'ROLLED_BACK' || end?.state === 'ended' || adoption?.applied !== 0) return false
-  const { failing = 0, died = 0 } = adoption.states
-  return failing + died > 0 && nowMs >= (closed?.at ?? nowMs) + recoveryMs
 }
 
 function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
@@ -54,15 +42,13 @@ function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
     isUnratified ? ' The emergency had not been ratified.' : '',
     isRollbackHarmful(facts)
       ? phrase` ${{ as: 'warning', text: 'Replicas that were healthy have failed since the rollback.' }}`
-      : isRollbackInVain(facts, nowMs)
-        ? ' Replicas still fail, so the cause lies elsewhere, or the old values no longer work.'
-        : '',
+      : '',
   ]
 }
 
 function keptLine(facts: ChangeFacts, circumstances: Circumstances): Phrase {
   const frozen = facts.incident?.state === 'frozen' ? ' They froze its paths.' : ''
-  const why = whyKept(facts, circumstances)
+  const why = facts.adoption?.verdict === undefined ? whyKept(facts, circumstances) : undefined
   return phrase`It has not rolled ${changeMark(facts.change.changeId)} back${why === undefined ? '' : `: ${why}`}.${blameText(facts)}${frozen}`
 }
 
@@ -71,7 +57,7 @@ function blameText({ incident }: ChangeFacts): string {
   return trigger === undefined ? '' : ` Detectors blamed it, based on ${triggerText(trigger)}.`
 }
 
-/** Returns what keeps the nodes from rolling back whatever the units report. */
+/** Stands in for a verdict where no replica fails, as with a bad metric, and where the node is an older one. */
 function whyKept(
   { change, incident, adoption }: ChangeFacts,
   { nowMs, isAutomationOff, hasLeader }: Circumstances,

@@ -3,6 +3,7 @@ import {
   checkAuthorByRules,
   effectiveRules,
   isSystemPath,
+  unitReportsTrigger,
   type ChangeKind,
   type Governed,
   type Id,
@@ -16,7 +17,7 @@ import { escapeLine } from '../escape.js'
 import { rolloutCommand } from '../next-commands.js'
 import { plainWords } from '../plain-words.js'
 import { possibleActions } from '../possible-actions.js'
-import { canRollBack, isRollbackHarmful, isRollbackInVain } from './response.js'
+import { canRollBack, isRollbackHarmful } from './response.js'
 import { isBystander } from './stranded-units.js'
 import { namesText, switchStep, whoText } from './switch-step.js'
 import type { ChangeFacts, Circumstances, TroubleFacts, TroubleStep } from './types.js'
@@ -33,9 +34,7 @@ export function findSteps(
   if (circumstances.policies === undefined)
     return { steps: [], obstacles: ['The rules could not be read. Try again.'] }
   const found = [
-    ...facts.changes
-      .filter((one) => !isBystander(one, facts))
-      .flatMap((one) => [...stepsOfChange(one, facts, circumstances)]),
+    ...changesToActOn(facts).flatMap((one) => [...stepsOfChange(one, facts, circumstances)]),
     ...facts.switches.flatMap((one) => switchStep(one, circumstances) ?? []),
     ...(facts.hasMoreSwitches ? ['There are more switches: countersign allow'] : []),
   ]
@@ -45,10 +44,70 @@ export function findSteps(
   // Deleting the first values of a service cures nothing.
   const canUndo =
     !facts.changes.every(onlyAdds) &&
-    steps.some(({ kind }) => ['rollback', 'undo-rollback', 'end'].includes(kind))
+    steps.some(({ kind }) => ['rollback', 'undo-rollback', 'end', 'resume', 'hurry'].includes(kind))
   return {
-    steps: canUndo ? steps : [...steps, ...emergencySteps(facts, circumstances)],
+    steps: [
+      ...inspectSteps(facts),
+      ...steps,
+      ...(canUndo ? [] : emergencySteps(facts, circumstances)),
+    ],
     obstacles: isStuck ? ['No rollback or switch applies here.'] : obstacles,
+  }
+}
+
+/** Undefined if the node has no verdict. It may be an older one, or a metric has blamed the change. */
+function adviceOn({ adoption, incident, change }: ChangeFacts): readonly string[] | undefined {
+  const isByMetric = (incident?.trigger ?? unitReportsTrigger) !== unitReportsTrigger
+  return isByMetric && change.state === 'ACTIVE' ? ['rollback'] : adoption?.verdict?.steps
+}
+
+const isCause = (facts: ChangeFacts): boolean => adviceOn(facts)?.includes('inspect') === false
+
+/** Once the cause is known, no other change is offered for undoing. */
+function changesToActOn(facts: TroubleFacts): readonly ChangeFacts[] {
+  const causes = facts.changes.filter(isCause)
+  return causes.length > 0 ? causes : facts.changes.filter((one) => !isBystander(one, facts))
+}
+
+function inspectSteps({ service, changes }: TroubleFacts): readonly TroubleStep[] {
+  if (service === undefined || changes.some(isCause)) return []
+  return [
+    {
+      kind: 'inspect',
+      target: service.name,
+      isAlone: true,
+      label: 'Look at its replicas',
+      text: 'No change is known to be the cause, and undoing the wrong one can make it worse.',
+      command: `countersign services ${escapeLine(shellWord(service.name))}`,
+    },
+  ]
+}
+
+function* forwardSteps(facts: ChangeFacts, circumstances: Circumstances): Iterable<Found> {
+  const { changeId: target, rollout, activation, paths } = facts.change
+  const id = shortId(target)
+  if (rollout?.state === 'paused') {
+    yield (
+      grantStep('resume', facts, circumstances) ??
+      `Others can let it go on: ${rolloutCommand('resume', target)}`
+    )
+  } else {
+    const text =
+      activation?.reports === undefined
+        ? 'The other replicas get it when their stage begins.'
+        : 'The nodes try it on a failing replica. If that recovers, the stage ends early.'
+    const command = `countersign show ${id} --wait 10m`
+    yield { kind: 'follow', target, isAlone: true, label: `Let ${id} go on`, text, command }
+  }
+  if (rollout === undefined || rollout.state === 'everywhere') return
+  if (!mayPropose('emergency', paths, circumstances)) return
+  yield {
+    kind: 'hurry',
+    target,
+    isAlone: false,
+    label: `Give ${id} to all replicas`,
+    text: 'As an emergency, it skips the stages once it is approved, and must be ratified later.',
+    command: `countersign propose --like ${id} --emergency --reason WHY`,
   }
 }
 
@@ -61,7 +120,9 @@ function* stepsOfChange(
   const { changeId, paths, wayBack: rollback } = change
   const id = shortId(changeId)
   const proposal = { target: changeId, isAlone: false }
-  const mayNeedUndo = isRollbackHarmful(facts) || isRollbackInVain(facts, circumstances.nowMs)
+  const advised = adviceOn(facts)
+  if (advised?.includes('forward') === true) yield* forwardSteps(facts, circumstances)
+  const mayNeedUndo = advised?.includes('undo-rollback') ?? isRollbackHarmful(facts)
   if (mayNeedUndo && adoption?.isOverwritten !== true) {
     const command = `${rolloutCommand('rollback', changeId)} --undo`
     const text = 'This proposes the values that the rollback took away, for the usual approvals.'
@@ -69,7 +130,12 @@ function* stepsOfChange(
       ? { ...proposal, kind: 'undo-rollback', label: `Undo the rollback of ${id}`, text, command }
       : `Somebody who may propose these settings can undo the rollback: ${command}`
   }
-  if (change.state !== 'ACTIVE' || rollback === undefined) return
+  if (
+    change.state !== 'ACTIVE' ||
+    rollback === undefined ||
+    advised?.includes('rollback') === false
+  )
+    return
   const end = endStep(facts, trouble, circumstances)
   if (end !== undefined) {
     yield end
@@ -94,9 +160,11 @@ function* stepsOfChange(
   }
 }
 
-/** The people who may roll a change back may also pause it. */
+const grantLabels = { rollback: 'Roll back', pause: 'Pause', resume: 'Resume' }
+
+/** The people who may roll a change back may also pause and resume it. */
 function grantStep(
-  kind: 'rollback' | 'pause',
+  kind: keyof typeof grantLabels,
   facts: ChangeFacts,
   { person, groups }: Circumstances,
 ): TroubleStep | undefined {
@@ -115,8 +183,8 @@ function grantStep(
     kind,
     target: changeId,
     isAlone: alone.length > 0,
-    label: `${kind === 'pause' ? 'Pause' : 'Roll back'} ${shortId(changeId)}`,
-    text: text + (kind === 'pause' ? '' : cautionText(facts)) + whoText(people, person),
+    label: `${grantLabels[kind]} ${shortId(changeId)}`,
+    text: text + (kind === 'rollback' ? cautionText(facts) : '') + whoText(people, person),
     command: rolloutCommand(kind, changeId),
   }
 }

@@ -72,8 +72,18 @@ export interface Circumstances extends Pick<ChangeContext, 'groups'> {
 
 export interface TroubleStep {
   readonly kind:
-    'rollback' | 'pause' | 'end' | 'switch' | 'undo-rollback' | 'propose-rollback' | 'emergency'
-  /** The id of the change, the name of the standing approval, or the folder of the emergency. */
+    | 'inspect'
+    | 'follow'
+    | 'resume'
+    | 'hurry'
+    | 'rollback'
+    | 'pause'
+    | 'end'
+    | 'switch'
+    | 'undo-rollback'
+    | 'propose-rollback'
+    | 'emergency'
+  /** The id of the change, the name of the service or of the standing approval, or the folder of the emergency. */
   readonly target: string
   /** True if it takes effect without any further signature. */
   readonly isAlone: boolean

@@ -1,23 +1,14 @@
 /** Which failures count against a change. Unless a row says otherwise, units fail in second 50. */
 import t from 'tap'
-import { atOnce } from '../../../../src/base/steps.js'
+import { atOnce } from '../../../src/base/steps.js'
 import {
-  failureOf,
+  Verdicts,
   findOutsideCauses,
   type KnownUnit,
   type Reach,
   type Trouble,
-} from '../../../../src/domain/rollouts/index.js'
-import { Doubts } from '../../../../src/server/node/replicas/doubts.js'
-import {
-  evaluated,
-  naming,
-  plainChange,
-  problem,
-  rollout,
-  trouble,
-  unit,
-} from '../../../domain/rollouts/fleet.js'
+} from '../../../src/domain/rollouts/index.js'
+import { evaluated, naming, plainChange, problem, rollout, trouble, unit } from './fleet.js'
 
 const cache = { person: 'cache', reads: ['/cache/'] }
 const sharing = { reads: ['/prod/', '/shared/'] }
@@ -60,20 +51,27 @@ interface Setting {
   /** The service that the shop's document says it calls. */
   readonly calls?: string
   readonly nowMs?: number
-  readonly doubts?: Doubts
+  readonly verdicts?: Verdicts
   readonly isUrgent?: boolean
 }
 
 function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
-  const { others = [], calls, nowMs = 60_000, doubts = new Doubts(), isUrgent = false } = setting
+  const {
+    others = [],
+    calls,
+    nowMs = 60_000,
+    verdicts = new Verdicts(),
+    isUrgent = false,
+  } = setting
   const units = fleet
     .split(' ')
     .map((kind, at) => unit(`shop-${at}`, { ...kinds[kind], heardAt: nowMs }))
-  const { reporters, criteria, history } = evaluated(reach, units, ...others)
+  const { history } = evaluated(reach, units, ...others)
   const get = (path: string) => {
     const name = path.split('/')[3] ?? ''
     const value = {
       name,
+      status: 'active',
       reads: [],
       scope: [`/${name}/**`],
       calls: name === 'shop' && calls ? [{ service: calls }] : [],
@@ -83,16 +81,18 @@ function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
   const outsideCauses = atOnce(
     findOutsideCauses({ units, troubled: units, nowMs }, history, { get }),
   )
-  const circumstances = { nowMs, history, outsideCauses, reads: { get } }
-  const failure = atOnce(
-    doubts.weigh(
-      { reach, isUrgent },
-      atOnce(failureOf(reporters, criteria)),
-      reporters,
-      circumstances,
-    ),
+  const { changeId } = reach.change.delivery
+  const reads = { get, services: () => [] }
+  const troubled = units.filter((one) => one.problem !== undefined)
+  const sight = { nowMs, listensSince: 0, units, troubled, history, outsideCauses, reads }
+  atOnce(
+    verdicts.update([{ changeId, reach, at: 10_000, isUrgent }], {
+      ...sight,
+      obstacleOf: () => undefined,
+    }),
   )
-  return failure === null ? (doubts.current[0]?.kind ?? 'undecided') : 'blamed'
+  const ruling = verdicts.about(changeId)
+  return ruling?.failure ? 'blamed' : (ruling?.verdict.rows[0]?.kind ?? 'healthy')
 }
 
 const staged = rollout(naming('shop-0'))
@@ -107,14 +107,14 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [staged, 'fails-late fails-without without', 'alike'],
   [staged, 'fails-late fails-without without without', 'alike'],
   [staged, 'fails-late long-broken without', 'blamed'],
-  [staged, 'fails-late without', 'undecided', { nowMs: 52_000 }],
+  [staged, 'fails-late without', 'early', { nowMs: 52_000 }],
   [staged, 'fails-at-once without', 'blamed', { nowMs: 50_000 }],
   [staged, 'fails-late without cache', 'blamed', { others: justBefore }],
   [staged, 'refuses fails-without', 'blamed'],
   [everywhere, 'fails-at-once', 'blamed', { nowMs: 50_000 }],
   [everywhere, 'fails-at-once well well well', 'blamed'],
-  [everywhere, 'fails-at-once well well well', 'undecided', { nowMs: 52_000 }],
-  [everywhere, 'fails-at-once fails-late fails-late', 'brief'],
+  [everywhere, 'fails-at-once well well well', 'early', { nowMs: 52_000 }],
+  [everywhere, 'fails-at-once fails-late fails-late', 'untested'],
   [everywhere, 'fails-at-once cache', 'blamed', { others: justBefore }],
   [everywhere, 'dies-early dies-early', 'blamed'],
   [everywhere, 'starts-badly', 'blamed'],
@@ -124,20 +124,15 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'lost lost lost well', 'few', later],
   [everywhere, 'dies-early dies-early well', 'few', later],
   [everywhere, 'crashes crashes crashes well', 'few', later],
-  [everywhere, 'starts-badly starts-badly well', 'few', later],
+  [everywhere, 'starts-badly starts-badly well', 'untested', later],
   [everywhere, 'starts-refusing well', 'few', later],
   [everywhere, 'fails-late fails-late well well', 'few', later],
-  [everywhere, 'fails-late fails-late well', 'brief'],
+  [everywhere, 'fails-late fails-late well', 'untested'],
   [everywhere, 'fails-late fails-late well', 'blamed', later],
   [everywhere, 'keeps-crashing keeps-crashing well', 'blamed', later],
   [everywhere, 'fails-with-first-values', 'new', later],
-  [everywhere, 'fails-late cache', 'later-change', { ...later, others: justBefore }],
-  [
-    everywhere,
-    'fails-late cache',
-    'later-change',
-    { ...later, others: justBefore, calls: 'cache' },
-  ],
+  [everywhere, 'fails-late cache', 'unknown', { ...later, others: justBefore }],
+  [everywhere, 'fails-late cache', 'unknown', { ...later, others: justBefore, calls: 'cache' }],
   [everywhere, 'fails-late', 'blamed', { ...later, others: justBefore }],
   [
     everywhere,
@@ -146,7 +141,6 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
     { ...later, others: [plainChange(15, '/cache/port')] },
   ],
   [everywhere, 'fails-late cache', 'blamed', { ...later, others: justBefore, calls: 'mail' }],
-  [everywhere, 'fails-late cache-fails', 'callee', { ...later, calls: 'cache' }],
   [everywhere, 'fails-late cache-fails', 'blamed', later],
 
   [everywhere, 'never-starts cart-is-well', 'new'],
@@ -159,14 +153,14 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'refuses cart-is-well cart-is-well cart-is-well', 'blamed'],
 
   [secret, 'fails-at-once just-well', 'blamed'],
-  [everywhere, 'fails-late cart-is-well cart-is-well', 'few', later],
-  [secret, 'starts-badly cart-is-well', 'trusted'],
-  [secret, 'fails-at-once well', 'trusted'],
-  [secret, 'fails-late fails-late', 'trusted', later],
-  [secret, 'starts-badly well well well well', 'trusted', later],
+  [everywhere, 'fails-late cart-is-well cart-is-well', 'unknown', later],
+  [secret, 'starts-badly cart-is-well', 'protected'],
+  [secret, 'fails-at-once well', 'few'],
+  [secret, 'fails-late fails-late', 'protected', later],
+  [secret, 'starts-badly well well well well', 'few', later],
   [staged, 'fails-at-once without', 'blamed', { isUrgent: true }],
-  [staged, 'lost without', 'trusted', { isUrgent: true }],
-  [everywhere, 'fails-late fails-late', 'trusted', { ...later, isUrgent: true }],
+  [staged, 'lost without', 'few', { isUrgent: true }],
+  [everywhere, 'fails-late fails-late', 'protected', { ...later, isUrgent: true }],
 ]
 for (const [reach, fleet, expected, setting] of rows) {
   t.equal(
@@ -177,24 +171,24 @@ for (const [reach, fleet, expected, setting] of rows) {
 }
 
 await t.test('a unit gets a minute longer than the others to recover', (t) => {
-  const doubts = new Doubts()
-  t.equal(verdictOn(staged, 'fails-late fails-without', { doubts }), 'alike')
-  t.equal(verdictOn(staged, 'fails-late without', { doubts, nowMs: 119_000 }), 'alike')
-  t.equal(verdictOn(staged, 'fails-late without', { doubts, nowMs: 121_000 }), 'blamed')
+  const verdicts = new Verdicts()
+  t.equal(verdictOn(staged, 'fails-late fails-without', { verdicts }), 'alike')
+  t.equal(verdictOn(staged, 'fails-late without', { verdicts, nowMs: 119_000 }), 'untested')
+  t.equal(verdictOn(staged, 'fails-late without', { verdicts, nowMs: 121_000 }), 'blamed')
   t.end()
 })
 
 await t.test('a unit that recovers last is no evidence, but failures that go on are', (t) => {
-  const doubts = new Doubts()
-  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { doubts }), 'brief')
-  t.equal(verdictOn(everywhere, 'fails-at-once just-well', { doubts }), 'brief')
-  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { doubts, ...later }), 'blamed')
+  const verdicts = new Verdicts()
+  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { verdicts }), 'untested')
+  t.equal(verdictOn(everywhere, 'fails-at-once just-well', { verdicts }), 'few')
+  t.equal(verdictOn(everywhere, 'fails-at-once fails-late', { verdicts, ...later }), 'blamed')
   t.end()
 })
 
 await t.test('a secret stays trusted when the unit that ran it well is gone', (t) => {
-  const doubts = new Doubts()
-  t.equal(verdictOn(secret, 'fails-at-once well', { doubts }), 'trusted')
-  t.equal(verdictOn(secret, 'fails-at-once', { doubts, nowMs: 300_000 }), 'trusted')
+  const verdicts = new Verdicts()
+  t.equal(verdictOn(secret, 'fails-at-once well', { verdicts }), 'few')
+  t.equal(verdictOn(secret, 'fails-at-once', { verdicts, nowMs: 300_000 }), 'protected')
   t.end()
 })

@@ -1,0 +1,136 @@
+/** Decides about all recent changes of one service, since one of them may explain what the others cannot. */
+import type { Hex16, Ms } from '../../../core/approval/index.js'
+import { recoveredWithinMs, reportedWithinMs } from '../accidents.js'
+import { provenMs } from '../services.js'
+import { isReached } from '../standing.js'
+import type { VerdictKind } from '../types.js'
+import { decideAfterRollback, decideVerdict, isDecisive, type Context } from './decide.js'
+import { ServiceComparisons, type Candidate } from './service-comparisons.js'
+import type { ServiceSurvey, Sight, Survey } from './survey.js'
+import { countAfterRollback, type Row } from './table.js'
+
+/** One change, as one service has it. */
+export interface Entry extends ServiceSurvey, Pick<Context, 'protection'> {
+  readonly survey: Survey
+}
+
+export interface Finding extends Entry {
+  readonly kind: VerdictKind
+  /** True if the replicas can compare. If not, a failure that lasts is enough for a rollback. */
+  readonly canCompare: boolean
+  /** `closed`: the stage must select no further replica. `failing`: it should try the change on one that fails. */
+  readonly selection: 'usual' | 'closed' | 'failing'
+}
+
+interface Past {
+  /** When the whole service last seemed to fail for one reason. */
+  outageAt: Ms
+  /** Since when only the replicas without the change have been failing. */
+  forwardSince: Ms | undefined
+}
+
+const openKinds: readonly VerdictKind[] = ['untested', 'unknown', 'lasting']
+const testedKinds: readonly VerdictKind[] = ['cleared', 'restarted']
+
+export class ServiceVerdicts {
+  readonly comparisons = new ServiceComparisons()
+  readonly #past = new Map<Hex16, Past>()
+
+  /** The entries are in the order of their activation. */
+  decide(entries: readonly Entry[], sight: Sight): readonly Finding[] {
+    const { nowMs } = sight
+    for (const entry of entries)
+      if (!isTestable(entry)) this.comparisons.drop(entry.survey.change.changeId)
+    this.comparisons.observe(entries.filter(isTestable).map(candidateOf), nowMs)
+    const findings = entries.map((entry) => this.#decideOne(entry, sight))
+    if (findings.some(({ kind }) => isDecisive(kind) || kind === 'early')) {
+      return findings.map((one) =>
+        one.kind === 'lasting' || one.kind === 'untested' ? { ...one, kind: 'unknown' } : one,
+      )
+    }
+    const suspects = findings.filter((one) => this.#needsTest(one, sight))
+    this.comparisons.orderOneOf(suspects.map(candidateOf), nowMs)
+    return findings
+  }
+
+  /** Forgets all other changes. */
+  keep(changeIds: ReadonlySet<Hex16>): void {
+    for (const id of this.#past.keys()) if (!changeIds.has(id)) this.#past.delete(id)
+    this.comparisons.keep(changeIds)
+  }
+
+  #decideOne(entry: Entry, sight: Sight): Finding {
+    const { row, survey, replicas } = entry
+    const { changeId, reach } = survey.change
+    const { nowMs } = sight
+    if (reach.change.rolledBackAt !== undefined) {
+      const counted = { ...row, ...countAfterRollback(replicas, reach.change.rolledBackAt) }
+      const kind = decideAfterRollback(counted)
+      return { ...entry, row: counted, kind, canCompare: false, selection: 'usual' }
+    }
+    const past = this.#past.get(changeId) ?? { outageAt: -Infinity, forwardSince: undefined }
+    this.#past.set(changeId, past)
+    const comparison =
+      entry.protection === 'none' && mayHaveRunWithout(entry, sight)
+        ? this.comparisons.stateOf(changeId, row.harmedAt, nowMs)
+        : 'none'
+    const canCompare = comparison !== 'none'
+    const kind = decideVerdict(row, {
+      ...entry,
+      nowMs,
+      comparison,
+      isNewcomer: entry.isNewcomer && !canCompare,
+      outageAt: past.outageAt,
+      healthyAnywhere: survey.healthyAnywhere,
+      hasOtherSuspect: entry.suspects.length > 0,
+    })
+    if (isOutage(kind, row)) past.outageAt = nowMs
+    past.forwardSince = kind === 'forward' ? (past.forwardSince ?? nowMs) : undefined
+    // An outage may reach the replicas with the change last, or leave them first.
+    const isEarly = nowMs < (past.forwardSince ?? -Infinity) + reportedWithinMs
+    const selection = selectionAfter(kind, row, past, nowMs)
+    return { ...entry, kind: isEarly ? 'early' : kind, canCompare, selection }
+  }
+
+  #needsTest(finding: Finding, sight: Sight): boolean {
+    const { kind, row, survey } = finding
+    if (!isTestable(finding) || !mayHaveRunWithout(finding, sight)) return false
+    const { outageAt = -Infinity } = this.#past.get(survey.change.changeId) ?? {}
+    const mayRecover =
+      row.without.healthy > 0 && !row.hasCommonCause && sight.nowMs < outageAt + provenMs
+    return !mayRecover && (openKinds.includes(kind) || testedKinds.includes(kind))
+  }
+}
+
+const isTestable = ({ survey, protection }: Entry): boolean =>
+  survey.obstacle === undefined && protection === 'none'
+
+/** A node that started after the change has not seen what came before it. */
+const mayHaveRunWithout = ({ row, isNewcomer, survey }: Entry, { listensSince }: Sight): boolean =>
+  ((row.hasRunWithout || row.failed.length === 0) && !isNewcomer) || survey.change.at < listensSince
+
+function candidateOf({ survey, replicas }: Entry): Candidate {
+  const { changeId, until = Infinity } = survey.change
+  const present = replicas.filter((one) => isReached(one) && !one.unit.isReplaced)
+  return { changeId, until, replicas: present.map(({ unit }) => unit) }
+}
+
+function isOutage(kind: VerdictKind, row: Row): boolean {
+  if (kind === 'alike' || (row.hasCommonCause && row.isLatest)) return true
+  const isUnexplained = [...openKinds, ...testedKinds, 'comparing'].includes(kind)
+  return isUnexplained && row.isLatest && row.without.healthy === 0
+}
+
+function selectionAfter(kind: VerdictKind, row: Row, past: Past, nowMs: Ms): Finding['selection'] {
+  if (past.forwardSince !== undefined) {
+    const isCertain =
+      nowMs >= Math.max(past.forwardSince + provenMs, past.outageAt + recoveredWithinMs)
+    return isCertain ? 'failing' : 'usual'
+  }
+  // A replica that fails with the earlier values too cannot try a change, so the stage needs another.
+  if (kind === 'cleared' || row.with.healthy > 0) return 'usual'
+  const isSuspect = row.harmedAt <= past.outageAt || kind === 'comparing'
+  return isSuspect && row.with.failing > 0 && row.failed.some(({ unit }) => !unit.isReplaced)
+    ? 'closed'
+    : 'usual'
+}

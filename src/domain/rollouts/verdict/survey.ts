@@ -1,0 +1,127 @@
+/** Fills in the table for one change: a row for each service that reads it, with what else its verdict depends on. */
+import {
+  appliedByDefault,
+  type Hex16,
+  type Ms,
+  type ReportTerms,
+} from '../../../core/approval/index.js'
+import { filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
+import { paced } from '../../../base/pacing.js'
+import type { Steps } from '../../../base/steps.js'
+import { isFailing } from '../accidents.js'
+import type { History } from '../blame.js'
+import { reportedServiceOf, type OutsideCause } from '../outside-causes.js'
+import { serviceOf } from '../own-labels.js'
+import type { Reach } from '../reach.js'
+import { countingReporters, type Documents } from '../reporters.js'
+import { allOf, failureOf, reportersOf, type Failure, type Reporters } from '../stage-evidence.js'
+import { standingsOf, type Standing } from '../standing.js'
+import type { KnownUnit, RollbackObstacle } from '../types.js'
+import type { Register } from '../weight.js'
+import type { Context } from './decide.js'
+import { countRow, isHealthyWith, isNewcomer, type Row } from './table.js'
+
+export interface WatchedChange {
+  readonly changeId: Hex16
+  readonly reach: Reach
+  /** The log time of its activation. */
+  readonly at: Ms
+  /** When its pre-approved rollback expires, if that is known yet. */
+  readonly until?: Ms | undefined
+  readonly reports?: ReportTerms | undefined
+  /** True for an emergency or a switch. */
+  readonly isUrgent?: boolean | undefined
+}
+
+/** What a node knows at one moment. */
+export interface Sight {
+  readonly nowMs: Ms
+  readonly listensSince: Ms
+  readonly units: readonly KnownUnit[]
+  /** The replicas that have a problem, have been stopped more than once, or take part in a comparison. */
+  readonly troubled: readonly KnownUnit[]
+  readonly history: History
+  readonly outsideCauses: ReadonlyMap<string, OutsideCause>
+  readonly reads: Documents & Register
+  /** Returns why reports could not roll the change back now. */
+  readonly obstacleOf: (changeId: Hex16) => RollbackObstacle | undefined
+}
+
+export interface ServiceSurvey extends Pick<Context, 'isNewcomer' | 'isOverLimit'> {
+  readonly replicas: readonly Standing[]
+  readonly row: Row
+  /** The other changes that went out just before the failure. */
+  readonly suspects: readonly Hex16[]
+}
+
+export interface Survey {
+  readonly change: WatchedChange
+  readonly reporters: Reporters
+  readonly readers: readonly Standing[]
+  /** The failures that exceed the rule's limit. */
+  readonly failure: Failure | null
+  readonly healthyAnywhere: number
+  /** True for a secret, a switch or an emergency. */
+  readonly isSensitive: boolean
+  readonly obstacle: RollbackObstacle | undefined
+  /** The services in trouble, by {@link serviceOf}. */
+  readonly services: ReadonlyMap<string, ServiceSurvey>
+}
+
+export function isRollingOut({ change: { delivery } }: Reach): boolean {
+  return delivery.moves.length < (delivery.stages?.length ?? 1)
+}
+
+export function* surveyChange(
+  change: WatchedChange,
+  troubled: ReadonlySet<string>,
+  sight: Sight,
+): Steps<Survey> {
+  const { reach, reports = { from: [], applied: appliedByDefault } } = change
+  const { history, nowMs, outsideCauses } = sight
+  const criteria = { delivery: reach.change.delivery, applied: reports.applied, history }
+  const counts = countingReporters(sight.reads, reports)
+  const reporters = yield* reportersOf(yield* standingsOf(reach, sight.units), counts, criteria)
+  const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
+  const failure = yield* failureOf(reporters, criteria)
+  const keyOf = ({ unit }: Standing): string => serviceOf(unit)
+  const overLimit = yield* groupInSteps(failure?.failed ?? [], keyOf)
+  const all = yield* groupInSteps(readers, keyOf)
+  const running = yield* filterInSteps(all, ([, own]) =>
+    own.some(({ unit }) => unit.revision > 0 && !isFailing(unit)),
+  )
+  const services = new Map<string, ServiceSurvey>()
+  for (const [key, replicas] of yield* filterInSteps(all, ([one]) => troubled.has(one))) {
+    const row = yield* countRow(replicas, { history, nowMs, isLastStage: !isRollingOut(reach) })
+    const cause = row.failed[0] && outsideCauses.get(reportedServiceOf(row.failed[0].unit))
+    const isShared = running.some(([other]) => other !== key)
+    services.set(key, {
+      replicas,
+      row,
+      suspects: (cause?.changes ?? []).flatMap((one) =>
+        one === reach ? [] : one.change.delivery.changeId,
+      ),
+      isNewcomer: yield* isNewcomer(replicas, { isShared, history }),
+      isOverLimit: overLimit.has(key),
+    })
+    yield 0
+  }
+  return {
+    change,
+    reporters,
+    readers,
+    failure,
+    services,
+    healthyAnywhere: (yield* filterInSteps(readers, isHealthyWith)).length,
+    isSensitive: change.isUrgent === true || (yield* setsSecret(reach, sight.reads)),
+    obstacle: yield* paced(() => sight.obstacleOf(change.changeId)),
+  }
+}
+
+function* setsSecret({ change }: Reach, reads: Documents): Steps<boolean> {
+  for (const path of change.paths) {
+    if ((yield* paced(() => reads.get(path, 'tree')))?.content.kind === 'sealed') return true
+    yield 0
+  }
+  return false
+}
