@@ -1,0 +1,23 @@
+// @slow
+/** PAIR_ROUNDS=N plays each pair of causes on N fleets, and PAIR_SEED=N plays that one. */
+import t from 'tap'
+import { pairs, simulatePair } from './simulate-pair.js'
+
+const replay = process.env['PAIR_SEED']
+const rounds = Number(process.env['PAIR_ROUNDS'] ?? 1)
+t.setTimeout((rounds + 1) * 900_000)
+
+let followed = 0
+for (const [seed, pair] of Array.from({ length: rounds }, () => pairs)
+  .flat()
+  .entries()) {
+  if (replay !== undefined && seed !== Number(replay)) continue
+  const name = `${pair.first}, and ${pair.second} ${pair.phase} (${seed})`
+  t.same((await simulatePair(pair, seed, 'on')).broken, [], name)
+  // Only a harmful change gives `status` a reason to advise a rollback.
+  if (![pair.first, pair.second].includes('a bad change')) continue
+  const manual = await simulatePair(pair, seed, 'off')
+  t.same(manual.broken, [], `${name}, without automatic rollbacks`)
+  followed += manual.followed
+}
+if (replay === undefined) t.ok(followed > 0, `${followed} commands were followed`)
