@@ -145,7 +145,7 @@ async function list(
   known?: Range,
   local = false,
 ): Promise<Required<Omit<Start, 'outage'>>> {
-  const { plan, memory, client, reader, startWithinMs, signal } = options
+  const { plan, client, reader, startWithinMs, signal } = options
   const how = {
     reader,
     ...(signal && { signal }),
@@ -164,7 +164,7 @@ async function list(
       ...how,
       within: range.within,
     })
-    if (local && known === undefined && revision < (memory.configuration?.revision ?? 0))
+    if (local && known === undefined && (await isBehindFiles(options, range, revision)))
       throw new CountersignError('NODE_STARTING', 'The edge is behind the files that are in place.')
     const mayWiden = known === undefined && plan.release === undefined
     const wider = mayWiden ? await rangeWithMeant(range, entries, get) : undefined
@@ -180,6 +180,19 @@ async function list(
     if (CountersignError.from(thrown).code !== 'ASK_A_NODE' || local || !mayLag) throw thrown
     return list(options, known, true)
   }
+}
+
+/** True if an edge whose listing ends at this revision does not know the values in the files yet. */
+async function isBehindFiles(
+  { memory, client, wallMs }: AgentOptions,
+  { prefix, within }: Range,
+  listed: number,
+): Promise<boolean> {
+  const { revision = 0 } = memory.configuration ?? {}
+  if (listed >= revision) return false
+  if (memory.record(wallMs()).running?.isWhole !== false) return true
+  // The files may have first values, which the agent's own listing lacks until their stage.
+  return (await client.list(prefix, { within, reader: 'tree', local: true })).revision < revision
 }
 
 function storedValues(

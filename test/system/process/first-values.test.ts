@@ -2,11 +2,13 @@
 /** Replicas start while the first values of their service are in a stage that reaches none of them. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { run } from '../../cli/terminal.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
+const host = loopbackHosts(1).join()
 const homes = await openHomes(t)
 const workingDirectory = homes.folderOf('team')
 const at = (name: string): string => path.join(workingDirectory, name)
@@ -28,7 +30,7 @@ async function stage(edits: string): Promise<string> {
   return id
 }
 
-await countersign(`init --example --node=node-1=${loopbackHosts(1).join()}`)
+await countersign(`init --example --node=node-1=${host}`)
 await homes.start('team', wordsOf('node --config c/nodes/node-1/node.json')).says(/("serving")/)
 await stage('--set=/prod/mail/PORT=25 --set=/prod/chat/PORT=5222')
 await stage('--set=/prod/mail/HOST=relay')
@@ -46,6 +48,16 @@ await t.test('an init container writes them, also when it runs again', async (t)
     t.equal(code, 0, `${round} run: ${text}`)
     t.match(readFileSync(at('chat.env'), 'utf8'), 'PORT=5222')
   }
+})
+
+await t.test('an edge is not taken to be behind the files that have them', async (t) => {
+  await countersign(`edge certificate ${host} --out edge`)
+  const tls = '--certificate edge.pem --certificate-key edge.key.pem'
+  start(`edge --http ${host}:7500 --grpc ${host}:7600 ${tls}`)
+  while (!(await fetch(`http://${host}:7500/readyz`).catch(() => undefined))?.ok) await delay(100)
+  const agent = start(`agent plan.json --once --address ${host}:7600`)
+  t.match(await agent.ended, { code: 0, text: 'An edge has answered' })
+  t.match(readFileSync(at('chat.env'), 'utf8'), 'PORT=5222')
 })
 
 await t.test('a waiting replica starts with them, and stops at their rollback', async (t) => {
