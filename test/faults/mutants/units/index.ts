@@ -78,8 +78,8 @@ export const unitMutants: readonly UnitMutant[] = [
     seed: 36,
     isSharing: true,
     file: 'src/client/replica/decision/hold-back/search.ts',
-    find: 'yield* closeGaps(search, valid)',
-    replace: 'valid',
+    find: '= yield* closeGaps(search, valid)',
+    replace: '= valid',
   },
   {
     name: 'name-passes-with-an-end',
