@@ -19,6 +19,7 @@ import { CountersignError } from '../../base/errors.js'
 import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../../wire/index.js'
 import { onAbort, refusalIn } from './attempt.js'
 import { Caller } from './call-stream.js'
+import { IdleWatch } from './idle-watch.js'
 import { isClockSkew, ReadTokens, TokenClocks } from './read-token.js'
 import { tunnelledClient } from './tunnelled-client.js'
 import type { ConnectOptions } from './types.js'
@@ -28,6 +29,9 @@ const receiveBytesMax = 64 * 1024 * 1024
 
 /** Bounds the handshakes that readers cause while a cluster refuses them all. */
 const lookUpEveryMs = 5_000
+
+/** A reader moves from node to node, and must not keep a connection to each. */
+const idleMs = 60_000
 
 /** The TLS server name sent in place of an IP address, which RFC 6066 does not allow there. */
 export const greetingName = 'countersign.invalid'
@@ -44,8 +48,8 @@ export const channelOptions: ClientOptions = {
   'grpc.max_reconnect_backoff_ms': 1000,
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
-  // A reader moves from node to node, and must not keep a connection to each.
-  'grpc.client_idle_timeout_ms': 60_000,
+  // `IdleWatch` does this job, so grpc-js gets the longest time that a timer can have.
+  'grpc.client_idle_timeout_ms': 2 ** 31 - 1,
   // Nodes are dialled directly, whatever proxy the environment sets.
   'grpc.enable_http_proxy': 0,
   // This client does its own retries, with the same bytes and to the right node.
@@ -65,6 +69,7 @@ export class Connections {
   readonly #tokens: ReadTokens | undefined
   readonly #clients = new Map<string, Client>()
   readonly #callers = new WeakMap<Client, Caller>()
+  readonly #idleWatches = new WeakMap<Client, IdleWatch>()
   readonly #openedAtMs = new WeakMap<Client, number>()
   /** By host and CA. A node that is down is dialled again and again, and a TLS context is much of that cost. */
   readonly #credentials = caches.recent<string, ChannelCredentials>(16)
@@ -91,8 +96,13 @@ export class Connections {
   to(address: string): Client {
     if (this.#isClosed) throw new CountersignError('CANCELLED', 'The client was closed.')
     const known = this.#clients.get(address)
-    if (known !== undefined) return known
-    const client = this.#open(address)
+    if (known !== undefined) {
+      this.#idleWatches.get(known)?.noteUse()
+      return known
+    }
+    const client = this.#open(address, (...call) => idle.interceptor(...call))
+    const idle: IdleWatch = new IdleWatch(idleMs, () => this.drop(address, client))
+    this.#idleWatches.set(client, idle)
     this.#clients.set(address, client)
     this.#openedAtMs.set(client, performance.now())
     return client
@@ -139,15 +149,16 @@ export class Connections {
    * been sent yet, so an address that drops all packets costs only that time.
    */
   async settled(client: Client, waitMs: number, signal?: AbortSignal): Promise<boolean> {
-    const deadline = Date.now() + waitMs
+    const endAtMs = performance.now() + waitMs
     const channel = client.getChannel()
     for (;;) {
       const state = channel.getConnectivityState(false)
       const isOpen = state !== connectivityState.IDLE && state !== connectivityState.CONNECTING
-      if (isOpen || signal?.aborted === true || Date.now() >= deadline) return isOpen
+      const leftMs = Math.ceil(endAtMs - performance.now())
+      if (isOpen || signal?.aborted === true || leftMs <= 0) return isOpen
       await new Promise<void>((resolve) => {
         const stopListening = signal && onAbort(signal, resolve)
-        channel.watchConnectivityState(state, deadline, () => {
+        channel.watchConnectivityState(state, Date.now() + leftMs, () => {
           stopListening?.()
           resolve()
         })
@@ -202,14 +213,14 @@ export class Connections {
 
   #shut(client: Client): void {
     this.#callers.get(client)?.close()
+    this.#idleWatches.get(client)?.stop()
     client.close()
   }
 
-  #open(address: string): Client {
+  #open(address: string, counting: Interceptor): Client {
     const { host } = splitAddress(address)
-    const options: ClientOptions = this.#tokens
-      ? { ...channelOptions, interceptors: [authorizing(this.#tokens, address, this.#tokenClocks)] }
-      : channelOptions
+    const signing = this.#tokens ? [authorizing(this.#tokens, address, this.#tokenClocks)] : []
+    const options: ClientOptions = { ...channelOptions, interceptors: [...signing, counting] }
     if (this.#options.plaintext === true) {
       if (!isLoopback(host)) {
         throw new CountersignError(
