@@ -58,6 +58,7 @@ func LoadConfig(directory string) (Config, error) {
 // Client finds the leader and retries requests. Goroutines can share one.
 type Client struct {
 	config  Config
+	clock   *clock
 	members *members
 	reader  *pb.Reader
 	leader  atomic.Value
@@ -83,7 +84,7 @@ func New(config Config) (*Client, error) {
 	if config.Log == nil {
 		config.Log = log.Default()
 	}
-	c := &Client{config: config, connections: map[string]*connection{}}
+	c := &Client{clock: newClock(), config: config, connections: map[string]*connection{}}
 	c.members = newMembers(config, learner{clusterID: config.ClusterID, ask: c.ask})
 	if config.Reader != "" {
 		c.reader = &pb.Reader{Unit: config.Reader}
@@ -200,7 +201,7 @@ func (c *Client) withReadToken(ctx context.Context) (context.Context, error) {
 		return ctx, nil
 	}
 	envelope, err := c.config.ReadAs.sign("read", object{
-		"clusterId": c.config.ClusterID, "audience": "countersign", "notAfter": time.Now().Add(readTokenLife).UnixMilli(),
+		"clusterId": c.config.ClusterID, "audience": "countersign", "notAfter": c.clock.nowMs() + readTokenLife.Milliseconds(),
 	})
 	if err != nil {
 		return nil, err

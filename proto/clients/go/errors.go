@@ -15,6 +15,8 @@ type Error struct {
 	isFinal bool
 	// The node or edge answers, but says that it is stale itself.
 	isOfUpstream bool
+	// The read token was refused for its time, and the next one will have the server's.
+	isRedated bool
 }
 
 func (e *Error) Error() string { return e.Message + " (" + e.Code + ")" }

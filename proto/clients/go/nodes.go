@@ -31,7 +31,7 @@ var passing = append([]string{"NOT_LEADER", "UNKNOWN_OUTCOME", "BUSY", "RATE_LIM
 // isPassing says whether another node, or the same one a little later, may answer.
 func isPassing(err error) bool {
 	var refusal *Error
-	return errors.As(err, &refusal) && !refusal.isFinal && (refusal.isOfUpstream || contains(passing, refusal.Code))
+	return errors.As(err, &refusal) && !refusal.isFinal && (refusal.isOfUpstream || refusal.isRedated || contains(passing, refusal.Code))
 }
 
 // call finds the leader, and sends the same bytes again until a node answers
@@ -105,7 +105,7 @@ func (c *Client) invoke(ctx context.Context, within time.Duration, conn *grpc.Cl
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	if err = conn.Invoke(ctx, "/countersign.v1."+method, request, response, grpc.Trailer(&trailer)); err != nil {
-		err = errorOf(err, trailer, conn.Target())
+		err = c.clock.redate(errorOf(err, trailer, conn.Target()))
 	}
 	if contains(outOfService, CodeOf(err)) {
 		c.retire(conn.Target())

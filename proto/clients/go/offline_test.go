@@ -251,3 +251,28 @@ func TestOfflineNoChanceToAskForTheMembersIsMissed(t *testing.T) {
 		}
 	}
 }
+
+func TestOfflineReportsFollowTheServersTimeButNeverIntoTheFuture(t *testing.T) {
+	const yearMs = 365 * 86_400_000
+	var aheadMs int64
+	latest := map[string]int64{}
+	server := func(source string, at int64) error {
+		if now := time.Now().UnixMilli() + aheadMs; math.Abs(float64(at-now)) > skewMsMax {
+			return &Error{Code: "REPORT_UNTIMELY", Details: map[string]any{"serverTimeMs": float64(now)}}
+		}
+		if at <= latest[source] {
+			return &Error{Code: "REPORT_REPLAYED"}
+		}
+		latest[source] = at
+		return nil
+	}
+	for source, wrongMs := range map[string]int64{"began ahead": yearMs, "began behind": -yearMs} {
+		dates := reportDates{clock: newClock(), source: source}
+		dates.clock.beganMs += wrongMs
+		for _, aheadMs = range []int64{0, -yearMs, 0} {
+			equal(t, source, CodeOf(dates.send(server)), "")
+		}
+		aheadMs = 2 * yearMs
+		equal(t, "a server in the future", CodeOf(dates.send(server)), "REPORT_UNTIMELY")
+	}
+}

@@ -122,13 +122,10 @@ func (r *Reporter) run() {
 	defer close(r.done)
 	heartbeat := time.NewTicker(r.config.Every)
 	defer heartbeat.Stop()
-	var at int64
+	dates := reportDates{clock: r.client.clock, source: r.source}
 	for isRefused := false; ; {
-		if at++; time.Now().UnixMilli() > at {
-			at = time.Now().UnixMilli()
-		}
 		unit, hasLeft := r.unit()
-		err := r.send(unit, at)
+		err := dates.send(func(source string, at int64) error { return r.send(unit, source, at) })
 		if r.client.closed.Err() != nil {
 			return
 		}
@@ -171,10 +168,10 @@ func (r *Reporter) unit() (unit object, hasLeft bool) {
 	return unit, r.hasLeft
 }
 
-func (r *Reporter) send(unit object, at int64) error {
+func (r *Reporter) send(unit object, source string, at int64) error {
 	c, every := r.client, r.config.Every
 	envelope, err := c.config.ReadAs.sign("report", object{
-		"clusterId": c.config.ClusterID, "source": r.source, "at": at, "everyMs": every.Milliseconds(), "units": []object{unit},
+		"clusterId": c.config.ClusterID, "source": source, "at": at, "everyMs": every.Milliseconds(), "units": []object{unit},
 	})
 	if err != nil {
 		return err

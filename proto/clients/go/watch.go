@@ -107,7 +107,7 @@ func (c *Client) watchAt(ctx context.Context, address string, w *watch) error {
 	for leaveAt := time.Now().Add(stayMax); ; {
 		var response pb.WatchResponse
 		if err := stream.RecvMsg(&response); err != nil {
-			return errorOf(err, stream.Trailer(), address)
+			return c.clock.redate(errorOf(err, stream.Trailer(), address))
 		}
 		// The time that handle takes is no silence of the node.
 		silence.Stop()

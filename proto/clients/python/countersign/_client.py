@@ -165,7 +165,7 @@ class Client:
             self._nodes.call('Config/Report', config_pb2.ReportRequest(envelope=envelope), config_pb2.ReportResponse, within)
 
         unit = {'unit': reader.unit, 'labels': self._labels, 'reads': [*reads]}
-        return Reporter(send, unit, revision, every, lambda: not self._unset.isdisjoint(reads))
+        return Reporter(send, unit, revision, every, lambda: not self._unset.isdisjoint(reads), self._nodes.clock)
 
     def receipt(self, change_id: str, *, lineage: bool = False) -> bytes:
         """The receipt of an active change. It is not verified yet: pass it to `verify_receipt`.
@@ -286,7 +286,7 @@ class Client:
     def _authorization(self) -> Sequence[tuple[str, str]]:
         if self._read_as is None:
             return ()
-        fields = {'clusterId': self.cluster_id, 'audience': 'countersign', 'notAfter': _now_ms() + _READ_TOKEN_MS}
+        fields = {'clusterId': self.cluster_id, 'audience': 'countersign', 'notAfter': self._nodes.clock.now_ms() + _READ_TOKEN_MS}
         token = base64.urlsafe_b64encode(self._read_as._sign('read', fields).to_json()).rstrip(b'=')
         return (('authorization', f'Bearer {token.decode()}'),)
 

@@ -12,6 +12,7 @@ from typing import Any
 import grpc
 from google.protobuf.message import DecodeError
 
+from ._clock import Clock
 from ._errors import CountersignError, require
 from ._forms import FEATURE_LEVEL_MAX
 from ._freshness import Freshness, UpstreamBehind
@@ -42,6 +43,7 @@ class Nodes:
     def __init__(self, addresses: Sequence[str], ca: bytes, cluster_id: str, timeout: float, metadata: Callable[[], Any]):
         require(addresses and not isinstance(addresses, str), 'INPUT_INVALID', 'Give a list of node addresses.')
         self.members = Members(addresses, ca, cluster_id, self.ask)
+        self.clock = Clock()
         self._timeout = timeout
         self._metadata = metadata
         self._leader = addresses[0]
@@ -89,7 +91,7 @@ class Nodes:
                 has_no_effect = has_no_effect and error.code in ('NOT_LEADER', 'RATE_LIMITED')
                 if has_no_effect and error.details.get('retryAfterMs', 0) > 1000 * max(0, deadline - time.monotonic()):
                     raise _FinalRefusal(error.code, error.message, error.details) from None
-                if not is_passing(error) or time.monotonic() + pause >= deadline:
+                if not self._prepare_retry(error) or time.monotonic() + pause >= deadline:
                     raise error from None
                 address = _trailer(failure, 'countersign-leader') or next(others)
                 self._closed.wait(pause)
@@ -134,13 +136,17 @@ class Nodes:
             except CountersignError as error:
                 if self._closed.is_set():
                     return
-                if not is_passing(error) or time.monotonic() >= deadline:
+                if not self._prepare_retry(error) or time.monotonic() >= deadline:
                     self._ended[prefix] = freshness
                     raise
                 freshness.failed(address, error, self.members.known)
                 self.members.refresh(address, error)
                 self._closed.wait(_pause(failures))
                 failures += 1
+
+    def _prepare_retry(self, error: CountersignError) -> bool:
+        """Says whether another attempt may succeed, if need be with a read token that has the server's time."""
+        return is_passing(error) or (error.code == 'TOKEN_REFUSED' and self.clock.follow(error))
 
     def _watch_at(self, address: str, request: Any, freshness: Freshness) -> Iterator[Any]:
         """Returns when it is time to move on, and raises if the node fails."""

@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ._clock import Clock
 from ._errors import CountersignError
 from ._nodes import is_passing
 
@@ -19,14 +20,15 @@ class Reporter:
     """
 
     def __init__(self, send: Callable[[dict[str, Any], float], None], unit: Mapping[str, Any], revision: int, every: float,
-                 is_unset: Callable[[], bool]):
+                 is_unset: Callable[[], bool], clock: Clock | None = None):
         self._send, self._every, self._is_unset = send, every, is_unset
         self._source = os.urandom(16).hex()
         self._unit = {**unit, 'run': self._source}
         self._revision = revision
         self._refusal: dict[str, Any] | None = None
         self._failure: dict[str, Any] | None = None
-        self._at = 0
+        self._clock = clock or Clock()
+        self._at = self._highest_at = 0
         self._is_refused = self._is_closed = False
         self._lock, self._wake = threading.Lock(), threading.Event()
         self._thread = threading.Thread(target=self._run, name='countersign-reporter', daemon=True)
@@ -79,7 +81,7 @@ class Reporter:
             self._wake.clear()
             has_left, due = self._is_closed, time.monotonic() + self._every
             try:
-                self._send(self._body(has_left), max(1.0, self._every))
+                self._report(has_left)
                 self._is_refused = False
             except CountersignError as error:
                 if error.code == 'CANCELLED':
@@ -91,6 +93,20 @@ class Reporter:
                 return
             self._wake.wait(max(0.0, due - time.monotonic()))
 
+    def _report(self, has_left: bool, retries: int = 2) -> None:
+        """One refusal corrects the time, and a second one the source."""
+        try:
+            self._send(self._body(has_left), max(1.0, self._every))
+        except CountersignError as error:
+            if retries and error.code == 'REPORT_UNTIMELY' and self._clock.follow(error):
+                self._at = 0
+            elif retries and error.code == 'REPORT_REPLAYED' and self._at < self._highest_at:
+                # The server's clock has gone back too. The old source stays closed there.
+                self._source, self._highest_at = os.urandom(16).hex(), 0
+            else:
+                raise
+            self._report(has_left, retries - 1)
+
     def _body(self, has_left: bool) -> dict[str, Any]:
         with self._lock:
             unit, problem = {**self._unit, 'revision': self._revision}, self._refusal or self._failure
@@ -98,7 +114,8 @@ class Reporter:
             unit['problem'] = problem
         if has_left:
             unit['presence'] = 'left'
-        self._at = max(self._at + 1, time.time_ns() // 1_000_000)
+        self._at = max(self._at + 1, self._clock.now_ms())
+        self._highest_at = max(self._highest_at, self._at)
         return {'source': self._source, 'at': self._at, 'everyMs': round(self._every * 1000), 'units': [unit]}
 
 

@@ -7,6 +7,7 @@ import pickle
 import queue
 import tempfile
 import threading
+import time
 import unittest
 from functools import partial
 from pathlib import Path
@@ -18,6 +19,7 @@ from countersign import DELETED, Client, CountersignError, Sealed, Signer, canon
 from countersign._canonical import decode_canonical
 from countersign._ed25519 import is_prime_order, verify_ed25519
 from countersign._envelope import digest
+from countersign._reporter import Reporter
 from countersign._keys import is_signed_by, key_id_of
 from countersign._members import Members
 from countersign.v1.config_pb2 import WatchResponse
@@ -120,6 +122,29 @@ def proven(change):
 
 
 class WithoutNodes(unittest.TestCase):
+    def test_reports_outlast_clock_jumps_and_are_never_dated_into_the_future(self):
+        real_ns, year_ms = time.time_ns, 365 * 86_400_000
+        for years in ([(0, 0), (2, 0), (-2, 0), (0, 0)], [(2, 0), (0, 0)], [(0, 0), (2, 2), (0, 0)], [(0, 2), (2, 2)]):
+            (own, server), latest, outcomes = years[0], {}, queue.Queue()
+
+            def send(body, _within):
+                now = real_ns() // 10**6 + server * year_ms
+                if abs(body['at'] - now) > 60_000:
+                    raise CountersignError('REPORT_UNTIMELY', '', {'serverTimeMs': now})
+                if body['at'] <= latest.get(body['source'], 0):
+                    raise CountersignError('REPORT_REPLAYED', '')
+                latest[body['source']] = body['at']
+                outcomes.put('taken')
+
+            with mock.patch('time.time_ns', lambda: real_ns() + own * year_ms * 10**6), \
+                    mock.patch('logging.Logger.warning', lambda *_: outcomes.put('refused')):
+                reporter = Reporter(send, {}, 1, 600, lambda: False)
+                self.assertEqual(outcomes.get(timeout=60), 'refused' if server > own else 'taken', years)
+                for own, server in years[1:]:
+                    reporter.healthy()
+                    self.assertEqual(outcomes.get(timeout=60), 'taken', years)
+                reporter.close()
+
     def test_a_watch_that_breaks_within_a_revision_delivers_each_change_once(self):
         asked = []
 
