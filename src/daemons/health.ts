@@ -1,6 +1,7 @@
 /** Finds out when a program has started, and whether it stays healthy. `exec` and the file agent share this. */
 import { pause } from '../base/backoff.js'
 import { systemCodeOf } from '../base/errors.js'
+import { steadyNow } from '../base/steady-time.js'
 import type { DatedProblem } from '../client/replica/index.js'
 import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js'
 
@@ -27,7 +28,7 @@ interface WatchOptions {
   readonly setUnready: (failure: string | null) => void
 }
 
-const realTime = { pause, wallMs: () => Date.now(), steadyMs: () => performance.now() }
+const realTime = { pause, steadyMs: steadyNow }
 
 /** The health of one program, over all its restarts and reloads. */
 export class Health {
@@ -49,7 +50,7 @@ export class Health {
     return this.#startedInMs
   }
 
-  /** When the program stopped being healthy, by the wall clock. */
+  /** When the program stopped being healthy, by the steady clock. */
   get downSince(): number | undefined {
     return this.#downSince
   }
@@ -71,7 +72,7 @@ export class Health {
 
   /** Call this before a stop or a reload. If the program does not become healthy again, the harm began here. */
   interrupt(): void {
-    this.#downSince ??= this.#time.wallMs()
+    this.#downSince ??= this.#time.steadyMs()
   }
 
   /** Ends the harm, because the program is healthy or is no longer meant to run. */

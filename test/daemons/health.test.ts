@@ -8,7 +8,7 @@ function program() {
     nowMs += ms
     return Promise.resolve()
   }
-  const health = new Health(undefined, { pause: pass, wallMs: () => nowMs, steadyMs: () => nowMs })
+  const health = new Health(undefined, { pause: pass, steadyMs: () => nowMs })
   const unready: (string | null)[] = []
   function setUnready(failure: string | null): void {
     if (failure !== (unready.at(-1) ?? null)) unready.push(failure)

@@ -119,7 +119,7 @@ export function lost(address: string, detail: string, wasSent: boolean): Failure
     const error = new CountersignError(
       'CERTIFICATE_MISFIT',
       `The certificate of the node at ${address}, or of its CA, has expired. Run \`countersign certificate renew\` where the CA key is. The node can keep running.`,
-      { cause: detail },
+      { cause: detail, details: { outOfDate: true } },
     )
     return { kind: 'lost', wasSent, error }
   }
@@ -130,7 +130,7 @@ export function lost(address: string, detail: string, wasSent: boolean): Failure
       : new CountersignError(
           'CERTIFICATE_MISFIT',
           `${address} cannot be verified as a node of this cluster: ${mismatch}. Check that ca.pem belongs to this cluster (--dir), and that the address is a client address.`,
-          { cause: detail },
+          { cause: detail, details: notYetValid.test(detail) ? { outOfDate: true } : {} },
         )
   return { kind: 'lost', wasSent, error }
 }
@@ -154,11 +154,13 @@ function refusedAs(
   return { kind: 'refused', error: new CountersignError(code, message, { cause, details }) }
 }
 
+const notYetValid = /certificate is not yet valid|CERT_NOT_YET_VALID/
+
 /** TLS error messages of Node.js and OpenSSL, each with its explanation. The first match wins. */
 const reasons: readonly (readonly [RegExp, string])[] = [
   [/wrong version number/, 'it does not speak TLS'],
   [/altnames|ALTNAME/, 'its certificate does not name this address'],
-  [/certificate is not yet valid|CERT_NOT_YET_VALID/, 'its certificate is not valid yet'],
+  [notYetValid, 'its certificate is not valid yet'],
   [
     /self[- ]signed|unable to (verify|get)\b.*\b(certificate|issuer)|certificate signature failure/,
     'its certificate is not signed by the given CA',

@@ -1,6 +1,7 @@
 /** Read tokens, which identify a reader to a server with the reader's own key (docs/operating/read-access.md). */
 import { lengthInWords, type Hex32, type Id } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { steadyNow } from '../../base/steady-time.js'
 import {
   encodeCanonical,
   envelopeToJson,
@@ -114,6 +115,8 @@ export class ReadTokens {
  * at that time. A token for the past is harmless.
  */
 const forwardMsMax = 24 * 60 * 60 * 1000
+/** What only makes up for a jump back of this machine's clock does not count as forward. */
+const aheadMsMax = (): number => forwardMsMax + Math.max(0, steadyNow() - Date.now())
 /** A retry is worthwhile only if the new token's offset differs by at least this much. */
 const sameTimeMs = 60_000
 
@@ -137,7 +140,9 @@ export class TokenClocks {
 
   /** Returns the offset to apply to tokens for this server. It may be negative. */
   aheadMs(address: string): number {
-    return this.#aheadMs.get(address) ?? 0
+    const aheadMs = this.#aheadMs.get(address) ?? 0
+    // The clock may have been set right since.
+    return aheadMs <= aheadMsMax() ? aheadMs : 0
   }
 
   /** Returns the error to report if no token can succeed at this server, or null if the next one may. */
@@ -165,7 +170,7 @@ export class TokenClocks {
     const aheadMs = serverTimeMs - Date.now()
     this.#aheadMs.set(address, aheadMs)
     this.#hopeless.delete(address)
-    if (Math.abs(aheadMs - byMs) >= sameTimeMs && aheadMs <= forwardMsMax) return
+    if (Math.abs(aheadMs - byMs) >= sameTimeMs && aheadMs <= aheadMsMax()) return
     const message = `The read token was refused because the clocks differ. ${this.#problemWith(address, aheadMs)}`
     const next = 'Run `timedatectl` on that machine to see whether its clock is synchronised.'
     const details = { ...error.details, next }

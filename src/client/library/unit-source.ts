@@ -4,6 +4,7 @@ import { pause } from '../../base/backoff.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { rangeOf } from '../../base/prefixes.js'
+import { steadyNow } from '../../base/steady-time.js'
 import type { OpenedClient } from '../api/client.js'
 import type { Freshness, Upstreams } from '../api/follow/index.js'
 import type { TrustOptions } from '../api/index.js'
@@ -73,7 +74,7 @@ export class UnitSource {
     const reporter = (this.reporter = this.#newReporter())
     // Without a health check, a turn of the library would show nothing.
     const takesTurns = supervised?.takesTurns ?? options.health !== undefined
-    const record = recordOf(kept ?? undefined, Date.now())
+    const record = recordOf(kept ?? undefined, steadyNow())
     const ledger = trust && ledgerOf({ client, trust, reader, signal: this.#stop.signal })
     this.unit = new Unit({
       ...rangeOf(prefixes),
@@ -210,7 +211,10 @@ export class UnitSource {
       },
       take: async (snapshot) => {
         await this.unit.update(snapshot)
-        if (this.#feed.follower.confirmedAt - this.#cached.confirmedAt >= keepConfirmedEveryMs)
+        if (
+          Math.abs(this.#feed.follower.confirmedAt - this.#cached.confirmedAt) >=
+          keepConfirmedEveryMs
+        )
           void this.#writeCache()
       },
       failed: (error) => {

@@ -18,8 +18,11 @@ export function contactOf(
     client.status(undefined, { deadlineMs: afterMs, signal }).then(
       () => true,
       (thrown: unknown) => {
-        const { code } = CountersignError.from(thrown)
-        return code !== 'UNREACHABLE' && code !== 'CERTIFICATE_MISFIT'
+        const { code, details } = CountersignError.from(thrown)
+        // A node whose certificate only seems too old or too new was reached. No change is to blame for the date.
+        return code === 'CERTIFICATE_MISFIT'
+          ? details['outOfDate'] === true
+          : code !== 'UNREACHABLE'
       },
     )
   return { afterMs, reach }

@@ -26,6 +26,7 @@ import {
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
+import { ReportDates } from '../../base/report-dates.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../api/index.js'
 import type { TurnQuestion } from '../../domain/rollouts/index.js'
@@ -65,7 +66,7 @@ export interface ReporterOptions {
 }
 
 export interface DatedProblem extends UnitProblem {
-  /** When the harm began, by the wall clock. Each report turns it into `forMs`. */
+  /** When the harm began, by the steady clock. Each report turns it into `forMs`. */
   readonly since?: number | undefined
 }
 
@@ -89,7 +90,8 @@ export class Reporter {
   readonly #options: ReporterOptions
   readonly #clock: Clock
   readonly #everyMs: number
-  readonly #source = randomBytes(16).toString('hex')
+  readonly #runId = randomBytes(16).toString('hex')
+  readonly #dates: ReportDates
   readonly #stop = new AbortController()
   /** Aborted when there is something new to report. */
   #wake = new AbortController()
@@ -101,7 +103,6 @@ export class Reporter {
   #isOnlyWritten = false
   #unready: string | null = null
   #reason = { given: '', shown: '' }
-  #at = 0
   #isRefused = false
   #isAsking = false
   #first: Promise<void> = Promise.resolve()
@@ -114,10 +115,18 @@ export class Reporter {
     this.#options = options
     this.#clock = options.clock ?? realClock
     this.#everyMs = options.everyMs ?? usualReportEveryMs
+    const steadyMs = (): number => this.#clock.now()
+    const wallMs = (): number => this.#clock.wallMs?.() ?? steadyMs()
+    this.#dates = new ReportDates({ steadyMs, wallMs }, this.#runId)
   }
 
   get isRefused(): boolean {
     return this.#isRefused
+  }
+
+  /** The cluster's time, once a server has taken a signed report. */
+  get clusterMs(): number | undefined {
+    return this.#dates.isConfirmed ? this.#dates.timeAt() : undefined
   }
 
   get isHealthy(): boolean {
@@ -268,7 +277,12 @@ export class Reporter {
     const { client, key, refused } = this.#options
     try {
       const plain = { everyMs: this.#everyMs, units: [await this.#unit(hasLeft)] }
-      await client.report(key ? { envelope: await this.#signed(key, plain) } : plain, how)
+      if (key === undefined) await client.report(plain, how)
+      else {
+        await this.#dates.send(async (date) =>
+          client.report({ envelope: await this.#signed(key, { ...date, ...plain }) }, how),
+        )
+      }
       this.#isRefused = false
     } catch (thrown) {
       const { code, message, details } = CountersignError.from(thrown)
@@ -281,11 +295,10 @@ export class Reporter {
 
   async #signed(
     { clusterId, person, signer }: NonNullable<ReporterOptions['key']>,
-    plain: Pick<ReportBody, 'everyMs' | 'units'>,
+    dated: Pick<ReportBody, 'source' | 'at' | 'everyMs' | 'units'>,
   ) {
-    this.#at = Math.max(this.#at + 1, this.#clock.now())
-    const head = { clusterId, person, keyId: signer.keyId, source: this.#source, at: this.#at }
-    return (await signAsync(composeReport({ ...head, ...plain }), signer)).envelope
+    const head = { clusterId, person, keyId: signer.keyId }
+    return (await signAsync(composeReport({ ...head, ...dated }), signer)).envelope
   }
 
   async #unit(hasLeft: boolean): Promise<UnitReport> {
@@ -307,7 +320,7 @@ export class Reporter {
       reads,
       revision,
       ...(reader.labels && { labels: reader.labels }),
-      ...(!isOnce && { run: this.#source }),
+      ...(!isOnce && { run: this.#runId }),
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
       ...(hasLeft && { presence: 'left' }),
     }
@@ -326,7 +339,8 @@ export class Reporter {
   #withNotes(given: UnitReport): UnitReport {
     const report = this.#isOnlyWritten ? withLabel(given, writtenLabel, 'yes') : given
     const at = this.#driftedAt
-    const noted = at === undefined ? report : withLabel(report, driftedLabel, String(at))
+    const noted =
+      at === undefined ? report : withLabel(report, driftedLabel, String(this.#dates.timeAt(at)))
     return this.#unready === null ? noted : withLabel(noted, unreadyLabel, this.#unready)
   }
 

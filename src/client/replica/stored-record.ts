@@ -6,6 +6,7 @@ import { revertedWhy } from './decision/cut-offs.js'
 import { emptyRecord } from './decision/record.js'
 import type { Refusal, Selection, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset, Values, type VersionedValue } from './decision/values.js'
+import { retryRevertedMs } from './limits.js'
 import { formerKeptMs } from './limits.js'
 
 type StoredEdits = readonly (readonly [string, VersionedValue | null])[]
@@ -77,14 +78,18 @@ export function recordOf(stored: StoredRecord | undefined, nowMs: number): UnitR
     isOver,
     good: good && {
       ...selectionAt(good, values.with(new Map(good.edits), good.revision)),
-      replacedAtMs: good.replacedAtMs,
+      // The clock of the process that stored these times may have been ahead.
+      replacedAtMs: Math.min(good.replacedAtMs, nowMs),
     },
     // The time begins again, because this process connects with these values for the first time.
     unconfirmed: unconfirmed === undefined ? undefined : { revision: unconfirmed, sinceMs: nowMs },
     refused: [
       ...(stored.refused ?? []),
       ...(reverted ? [{ ...reverted, kind: 'reverted', why: revertedWhy } as const] : []),
-    ],
+    ].map((one) => ({
+      ...one,
+      retryAt: one.retryAt && Math.min(one.retryAt, nowMs + retryRevertedMs),
+    })),
     failedCheck,
     ends,
   }

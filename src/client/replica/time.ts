@@ -1,15 +1,19 @@
 /** The clock of a unit, which a test replaces, and time limits for the code of a service. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { steadyNow } from '../../base/steady-time.js'
 
 export interface Clock {
-  /** The wall clock. */
+  /** It never jumps, so it measures durations. As a date, it is as right as the wall clock was at the start. */
   now(): number
+  /** The wall clock, if that can differ from `now`. */
+  wallMs?(): number
   /** Returns early if the signal aborts. It does not keep the process alive. */
   pause(ms: number, signal: AbortSignal): Promise<void>
 }
 
 export const realClock: Clock = {
-  now: () => Date.now(),
+  now: steadyNow,
+  wallMs: () => Date.now(),
   pause: (ms, signal) => delay(ms, undefined, { signal, ref: false }).catch(() => undefined),
 }
 

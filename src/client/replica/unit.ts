@@ -46,7 +46,7 @@ export interface UnitOptions extends Range {
   readonly record: UnitRecord
   /** Stores the record. It does not reject. */
   readonly keep: (record: UnitRecord) => Promise<void> | undefined
-  readonly reporter: Pick<Reporter, 'set' | 'announce'> | undefined
+  readonly reporter: Pick<Reporter, 'set' | 'announce' | 'clusterMs'> | undefined
   /** Without it, the unit knows no earlier values but its own. */
   readonly ledger: Ledger | undefined
   readonly askTurn: AskNode | undefined
@@ -333,6 +333,7 @@ export class Unit {
       health: this.isComparing ? 'failing' : program.health(),
       turn: this.#turns.state,
       nowMs,
+      dateMs: this.#options.reporter?.clusterMs ?? this.#clock.wallMs?.() ?? nowMs,
       traits: {
         prefix,
         within,
@@ -394,7 +395,7 @@ export class Unit {
     return 'done'
   }
 
-  #rest(program: Program, { health, nowMs }: Situation, decision: Decision): void {
+  #rest(program: Program, { health, nowMs, dateMs }: Situation, decision: Decision): void {
     const { action, target, obstacle, standInEndsAt } = decision
     this.#tell(program, decision)
     if (health !== 'starting' && health !== 'unready') this.#turns.end()
@@ -411,7 +412,8 @@ export class Unit {
       this.#retries.plan(this.#clock.now(), pauseMsMax)
     const untilMs = action.kind === 'wait' ? action.untilMs : undefined
     const retries = this.#record.refused.map(({ retryAt }) => retryAt)
-    const times = [untilMs, standInEndsAt, ...retries].flatMap((at) => (at && at > nowMs ? at : []))
+    const endMs = standInEndsAt && nowMs + standInEndsAt - dateMs
+    const times = [untilMs, endMs, ...retries].flatMap((at) => (at && at > nowMs ? at : []))
     this.#wakeAt(minOf([this.#retries.atMs, ...times]))
     void this.#watchContact()
   }

@@ -91,7 +91,7 @@ export interface Copy {
   /** The follower is not started yet. Stop it before calling {@link close}. */
   readonly follower: CopyFollower
   /** Returns the time, but no earlier than the nodes' last signature. A slow clock would keep expired things valid. */
-  nowMs(): number
+  nowMs(ownMs?: number): number
   status(): CopyStatus
   close(): Promise<void>
 }
@@ -159,7 +159,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       store,
       client,
       follower,
-      nowMs: () => Math.max(wallMs(), seenAt() ?? 0),
+      nowMs: (ownMs = wallMs()) => Math.max(ownMs, seenAt() ?? 0),
       status() {
         const { confirmed, view } = replica
         const { address: following, problem, refused, stuck } = follower.above

@@ -85,7 +85,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     const { audience } = options
     const access = new Callers({
       present: port.present,
-      wallMs: () => copy.nowMs(),
+      wallMs: () => copy.nowMs(reports.nowMs()),
       ...(audience !== undefined && { audience }),
     })
     const server = createEdgeServer({

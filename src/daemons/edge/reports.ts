@@ -2,6 +2,7 @@
 import type { Id } from '../../core/approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { steadyFrom } from '../../base/steady-time.js'
 import type { PresentState } from '../../server/node/ports/index.js'
 import { activeOwnerOf } from '../../server/api/access/index.js'
 import { ReportIntake, ReportRelay, reportTickMs } from '../../server/api/reports/index.js'
@@ -39,7 +40,6 @@ export class EdgeReports {
 
   constructor(copy: Copy, present: PresentState, options: ReportsOptions) {
     const { readAs, wallMs } = options
-    const clock = { wallMs }
     this.#options = options
     this.#copy = copy
     this.#present = present
@@ -48,7 +48,8 @@ export class EdgeReports {
       clusterId: () => copy.clusterId,
       signer: () => (own !== undefined && this.#whyUnsigned() === null ? own : null),
       whyUnsigned: () => this.#whyUnsigned(),
-      clock,
+      clock: { wallMs },
+      steadyMs: steadyFrom(wallMs()),
       send: (envelope) => this.#send(envelope),
       failed: (error) => {
         this.#failed(error)
@@ -61,11 +62,17 @@ export class EdgeReports {
     }
     this.intake = new ReportIntake({
       present: { ...present, get },
-      clock,
+      clock: { wallMs: () => this.#relay.nowMs() },
       relay: this.#relay,
       turn: (question) =>
         copy.client.turn(question, { deadlineMs: answerMs, signal: this.#stop.signal }),
     })
+  }
+
+  /** The cluster's time while the nodes take this edge's batches, and otherwise the machine's. */
+  nowMs(): number {
+    const isConfirmed = this.#relay.size > 0 && this.#failure === null
+    return isConfirmed ? this.#relay.nowMs() : this.#options.wallMs()
   }
 
   start(): void {

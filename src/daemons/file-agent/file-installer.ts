@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { limits } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { steadyNow } from '../../base/steady-time.js'
 import { prefixesIn, type Range } from '../../base/prefixes.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { textsIn } from '../../domain/formats/settings/deliver.js'
@@ -71,7 +72,7 @@ export class FileInstaller implements Installer, Program {
   #retried: Promise<void> = Promise.resolve()
 
   constructor(options: InstallerOptions, { client, ledger, firstValues, ...range }: Cluster) {
-    const { plan, memory, aside, isOnce, variables, wallMs, warn } = options
+    const { plan, memory, aside, isOnce, variables, warn } = options
     this.#options = options
     const reporter = (this.#reporter = createReporter(options, {
       reads: readsOf(plan),
@@ -87,7 +88,7 @@ export class FileInstaller implements Installer, Program {
     })
     this.#proof = new LoadProof(options, (is) => reporter?.setOnlyWritten(is))
     this.#check = new FileCheck(options)
-    const record = memory.record(wallMs())
+    const record = memory.record(steadyNow())
     const askReplicas = replicasOf(reporter, client, ledger)
     const unit = (this.#unit = new Unit({
       ...range,

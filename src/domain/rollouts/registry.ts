@@ -124,7 +124,9 @@ export class UnitRegistry {
     }
     yield* eachInSteps(this.#sources, ([key, source]) => {
       // After twice the allowed skew, the clock alone refuses a replay.
-      if (source.entries > 0 || now - source.heardAt <= 2 * limits.reportClockSkewMsMax) return
+      // A jump ahead does not count, because the clock may come back.
+      const quietMs = Math.min(now - source.heardAt, tick - source.heardTick)
+      if (source.entries > 0 || quietMs <= 2 * limits.reportClockSkewMsMax) return
       this.#sources.delete(key)
       this.#room.sources.release(source.signer, 1)
     })

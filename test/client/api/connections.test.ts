@@ -1,6 +1,8 @@
 // @integration
 import tls from 'node:tls'
 import t from 'tap'
+import { attempt, lost as lostAt } from '../../../src/client/api/attempt.js'
+import { contactOf } from '../../../src/client/replica/index.js'
 import { Connections } from '../../../src/client/api/connections.js'
 import { silentListener } from './silent-listener.js'
 
@@ -54,4 +56,46 @@ await t.test('dialling again needs a new TLS context only for another host or CA
   ca = newCa
   t.equal(contextsFor('127.0.0.1:1'), 1)
   t.end()
+})
+
+await t.test(
+  'an idle channel closes also after the clock has gone back, and a busy one stays',
+  async (t) => {
+    const { address } = await silentListener(t)
+    const timers = t.capture(globalThis, 'setTimeout', setTimeout)
+    const connections = new Connections({ plaintext: true })
+    t.teardown(() => connections.close())
+    const client = connections.to(address)
+    const over = new AbortController()
+    const call = attempt(client, '/a/b', Buffer.alloc(0), {
+      address,
+      deadlineMs: 600_000,
+      signal: over.signal,
+    })
+    const idleTimers = timers().filter(({ args }) => args[1] === 60_000)
+    const passMinute = (): void => {
+      for (const { args } of idleTimers) (args[0] as () => void)()
+    }
+    passMinute()
+    t.ok(connections.to(address) === client)
+    over.abort()
+    await call
+    t.capture(Date, 'now', () => 0)
+    passMinute()
+    t.ok(connections.to(address) !== client)
+  },
+)
+
+await t.test('a certificate that only misses the date is no sign of a cut-off', async (t) => {
+  const reachWith = async (detail: string): Promise<boolean | undefined> => {
+    const status = (): Promise<never> => Promise.reject(lostAt('node:1', detail, false).error)
+    return contactOf({ status }, 1000)?.reach(new AbortController().signal)
+  }
+  const details = [
+    'certificate has expired',
+    'certificate is not yet valid',
+    'self-signed',
+    'ECONNREFUSED',
+  ]
+  t.same(await Promise.all(details.map(reachWith)), [true, true, false, false])
 })

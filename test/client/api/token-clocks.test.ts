@@ -139,3 +139,14 @@ await t.test('a leader that is days ahead serves nobody, and the others do', asy
   const message = /The clock of the server at .* is 365 days ahead of this machine's/
   await t.rejects(client.list('/sys/'), { code: 'TOKEN_REFUSED', message })
 })
+
+await t.test('a jump of years while it runs stops no read', async (t) => {
+  const [realNow, aheadMs] = [Date.now, [0]]
+  t.teardown(() => void (Date.now = realNow))
+  const { client } = await served(t, aheadMs)
+  for (const jumpMs of [-2 * year, 0, 2 * year, 0]) {
+    Date.now = () => realNow() + jumpMs
+    aheadMs[0] = -jumpMs
+    await t.resolves(client.list('/sys/'))
+  }
+})

@@ -44,7 +44,10 @@ async function testScene(
       const root = realpathSync(t.testdir())
       unpack(cluster, path.join(root, 'cluster'), closedAddress)
       unpack(packed, path.join(root, scene), closedAddress)
-      // Earlier values expire after a day, so the wall clock goes on from the time of the recording.
+      // Earlier values expire after a day, so both clocks go on from the time of the recording.
+      const [realNow, agoMs] = [performance.now.bind(performance), Date.now() - recordedAt]
+      performance.now = () => realNow() - agoMs
+      t.teardown(() => void (performance.now = realNow))
       const beganMs = performance.now()
       t.capture(Date, 'now', () => recordedAt + Math.floor(performance.now() - beganMs))
       await check(t, path.join(root, scene), release)

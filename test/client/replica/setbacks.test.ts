@@ -228,3 +228,17 @@ for (const how of ['on time', 'early'] as const) {
     },
   )
 }
+
+await t.test('a jump of the clock does not move the end of a temporary stand-in', async (t) => {
+  for (const jumpMs of [500_000, -500_000]) {
+    const shop = await listingUnit()
+    await shop.list(20, { '/a': 'temporary' })
+    shop.endAt(20, shop.clock.now() + 100_000)
+    await shop.list(30, { '/a': 'bad' })
+    shop.clock.jumpMs = jumpMs
+    await shop.clock.pass(99_000)
+    t.equal(shop.valueAt('/a'), 'temporary')
+    await shop.clock.pass(2_000)
+    t.equal(shop.valueAt('/a'), 'old')
+  }
+})

@@ -20,11 +20,16 @@ import type { Clock } from '../../../src/client/replica/time.js'
 import type { UnitOptions } from '../../../src/client/replica/unit.js'
 
 class TestClock implements Clock {
+  jumpMs = 0
   #now = 1_000_000
   readonly #waits = new Map<() => void, number>()
 
   now(): number {
     return this.#now
+  }
+
+  wallMs(): number {
+    return this.#now + this.jumpMs
   }
 
   pause(ms: number, signal: AbortSignal): Promise<void> {

@@ -26,12 +26,12 @@ import type { Apply, Choice, Decision, Selection, Situation } from './types.js'
 import type { Values } from './values.js'
 
 export function* decide(situation: Situation): Asking<Decision> {
-  const { snapshot, record, nowMs } = situation
+  const { snapshot, record, dateMs } = situation
   const reverting = situation.isCutOff ? yield* revertCutOff(situation) : undefined
   if (reverting !== undefined) return reverting
   if (snapshot === undefined) return yield* decideOffline(situation)
 
-  const missed = yield* findMissed(record.running, snapshot, nowMs)
+  const missed = yield* findMissed(record.running, snapshot, dateMs)
   const choice = yield* chooseTarget(situation, snapshot, missed)
   const { over, fallback } = yield* pruneFallbacks(situation, snapshot, missed, choice)
   const { target } = choice
@@ -61,7 +61,7 @@ function* pruneFallbacks(
   if (obstacle === undefined && running.values.equals(target?.values)) return {}
 
   const fallback = yield* pruneSelection(situation, running, missed, target)
-  const missedByGood = yield* findMissed(lastGood, snapshot, situation.nowMs)
+  const missedByGood = yield* findMissed(lastGood, snapshot, situation.dateMs)
   const good = yield* pruneSelection(situation, lastGood, missedByGood, target)
   return {
     over: { good: good && { ...good, replacedAtMs: lastGood.replacedAtMs } },

@@ -37,7 +37,7 @@ export function findFirstEnd(writes: readonly Pick<Delivered, 'endsAt'>[]): numb
 export function* findMissed(
   own: Selection | undefined,
   snapshot: Values,
-  nowMs: number,
+  dateMs: number,
 ): Asking<Missed> {
   if (own === undefined) return { deliveries: [], undoing: [], isDivisible: true, ends: [] }
   const writes: Write[] = []
@@ -59,7 +59,7 @@ export function* findMissed(
     let earlier = own.values.get(path) ?? null
     for (const write of dropUndone(since, earlier)) {
       // The snapshot's own value stays until the cluster ends it, whatever the unit's clock says.
-      if (hasEnded(write, nowMs) && !isSame(write.value, value)) continue
+      if (hasEnded(write, dateMs) && !isSame(write.value, value)) continue
       if (write.endsAt !== undefined && write.value !== null)
         ends.push({ path, revision: write.value.revision, atMs: write.endsAt, earlier })
       writes.push({ ...write, path })

@@ -60,12 +60,12 @@ export function* revertCutOff(situation: Situation): Asking<Decision | undefined
 }
 
 /** Replaces each temporary value whose time is over with the one from before it. */
-function endTemporaryValues({ record, nowMs }: Situation, own: Selection): Selection {
+function endTemporaryValues({ record, dateMs }: Situation, own: Selection): Selection {
   const edits = new Map<string, VersionedValue | null>()
   // The value beneath a temporary one may be temporary too.
   for (const { path, revision, atMs, earlier } of record.ends.toReversed()) {
     const value = edits.has(path) ? edits.get(path) : own.values.get(path)
-    if (atMs <= nowMs && value?.revision === revision) edits.set(path, earlier)
+    if (atMs <= dateMs && value?.revision === revision) edits.set(path, earlier)
   }
   return edits.size === 0 ? own : { ...own, values: own.values.with(edits), isWhole: false }
 }

@@ -15,7 +15,7 @@ export interface OverwrittenEnds {
 }
 
 export function* findOverwrittenEnds(
-  { record: { running }, turn, hasHistory, nowMs }: Situation,
+  { record: { running }, turn, hasHistory, dateMs }: Situation,
   snapshot: Values,
   { undoing }: Missed,
 ): Asking<OverwrittenEnds> {
@@ -30,7 +30,7 @@ export function* findOverwrittenEnds(
     const own = yield* ask('originOf', path, running.values.get(path))
     if (!isProven(own) || own.revision > running.values.revision) continue
     let write: Found = own
-    while (isProven(write) && hasEnded(write, nowMs)) write = yield* ask('before', write)
+    while (isProven(write) && hasEnded(write, dateMs)) write = yield* ask('before', write)
     if (write === own) inForce.push(own)
     else if (write !== 'unknown') edits.set(path, write === 'unset' ? null : write.value)
   }

@@ -77,6 +77,6 @@ export function isProven(found: Found): found is PastWrite {
   return found !== 'unset' && found !== 'unknown'
 }
 
-export function hasEnded({ endsAt }: Pick<Delivered, 'endsAt'>, nowMs: number): boolean {
-  return endsAt !== undefined && endsAt <= nowMs
+export function hasEnded({ endsAt }: Pick<Delivered, 'endsAt'>, dateMs: number): boolean {
+  return endsAt !== undefined && endsAt <= dateMs
 }

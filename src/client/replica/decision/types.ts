@@ -19,7 +19,10 @@ export interface Situation {
   readonly record: UnitRecord
   readonly health: Health
   readonly turn: TurnState
+  /** A clock that never jumps, for durations. */
   readonly nowMs: number
+  /** The cluster's time as far as the unit knows, for the ends of temporary values. */
+  readonly dateMs: number
   readonly traits: Traits
   /** True if a node can prove earlier values now. */
   readonly hasHistory: boolean

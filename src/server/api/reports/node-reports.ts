@@ -212,6 +212,9 @@ export class NodeReports implements Fleet {
   #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
     const nowMs = this.#listening.now()
     const taken = this.#listening.registry.take(body, nowMs, through)
+    // The other node has taken it, so the clocks of the nodes differ, and the unit is not silent.
+    if (taken === 'untimely' && through !== null)
+      this.#listening.registry.missed(body.person, nowMs)
     if (taken === 'taken')
       for (const unit of body.units) this.turnTimes.hear(body.person, unit, nowMs)
     if (taken === 'taken' || taken === 'full') this.review?.hear(body)

@@ -2,7 +2,6 @@
  * Speaks for units: it watches their silence, and reports them in batches that it signs. A node then checks one
  * signature for hundreds of units, and hears a unit only when it changes and once in a cycle.
  */
-import { randomBytes } from 'node:crypto'
 import {
   limits,
   type Id,
@@ -11,8 +10,14 @@ import {
   type UnitReport,
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
+import { ReportDates } from '../../../base/report-dates.js'
 import { atOnce } from '../../../base/steps.js'
-import { relayCycleMs, type Taken, type TurnQuestion } from '../../../domain/rollouts/index.js'
+import {
+  relayCycleMs,
+  reportClockSkewMsMax,
+  type Taken,
+  type TurnQuestion,
+} from '../../../domain/rollouts/index.js'
 import {
   asJson,
   encodeCanonical,
@@ -32,6 +37,8 @@ export interface RelayOptions {
   /** Tells the sender of a plain report why there is no signer. */
   readonly whyUnsigned?: () => CountersignError | null
   readonly clock: { wallMs(): number }
+  /** A clock that never jumps. A node needs none, because it corrects `clock` by those of its peers. */
+  readonly steadyMs?: () => number
   /** Hands a report to the nodes. If it rejects, the batch's news is sent again. */
   readonly send: (envelope: Envelope) => Promise<unknown>
   readonly failed?: (error: CountersignError) => void
@@ -50,19 +57,20 @@ export class ReportRelay {
   readonly readers: NamedReaders
   readonly #options: RelayOptions
   readonly #listening: Listening
-  readonly #source = randomBytes(16).toString('hex')
+  readonly #dates: ReportDates
   readonly #changed = new Set<string>()
   readonly #troubled = new Set<string>()
   #heartbeats = 0
   #heartbeatAtMs = Number.NEGATIVE_INFINITY
-  #lastAt = 0
   #isSending = false
 
   constructor(options: RelayOptions) {
     const wallMs = (): number => options.clock.wallMs()
     this.#options = options
-    this.readers = new NamedReaders(wallMs)
-    this.#listening = new Listening(wallMs, {
+    const { steadyMs = wallMs } = options
+    this.#dates = new ReportDates({ steadyMs, wallMs })
+    this.readers = new NamedReaders(steadyMs)
+    this.#listening = new Listening(() => this.nowMs(), {
       unitsPerSignerMax: relayedPerPersonMax,
       unitsMax: relayedMax,
       changed: (key) => this.#changed.add(key),
@@ -72,6 +80,11 @@ export class ReportRelay {
   /** The number of units that it reports for. */
   get size(): number {
     return this.#listening.registry.size
+  }
+
+  /** The cluster's time, as far as it knows. Each batch puts that to the test. */
+  nowMs(): number {
+    return this.#dates.timeAt()
   }
 
   /** Takes the report of an authenticated person; null stands for the relay's own. Throws REPORT_UNSIGNED. */
@@ -88,6 +101,7 @@ export class ReportRelay {
   /** Takes a verified report. Another relay's goes on unchanged, or any key could speak for any person in our name. */
   async signed(body: ReportBody, envelope: Envelope): Promise<Taken> {
     if (body.relays === undefined && this.#options.signer() !== null) {
+      if (this.size === 0) this.#followWallClock(body.at)
       return this.#listening.registry.take(body, this.#listening.now())
     }
     await this.#options.send(envelope)
@@ -122,6 +136,13 @@ export class ReportRelay {
     } finally {
       this.#isSending = false
     }
+  }
+
+  /** Without units it sends no batch, so only a sender can confirm that a jump has set the wall clock right. */
+  #followWallClock(senderMs: number): void {
+    const agrees = (ms: number): boolean => Math.abs(ms - senderMs) <= reportClockSkewMsMax
+    const wallMs = this.#options.clock.wallMs()
+    if (agrees(wallMs) && !agrees(this.nowMs())) this.#dates.follow(wallMs)
   }
 
   #due(changed: readonly string[], nowMs: number): readonly UnitReport[] {
@@ -161,21 +182,21 @@ export class ReportRelay {
     const { person, key } = signer
     const type = payloadType('report')
     for (const units of batchesOf(due)) {
-      this.#lastAt = Math.max(this.#lastAt + 1, this.#listening.now())
-      const report: ReportBody = {
-        v: 1,
-        clusterId: this.#options.clusterId(),
-        person,
-        keyId: key.keyId,
-        source: this.#source,
-        at: this.#lastAt,
-        everyMs,
-        units,
-        relays: this.#listening.registry.size,
-      }
-      const body = encodeCanonical(asJson(report))
-      const signature = await key.sign(pae(type, body))
-      await this.#options.send({ type, body, signature, keyId: key.keyId })
+      await this.#dates.send(async (date) => {
+        const report: ReportBody = {
+          v: 1,
+          clusterId: this.#options.clusterId(),
+          person,
+          keyId: key.keyId,
+          ...date,
+          everyMs,
+          units,
+          relays: this.#listening.registry.size,
+        }
+        const body = encodeCanonical(asJson(report))
+        const signature = await key.sign(pae(type, body))
+        await this.#options.send({ type, body, signature, keyId: key.keyId })
+      })
     }
   }
 }

@@ -43,7 +43,7 @@ const unit = (name: string, fields: Partial<UnitReport> = {}): UnitReport => ({
   ...fields,
 })
 
-function twoNodes() {
+function twoNodes(aheadMs: Readonly<Record<string, number>> = {}) {
   let nowMs = Date.now()
   const timers: (() => void)[] = []
   const after = (_ms: number, callback: () => void) => {
@@ -56,7 +56,7 @@ function twoNodes() {
     new NodeReports({
       reads: harness.machine.reads,
       present,
-      clock,
+      clock: { after, wallMs: () => nowMs + (aheadMs[id] ?? 0) },
       key: id === 'a' ? signerOf('alice') : null,
       signalProblems: () => [],
       deliveries: () => harness.machine.reads.deliveries(),
@@ -121,6 +121,21 @@ await t.test('every node hears a signed report, and counts it for the change', a
   t.equal(seenByBob.value[0]?.stragglers[0]?.why, undefined, 'he may not read all that it reads')
   t.equal(await b.stragglers(atOnce(b.units())), 1)
   await until(() => atOnce(b.units()).every((one) => one.problem?.kind === 'silent'))
+})
+
+await t.test('a node with a wrong clock calls no unit silent that its peer hears', async (t) => {
+  const aheadMs = { b: 0 }
+  const { a, b, clock, until, signed } = twoNodes(aheadMs)
+  for (let second = 0; second < 10; second++) {
+    await a.intake.signed(signed('bob').envelope)
+    const nextMs = clock.wallMs() + 1000
+    await until(() => clock.wallMs() >= nextMs && atOnce(b.units()).length === 1)
+    aheadMs.b = -90_000
+  }
+  t.same(
+    atOnce(b.units()).map(({ problem }) => problem),
+    [undefined],
+  )
 })
 
 await t.test('a failed check of a start is no failure, and is told only to readers', async (t) => {

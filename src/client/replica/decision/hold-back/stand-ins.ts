@@ -53,7 +53,7 @@ export function* findStandIn(
   const earlier = yield* ask(question, write)
   if (earlier === 'unset') return { value: null }
   if (earlier === 'unknown') return findOwnStandIn(search, write)
-  if (held.has(earlier) || hasEnded(earlier, search.nowMs)) {
+  if (held.has(earlier) || hasEnded(earlier, search.dateMs)) {
     return yield* findStandIn(search, earlier, held, 'before')
   }
   return { value: earlier.value, write: earlier }

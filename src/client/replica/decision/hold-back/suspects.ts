@@ -64,7 +64,7 @@ function* listBlamedPaths(search: Search, fault: Fault, values: Values): Asking<
 
 /** If leaving out this copy has left its name unset under every prefix, returns the deletion of its original. */
 export function* findDeletionOfMove(
-  { traits, newest, nowMs }: Search,
+  { traits, newest, dateMs }: Search,
   attempt: Attempt,
   copy: PastWrite,
 ): Asking<PastWrite | undefined> {
@@ -81,7 +81,7 @@ export function* findDeletionOfMove(
     const deletion = standIn ?? (yield* ask('originOf', path, undefined))
     if (!isProven(deletion) || isHeld(attempt, deletion)) continue
     // A temporary move ends as a whole, also if the unit's clock says so before the cluster does.
-    if (path !== copy.path && hasEnded(deletion, nowMs)) return deletion
+    if (path !== copy.path && hasEnded(deletion, dateMs)) return deletion
     if (deletion.revision > last.revision) last = deletion
   }
   return last.path === copy.path || last.undoes !== undefined ? undefined : last

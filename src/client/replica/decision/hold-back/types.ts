@@ -5,7 +5,7 @@ import type { Choice, HeldChange, Selection, Situation } from '../types.js'
 import type { Values } from '../values.js'
 
 /** What stays the same during one search. */
-export interface Search extends Pick<Situation, 'record' | 'traits' | 'nowMs' | 'hasGivenUp'> {
+export interface Search extends Pick<Situation, 'record' | 'traits' | 'dateMs' | 'hasGivenUp'> {
   /** The values that the program cannot take. */
   readonly newest: Selection
   readonly check: (values: Values) => Asking<Fault | null>
