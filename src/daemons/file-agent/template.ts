@@ -5,6 +5,7 @@
 import { isAtOrBelow, isPath, listOfPart, type FileInput } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
+import { shellWord } from '../../base/shell-word.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
 import type { FindingPlace } from '../../domain/wording/review/index.js'
 import { Plain, quotedFor, quotedTreeFor } from '../../domain/formats/index.js'
@@ -404,10 +405,13 @@ function keepingItems(
     (path) => isAtOrBelow(path, from) && secrets.get(path)?.kind !== 'closed',
   )
   if (item === undefined) return error
+  const blame = { ...error.blame, mustKeep: from }
+  // An inner tag has given its own advice.
+  if (error.blame.mustKeep !== undefined) return new Undeliverable(error, blame)
   const { next } = error.details
-  const orValue = `If the template is right, see which change wrote the item: countersign history ${item}`
+  const orValue = `If the template is right, see which change wrote the item: countersign history ${shellWord(item)}`
   const advice = typeof next === 'string' ? `${next} ${orValue}` : orValue
-  return new Undeliverable(withAdvice(error, advice), { ...error.blame, mustKeep: from })
+  return new Undeliverable(withAdvice(error, advice), blame)
 }
 
 function demandOf(form: string, from: Reference): FileInput['as'] {

@@ -51,6 +51,10 @@ await t.test('a new agent writes no file without values that it cannot read', as
   }
   const { stderr } = await boot('item', '{{ each /prod/shop/backends/ }}{{ value#ip }}{{ end }}')
   t.match(stderr, 'countersign history /prod/shop/backends/', 'the value may be the wrong one')
+  const each = '{{ each /prod/shop/backends/ }}'
+  const nested = await boot('nested', `${each}${each}{{ value#ip }}{{ end }}{{ end }}`)
+  t.match(nested.stderr, 'countersign history')
+  t.notMatch(nested.stderr, /countersign history.*countersign history/, 'two loops advise once')
   t.not((await boot('only', '{{ /prod/shop/list or 5 }}')).exit, 0, 'no value would be left')
 })
 
