@@ -283,7 +283,10 @@ export class UnitSource {
       const hasMovedOn = record.running?.isWhole === true || stored.revision > kept.revision
       if (needsListing || !hasMovedOn) return
     }
-    const { confirmedAt, skipped } = follower
+    const { confirmedAt } = follower
+    // A job does not resume the stored watch, but a service that shares its cache will.
+    const mayStillLack = role.supervised?.isJob === true && !this.freshness.isFresh
+    const skipped = [...(mayStillLack ? (kept?.skipped ?? []) : []), ...follower.skipped]
     const isOwn = needsListing || kept?.needsListing === false
     const received = Math.max(revision, isOwn ? (kept?.received ?? 0) : 0)
     this.#cached.confirmedAt = confirmedAt

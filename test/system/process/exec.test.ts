@@ -1,6 +1,7 @@
 // @slow
 /** `exec` with real processes and a real node. */
 import { spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -257,6 +258,40 @@ await t.test('a job takes no value from its cache that it may no longer read', a
   const later = job()
   t.same([await later.ended, later.said.stdout], [[0, null], '1 \n'])
 })
+
+await t.test(
+  'a job forgets the skipped changes of a cache only if it has current values',
+  async (t) => {
+    const job = (...options: readonly string[]) =>
+      start(
+        'exec',
+        '/prod/skips/',
+        ...dir,
+        '--once',
+        '--cache=skips-cache',
+        ...options,
+        '--',
+        'true',
+      ).ended
+    await change('--set=/prod/skips/A=1')
+    await job('--timeout=2m')
+    const folder = path.join(workingDirectory, 'skips-cache')
+    const file = path.join(
+      folder,
+      readdirSync(folder).find((name) => name.startsWith('config')) ?? '',
+    )
+    const cached = () =>
+      JSON.parse(readFileSync(file, 'utf8').split('\n')[1] ?? '') as { skipped: unknown }
+    const writes = [{ path: '/prod/skips/B', modRevision: 2, isCreation: true, isDeletion: false }]
+    const skipped = [{ revision: 2, changeId: 'ab'.repeat(16), writes }]
+    const content = JSON.stringify({ ...cached(), skipped })
+    writeFileSync(file, `${createHash('sha256').update(content).digest('hex')}\n${content}`)
+    t.same(await job(`--address=${localHost}:${await reservePort()}`, '--timeout=1s'), [0, null])
+    t.same(cached().skipped, skipped, 'a service that goes on from this cache still lacks them')
+    await job('--timeout=2m')
+    t.same(cached().skipped, [])
+  },
+)
 
 await t.test('behind an edge that is cut off, only a job with a cache runs', async (t) => {
   const at = async (): Promise<string> => `${localHost}:${await reservePort()}`
