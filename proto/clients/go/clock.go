@@ -64,6 +64,12 @@ func (c *clock) redate(err error) error {
 	return err
 }
 
+// isRedated says that the same node is worth another attempt. The next token suits its clock, and perhaps no other's.
+func isRedated(err error) bool {
+	var refusal *Error
+	return errors.As(err, &refusal) && refusal.isRedated
+}
+
 // reportDates gives each report of one sender its source and its time.
 type reportDates struct {
 	clock         *clock

@@ -49,6 +49,9 @@ func (c *Client) callEach(ctx context.Context, each time.Duration, method string
 	hasNoEffect := true
 	for failures := 0; ; failures++ {
 		trailer, err := c.attempt(ctx, each, address, method, request, response)
+		if isRedated(err) {
+			trailer, err = c.attempt(ctx, each, address, method, request, response)
+		}
 		if err == nil {
 			c.leader.Store(address)
 		}

@@ -49,6 +49,9 @@ func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64,
 	for {
 		address := next()
 		err := c.watchAt(ctx, address, w)
+		if w.err == nil && isRedated(err) {
+			err = c.watchAt(ctx, address, w)
+		}
 		switch {
 		case w.err != nil:
 			return w.err

@@ -71,7 +71,7 @@ class Nodes:
         attempt_seconds = _ATTEMPT_SECONDS if within is None else within / 2
         data, deadline = request.SerializeToString(), time.monotonic() + (within or self._timeout)
         address, others = self._leader, self.members.in_turn()
-        has_no_effect = True
+        has_no_effect, stays = True, False
         for attempt in itertools.count():
             try:
                 seconds = min(attempt_seconds, deadline - time.monotonic())
@@ -93,7 +93,9 @@ class Nodes:
                     raise _FinalRefusal(error.code, error.message, error.details) from None
                 if not self._prepare_retry(error) or time.monotonic() + pause >= deadline:
                     raise error from None
-                address = _trailer(failure, 'countersign-leader') or next(others)
+                # The next token suits this node's clock, and perhaps no other's.
+                stays = error.code == 'TOKEN_REFUSED' and not stays
+                address = address if stays else _trailer(failure, 'countersign-leader') or next(others)
                 self._closed.wait(pause)
 
     def ask(self, address: str, node_id: str, method: str, request: Any, response_class: Any) -> Any:
@@ -124,7 +126,9 @@ class Nodes:
         deadline, failures, prefix = time.monotonic() + self._timeout, 0, request().prefix
         freshness = self._ended.pop(prefix, None) or Freshness(_SILENCE_SECONDS)
         freshness.progressed(is_caught_up=False)
-        for address in self.members.in_turn():
+        others, again = self.members.in_turn(), ''
+        while True:
+            address, has_stayed, again = again or next(others), bool(again), ''
             try:
                 for response in self._watch_at(address, request(), freshness):
                     self.members.refresh(address, at_once=deadline < math.inf)
@@ -139,6 +143,9 @@ class Nodes:
                 if not self._prepare_retry(error) or time.monotonic() >= deadline:
                     self._ended[prefix] = freshness
                     raise
+                if error.code == 'TOKEN_REFUSED' and not has_stayed:
+                    again = address
+                    continue
                 freshness.failed(address, error, self.members.known)
                 self.members.refresh(address, error)
                 self._closed.wait(_pause(failures))
