@@ -231,8 +231,11 @@ export class Unit {
       ask,
       clock,
       signal: this.#stop.signal,
-      findEarlier: (id, running) =>
-        findEarlierValues(id, running, { ledger, range, nowMs: clock.now() }),
+      findEarlier: async (id, running) => {
+        const [nowMs, dateMs] = [clock.now(), this.#dateMs()]
+        const earlier = await findEarlierValues(id, running, { ledger, range, nowMs: dateMs })
+        return earlier && { ...earlier, untilMs: nowMs + earlier.untilMs - dateMs }
+      },
       running: () => this.#record.running?.values,
       failure: () => this.#failure,
       changed: () => {
@@ -322,6 +325,10 @@ export class Unit {
     }
   }
 
+  #dateMs(): number {
+    return this.#options.reporter?.clusterMs ?? this.#clock.wallMs?.() ?? this.#clock.now()
+  }
+
   #situation(program: Program): Situation {
     const { prefix, within, askTurn, contact, ledger, mayStop = false } = this.#options
     const { delayMs = 0, spreadMs = 0 } = program.delays?.() ?? {}
@@ -333,7 +340,7 @@ export class Unit {
       health: this.isComparing ? 'failing' : program.health(),
       turn: this.#turns.state,
       nowMs,
-      dateMs: this.#options.reporter?.clusterMs ?? this.#clock.wallMs?.() ?? nowMs,
+      dateMs: this.#dateMs(),
       traits: {
         prefix,
         within,

@@ -38,7 +38,7 @@ export const unitMutants: readonly UnitMutant[] = [
     source: 'nothing comes back',
     seed: 13,
     file: 'src/client/replica/decision/hold-back/stand-ins.ts',
-    find: ' || hasEnded(earlier, search.nowMs)',
+    find: ' || hasEnded(earlier, search.dateMs)',
     replace: '',
   },
   {
