@@ -39,6 +39,8 @@ export class Service implements Program, Source {
   #use: Use | undefined
   #onFirstValues: (() => void) | undefined
   #isClosed = false
+  /** The paths of which the listeners are to hear again. */
+  #repeated: readonly string[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -73,10 +75,18 @@ export class Service implements Program, Source {
     return Promise.resolve('taken')
   }
 
+  /** The earlier values make the listeners run, which may be all that helps. So they run with the approved ones too. */
+  expectRestart(paths: readonly string[]): void {
+    this.#repeated = paths
+  }
+
   probe(values: Values): void {
     const { config, source } = this.#parts
     const changed = this.#use?.values.editsTo(values).keys() ?? []
-    const paths = [...changed].filter((path) => !isLayoutPath(path)).sort()
+    const paths = [...new Set([...changed, ...this.#repeated])]
+      .filter((path) => !isLayoutPath(path))
+      .sort()
+    this.#repeated = []
     const use = (this.#use = { values, isTrying: source.unit.isTakingTurn })
     config.use(values)
     this.#onFirstValues?.()

@@ -36,8 +36,8 @@ export interface Program {
   interrupts?(values: Values): Promise<boolean>
   /** After `later` it calls `Unit.wake`, and the unit decides again, because a rollback may have come meanwhile. */
   apply(step: Step): Promise<'taken' | 'later' | Rejection>
-  /** The next values are to restart or reload the program, even if it has them. Absent if it takes values in place. */
-  expectRestart?(): void
+  /** The next values are to restart or reload the program as if these paths had changed. */
+  expectRestart(paths: readonly string[]): void
   /** Begins to find out how the program does with the values that it has now, for `Unit.runsWith` and `Unit.noteHealth`. */
   probe(values: Values): void
   health(): Health

@@ -98,9 +98,10 @@ export type ReportedAttempt =
   | {
       readonly kind: 'earlier' | 'approved'
       readonly changeId: string
-      readonly health: 'starting' | 'healthy' | 'failing'
+      readonly health: (typeof attemptStates)[number]
     }
 
+const attemptStates = ['starting', 'healthy', 'failing', 'declined'] as const
 const attemptLabel = 'countersign/comparison'
 
 export function withAttempt(report: UnitReport, attempt: ReportedAttempt | undefined): UnitReport {
@@ -116,10 +117,10 @@ export function withAttempt(report: UnitReport, attempt: ReportedAttempt | undef
 export function attemptOf({ labels }: Pick<UnitReport, 'labels'>): ReportedAttempt | undefined {
   const label = labels?.find(({ name }) => name === attemptLabel)
   if (label === undefined) return undefined
-  const [kind, changeId = '', health] = label.value.split(' ')
+  const [kind, changeId = '', state] = label.value.split(' ')
   if (kind === 'offer' || kind === 'ended') return { kind }
-  const isKnown = health === 'starting' || health === 'healthy' || health === 'failing'
-  return isKnown && (kind === 'earlier' || kind === 'approved')
+  const health = attemptStates.find((one) => one === state)
+  return health !== undefined && (kind === 'earlier' || kind === 'approved')
     ? { kind, changeId, health }
     : undefined
 }

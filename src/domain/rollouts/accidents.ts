@@ -1,7 +1,7 @@
 /** Tells the harm of a change from an accident that came during it, by comparing the units of one service. */
 import type { Ms, Revision } from '../../core/approval/index.js'
 import { isAwaitingTurn } from './own-labels.js'
-import { provenMs, settleMsOf } from './services.js'
+import { provenMs, settleMsOf, triedRevisionOf } from './services.js'
 import { keepsOldValues, type Standing } from './standing.js'
 import type { KnownUnit, Trouble } from './types.js'
 
@@ -36,6 +36,14 @@ export const troubleOf = (unit: KnownUnit): Trouble | undefined =>
   loopOf(unit) ?? unit.trouble ?? (unit.isSettling && unit.follows)
 
 export const failedWithOf = (unit: KnownUnit): Revision => troubleOf(unit)?.first.revision ?? 0
+
+/** Returns the revisions with which the unit, or a run before it, has failed in its present trouble. */
+export function triedRevisionsOf(unit: KnownUnit): readonly Revision[] {
+  return [unit, ...endedRunsOf(unit)].flatMap((run) => {
+    const trouble = troubleOf(run)
+    return trouble ? [triedRevisionOf(trouble), ...trouble.revisions] : []
+  })
+}
 
 export const hasRunWell = (unit: KnownUnit): boolean =>
   (troubleOf(unit)?.healthyMs ?? 0) >= provenMs

@@ -12,7 +12,7 @@ import {
   isLost,
   failedWithOf,
   loopOf,
-  troubleOf,
+  triedRevisionsOf,
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { unitForgottenAfterMs } from './limits.js'
@@ -118,13 +118,6 @@ export function* progressOf(
       (rolledBackAt !== undefined && !isEnd && isUnconfirmed(reached, healthy, rolledBackAt)),
     budget: Math.max(1, Math.floor(budget)),
   }
-}
-
-function triedRevisionsOf(unit: KnownUnit): readonly Revision[] {
-  return [unit, ...endedRunsOf(unit)].flatMap((run) => {
-    const trouble = troubleOf(run)
-    return trouble ? [triedRevisionOf(trouble), ...trouble.revisions] : []
-  })
 }
 
 function isHarmed(unit: KnownUnit, due: Revision): boolean {

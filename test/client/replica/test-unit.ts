@@ -166,6 +166,7 @@ export function testUnit(
         unit.runsWith(revision)
       })
     },
+    expectRestart: () => undefined,
     health: () => world.state,
     delays: () => world.delays,
     problem: ({ code }) => problems.push(code),

@@ -12,6 +12,10 @@ import { evaluated, naming, plainChange, problem, rollout, trouble, unit } from 
 
 const cache = { person: 'cache', reads: ['/cache/'] }
 const sharing = { reads: ['/prod/', '/shared/'] }
+const attempt = {
+  name: 'countersign/comparison',
+  value: `earlier ${'11'.padStart(32, '0')} starting`,
+}
 const neverRan = { hasTakenChange: false, wellRevision: 0, earliestRevision: 0 }
 const altered = (known: ReturnType<typeof trouble>, fields: Partial<Trouble>) => ({
   ...known,
@@ -42,6 +46,7 @@ const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
   'joins-and-holds-back': { ...problem('refused', 11, 50_000), revision: 10, startedAt: 50_000 },
   'shares-and-never-starts': { ...altered(trouble('failing', 11, 0), neverRan), ...sharing },
   'shares-and-fails': { ...trouble('failing', 11, 0), ...sharing },
+  'claims-to-compare': { ...trouble('failing', 11, 0), labels: [attempt] },
   cache,
   'cache-fails': { ...trouble('failing', 5, 20_000), ...cache },
 }
@@ -120,6 +125,10 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'starts-badly', 'blamed'],
   [everywhere, 'refuses well', 'blamed'],
 
+  [everywhere, 'claims-to-compare fails-late', 'comparing', later],
+  [everywhere, 'claims-to-compare refuses', 'blamed'],
+  [staged, 'well fails-without without without', 'unrelated'],
+  [everywhere, 'fails-late cart-is-well', 'few', later],
   [everywhere, 'lost', 'few', later],
   [everywhere, 'lost lost lost well', 'few', later],
   [everywhere, 'dies-early dies-early well', 'few', later],
@@ -154,7 +163,7 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
 
   [secret, 'fails-at-once just-well', 'blamed'],
   [everywhere, 'fails-late cart-is-well cart-is-well', 'unknown', later],
-  [secret, 'starts-badly cart-is-well', 'protected'],
+  [secret, 'starts-badly cart-is-well', 'few'],
   [secret, 'fails-at-once well', 'few'],
   [secret, 'fails-late fails-late', 'protected', later],
   [secret, 'starts-badly well well well well', 'few', later],

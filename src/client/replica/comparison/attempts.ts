@@ -56,8 +56,6 @@ export class Attempts {
   #hasEnded = false
   /** True from when an attempt stops a running program until that is healthy with the approved values. */
   #owesStart = false
-  /** The running values for which the receipts did not allow what a node had asked. */
-  #declined: Values | undefined
 
   constructor(options: AttemptsOptions) {
     this.#options = options
@@ -127,7 +125,7 @@ export class Attempts {
     const goesOn = await this.#decideAfterEnd(isFailure)
     if (!goesOn || this.#options.signal.aborted) {
       this.failure = undefined
-      this.#say(this.reported && { kind: 'ended' })
+      if (this.reported?.kind === 'offer') this.#say({ kind: 'ended' })
       return false
     }
     this.#hasEnded = false
@@ -138,7 +136,9 @@ export class Attempts {
   async #decideAfterEnd(isFailure: boolean): Promise<boolean> {
     const { clock, signal } = this.#options
     const { kind } = this.#phase
-    if (!this.#isPending) this.#noteOutcome('failing')
+    // A worker that has only done its work shows nothing.
+    if (!this.#isPending && isFailure) this.#noteOutcome('failing')
+    else if (!this.#isPending && kind !== 'none') this.#finish()
     if (this.#isPending) return true
     if (kind !== 'none') await clock.pause(lingerMs, signal)
     this.#enter({ kind: 'none' })
@@ -176,8 +176,8 @@ export class Attempts {
 
   /** Whatever a node says, only a replica that is itself failing makes an attempt. */
   #mayOffer(): boolean {
-    const { program, clock, running } = this.#options
-    if (this.#phase.kind !== 'none' || running() === this.#declined) return false
+    const { program, clock } = this.#options
+    if (this.#phase.kind !== 'none') return false
     return (
       this.#hasEnded ||
       (program.health() === 'failing' && clock.now() >= this.#sinceMs + failingMsMin)
@@ -211,17 +211,15 @@ export class Attempts {
     const earlier = await findEarlier(changeId, own)
     const fault = earlier && kind === 'earlier' ? await program.check(earlier.values) : null
     if (!this.#mayOffer() || own !== running()) return
-    if (earlier === undefined) {
-      this.#declined = own
-      this.#say(undefined)
-    } else if (fault !== null) {
+    if (earlier === undefined || fault !== null) {
       this.#enter({ kind: 'none' })
-      this.#say({ kind, changeId, health: 'failing' })
+      this.#say({ kind: 'earlier', changeId, health: earlier ? 'failing' : 'declined' })
     } else {
       const why = `it failed, and now tests whether change ${shortId(changeId)} is the cause`
       this.failure = { revision: own.revision, ...failure(), kind: 'failing', why }
       this.#owesStart ||= !this.#hasEnded
       const untilMs = Math.min(earlier.untilMs, clock.now() + attemptMsMax)
+      if (kind === 'approved') program.expectRestart([...own.editsTo(earlier.values).keys()])
       this.#switchTo({ kind, changeId, ...earlier, untilMs })
     }
   }
@@ -241,11 +239,8 @@ export class Attempts {
 
   #switchTo(phase: Phase): void {
     const { program, changed } = this.#options
-    const isRestart = phase.kind === 'approved' && this.#phase.kind === 'none'
-    // A program that takes values in place had no restart with the earlier ones either.
-    this.#isPending = !isRestart || program.expectRestart !== undefined
-    if (isRestart) program.expectRestart?.()
-    if (this.#isPending) program.warn(textOf(phase))
+    this.#isPending = true
+    program.warn(textOf(phase))
     this.#enter(phase)
     if ('changeId' in phase)
       this.reported = { kind: phase.kind, changeId: phase.changeId, health: 'starting' }

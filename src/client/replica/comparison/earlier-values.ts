@@ -30,7 +30,8 @@ export async function findEarlierValues(
     if (!isReadBy(range, path) || !isSame(value, running.get(path))) continue
     // A later switch or emergency keeps its value, even if that is the same.
     const origin = await past.originOf(path, running.get(path))
-    if (typeof origin === 'string' || origin.changeId !== changeId) continue
+    if (origin === 'unknown') return undefined
+    if (origin === 'unset' || origin.changeId !== changeId) continue
     let earlier = await past.before(origin)
     while (typeof earlier === 'object' && hasEnded(earlier, nowMs))
       earlier = await past.before(earlier)

@@ -14,6 +14,8 @@ import type { KnownUnit } from '../types.js'
 
 /** Each attempt is watched for longer than the failure took to show, or a restart would hide a leak. */
 const watched = { msMin: 30_000, times: 1.5 }
+/** A replica that has no outcome by then holds up no other verdict. */
+const startMsMax = 6 * 60 * 1000
 /** The first replica must outlast the second by this much. */
 const lead = { ms: 5000, times: 1.25 }
 
@@ -21,8 +23,9 @@ const lead = { ms: 5000, times: 1.25 }
  * - `confirmed`: the earlier values helped, and a restart did not.
  * - `cleared`: the earlier values did not help, or not for long.
  * - `restarted`: both helped.
+ * - `declined`: the replica could not work out the earlier values, or its receipts did not allow them.
  */
-export type Outcome = 'confirmed' | 'cleared' | 'restarted'
+export type Outcome = 'confirmed' | 'cleared' | 'restarted' | 'declined'
 
 export interface Comparison {
   readonly changeId: Hex16
@@ -36,6 +39,7 @@ export interface Comparison {
   readonly well?: { readonly from: Ms; readonly to: Ms }
   /** When the second was last seen starting. */
   readonly restartedAt?: Ms | undefined
+  readonly isSecondHealthy?: boolean
   /** When a replica failed after its restart, and for how long it had run. */
   readonly relapse?: { readonly at: Ms; readonly afterMs: number } | undefined
 }
@@ -99,7 +103,8 @@ export function advanceComparison(
   if (attempt.kind === 'approved')
     return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')
   if (attempt.health === 'failing') return 'cleared'
-  if (attempt.health === 'starting') return before
+  if (attempt.health === 'declined') return 'declined'
+  if (attempt.health === 'starting') return nowMs < before.beganAt + startMsMax ? before : 'void'
   const well = { from: before.well?.from ?? nowMs, to: first.heardAt }
   return weigh(noteRestarts({ ...before, well }, replicas, nowMs), nowMs, 'running')
 }
@@ -122,7 +127,12 @@ function noteRestarts(before: Comparison, replicas: readonly KnownUnit[], nowMs:
     const health = attemptOf(second)?.health
     const restartedAt = health === 'starting' ? nowMs : (before.restartedAt ?? nowMs)
     const relapse = before.relapse ?? { at: nowMs, afterMs: nowMs - restartedAt }
-    return { ...before, restartedAt, relapse: health === 'failing' ? relapse : undefined }
+    return {
+      ...before,
+      restartedAt,
+      isSecondHealthy: health === 'healthy',
+      relapse: health === 'failing' ? relapse : undefined,
+    }
   }
   // A supervisor's restart after a crash or a failed probe is a second attempt too.
   const failed = replicas
@@ -140,7 +150,10 @@ function weigh(
 ): Comparison | Outcome | 'void' {
   const { well, relapse, restartedAt = Infinity, watchMs } = comparison
   if (well === undefined) return 'void'
-  if (relapse === undefined) return nowMs > restartedAt + watchMs ? 'restarted' : comparison
+  if (relapse === undefined) {
+    if (nowMs <= restartedAt + watchMs) return comparison
+    return comparison.isSecondHealthy === true ? 'restarted' : 'void'
+  }
   const hasLead = well.to - well.from >= Math.max(provenMs, lead.times * relapse.afterMs + lead.ms)
   if (firstAttempt === 'ended') return hasLead ? 'confirmed' : 'void'
   return hasLead && well.to >= relapse.at + reportedWithinMs ? 'confirmed' : comparison

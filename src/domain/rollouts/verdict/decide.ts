@@ -23,7 +23,9 @@ export interface Context {
   /** When the whole service last seemed to fail for one reason. */
   readonly outageAt: Ms
   /** `offered` if a failing replica could make one, and none has been made. */
-  readonly comparison: Outcome | 'running' | 'offered' | 'none'
+  readonly comparison: Exclude<Outcome, 'declined'> | 'running' | 'offered' | 'none'
+  /** Where each replica has a key of its own, those of the other keys that are healthy with the change. */
+  readonly healthyPeers: number
   /** The replicas of all services that are healthy with the change. */
   readonly healthyAnywhere: number
   /** True if another change went out just before the failure. */
@@ -31,15 +33,19 @@ export interface Context {
 }
 
 export function decideVerdict(row: Row, context: Context): VerdictKind {
+  const kind = readRow(row, context)
+  return context.comparison === 'running' && kind !== 'harmful' ? 'comparing' : kind
+}
+
+function readRow(row: Row, context: Context): VerdictKind {
   const { comparison } = context
-  if (comparison === 'running') return 'comparing'
   const isWell = row.with.healthy > 0 && row.with.failing <= row.with.healthy * unwellShareMax
   const isOutage = row.without.failing > row.without.healthy
   if (isWell && isOutage && row.harm !== 'refused') return 'forward'
   if (row.failed.length === 0)
     return row.without.failing + row.without.silent > 0 ? 'unrelated' : 'healthy'
 
-  const isMinority = row.with.failing <= row.with.healthy
+  const isMinority = row.with.failing <= row.with.healthy + context.healthyPeers
   if (context.protection === 'proven') return isMinority ? 'few' : 'protected'
   if (context.isNewcomer) return 'new'
   // After an outage, some replicas take longer to recover than others. Those show no harm.
@@ -47,9 +53,9 @@ export function decideVerdict(row: Row, context: Context): VerdictKind {
   if (row.harm === 'refused' || (row.harm !== 'none' && !row.hasCommonCause && !isLeftOver))
     return decideOnHarm(row, context)
   if (isOutage || (row.hasCommonCause && row.without.failing > 0)) return 'alike'
-  if (comparison === 'confirmed' || comparison === 'restarted') return comparison
+  if (comparison === 'restarted') return comparison
   if (isMinority) return 'few'
-  if (comparison === 'cleared') return comparison
+  if (comparison === 'confirmed' || comparison === 'cleared') return comparison
   return comparison === 'offered' ? 'untested' : decideWithoutComparison(row, context)
 }
 
@@ -74,9 +80,9 @@ function decideWithoutComparison(row: Row, context: Context): VerdictKind {
   return 2 * row.lasting > row.with.failing + healthyAnywhere ? 'lasting' : 'untested'
 }
 
-export function decideAfterRollback(row: Pick<Row, 'with' | 'without'>): VerdictKind {
+export function decideAfterRollback(row: Pick<Row, 'with' | 'without' | 'isLatest'>): VerdictKind {
   if (row.without.failing <= row.without.healthy) return 'healthy'
-  return row.with.healthy > row.with.failing ? 'needed' : 'unhelped'
+  return row.isLatest && row.with.healthy > row.with.failing ? 'needed' : 'unhelped'
 }
 
 /** A step that could cost a healthy replica comes first only on evidence. */
@@ -96,7 +102,7 @@ const nextSteps: Readonly<Record<VerdictKind, readonly NextStep[]>> = {
   few: ['inspect', 'rollback'],
   early: ['inspect', 'rollback'],
   unhelped: ['inspect', 'undo-rollback'],
-  cleared: ['inspect'],
+  cleared: ['inspect', 'rollback'],
   restarted: ['inspect'],
   unrelated: ['inspect'],
   healthy: [],

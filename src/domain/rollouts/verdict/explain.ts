@@ -30,7 +30,7 @@ const findings: Readonly<Record<VerdictKind, string>> = {
   unhelped:
     'Replicas still fail with the old values. Either the cause lies elsewhere, or those no longer work.',
   cleared:
-    'A failing replica tried the earlier values, and that did not help. So the change is not rolled back, and all replicas keep it. Look at the services that they call.',
+    'A failing replica tried the earlier values, and that did not help. So the change is not rolled back, and all replicas keep it. Look at the services that they call, and whether the change overloads one, which a single replica cannot show.',
   restarted:
     'A failing replica tried the earlier values, but a restart with this change helped as well. So it is not rolled back. Restart the replicas that still fail.',
   unrelated: 'The replicas that are down do not have this change.',
@@ -62,9 +62,11 @@ export function explainVerdict(
 }
 
 function outlookOf(
-  { kind, canCompare }: VerdictRow,
+  { kind, canCompare, with: { healthy } }: VerdictRow,
   obstacle: Verdict['obstacle'],
 ): readonly string[] {
+  if (kind === 'comparing' && healthy > 0)
+    return ['If a restart has helped so far, you can restart the other failing replicas meanwhile.']
   if (!isBlaming(kind) && kind !== 'untested' && kind !== 'unknown') return []
   if (obstacle !== undefined)
     return [`The nodes will not roll it back, because ${obstacles[obstacle]}.`]

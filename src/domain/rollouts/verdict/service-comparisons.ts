@@ -1,6 +1,7 @@
 /** The comparisons of one service: which change is tested next, what has come out, and what each replica is told. */
 import { attemptOf, type Hex16, type Ms } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
+import { isDown } from '../accidents.js'
 import type { KnownUnit, Turn } from '../types.js'
 import {
   advanceComparison,
@@ -17,6 +18,8 @@ import type { Context } from './decide.js'
 const repeatAfterMs = 120_000
 /** A replica whose program crashes offers an attempt only for a moment after each crash. */
 const offerCountsMs = 60_000
+/** The replica with the earlier values keeps them for this long, so that the rollback needs no further restart. */
+const rollbackComesMs = 60_000
 /** A large service asks not much more often than a small one. */
 const askAgainMs = { min: 500, perReplica: 4, max: 5000 }
 
@@ -69,7 +72,7 @@ export class ServiceComparisons {
     for (const unit of replicas)
       if (attemptOf(unit) && unit.problem?.kind !== 'silent')
         this.#offeredAt = Math.max(this.#offeredAt, unit.heardAt)
-    const first = findAttempt(replicas, 'earlier', changeId)
+    const first = findAttempt(replicas.filter(isDown), 'earlier', changeId)
     // An attempt shows in the reports for a while after its outcome.
     const isSettled = nowMs < (this.#results.get(changeId)?.at ?? -Infinity) + repeatAfterMs
     if (first !== undefined && !isSettled && this.#voided !== first.unit)
@@ -95,6 +98,7 @@ export class ServiceComparisons {
     if (this.#running?.changeId === changeId) return 'running'
     const results = [...this.#results].filter(([, { at }]) => at + repeatAfterMs >= harmedAt)
     const own = results.find(([id]) => id === changeId)?.[1].outcome
+    if (own === 'declined') return 'none'
     const isAble = this.isRunning || results.length > 0 || nowMs < this.#offeredAt + offerCountsMs
     return own ?? (isAble ? 'offered' : 'none')
   }
@@ -108,7 +112,11 @@ export class ServiceComparisons {
     if (this.#results.has(next.changeId) && nowMs < testedAt(next) + repeatAfterMs) return
     const isBusy = next.replicas.some((unit) => {
       const { kind, health } = attemptOf(unit) ?? {}
-      return kind === 'earlier' && health !== 'failing' && unit.problem?.kind === 'failing'
+      return (
+        kind === 'earlier' &&
+        (health === 'starting' || health === 'healthy') &&
+        unit.problem?.kind === 'failing'
+      )
     })
     if (isBusy) return
     this.#voided = undefined
@@ -116,7 +124,7 @@ export class ServiceComparisons {
   }
 
   /** `unit` is undefined if the replica's offer has not arrived yet. */
-  answerTo(unit: KnownUnit | undefined): Turn {
+  answerTo(unit: KnownUnit | undefined, nowMs: Ms): Turn {
     if (unit !== undefined && this.#order?.unit === unit.unit) return this.#order.turn
     const { min, perReplica, max } = askAgainMs
     const { kind, changeId } = (unit && attemptOf(unit)) ?? {}
@@ -124,11 +132,11 @@ export class ServiceComparisons {
       if (!this.isExpected) return noComparison
       return { state: 'wait', askAgainMs: Math.min(max, min + perReplica * this.#size) }
     }
+    const { outcome, at = 0 } = this.#results.get(changeId) ?? {}
     const isNeeded =
       this.#running?.changeId === changeId
         ? kind === 'approved' || this.#running.first.unit === unit?.unit
-        : // The replica with the earlier values keeps them until the rollback comes.
-          this.#results.get(changeId)?.outcome === 'confirmed'
+        : outcome === 'confirmed' && nowMs < at + rollbackComesMs
     return isNeeded ? { state: 'wait', askAgainMs: min } : noComparison
   }
 

@@ -11,7 +11,7 @@ import type { Steps } from '../../../base/steps.js'
 import { isFailing } from '../accidents.js'
 import type { History } from '../blame.js'
 import { reportedServiceOf, type OutsideCause } from '../outside-causes.js'
-import { serviceOf } from '../own-labels.js'
+import { roleOf, serviceOf } from '../own-labels.js'
 import type { Reach } from '../reach.js'
 import { countingReporters, type Documents } from '../reporters.js'
 import { allOf, failureOf, reportersOf, type Failure, type Reporters } from '../stage-evidence.js'
@@ -47,7 +47,10 @@ export interface Sight {
   readonly obstacleOf: (changeId: Hex16) => RollbackObstacle | undefined
 }
 
-export interface ServiceSurvey extends Pick<Context, 'isNewcomer' | 'isOverLimit'> {
+export interface ServiceSurvey extends Pick<
+  Context,
+  'isNewcomer' | 'isOverLimit' | 'healthyPeers'
+> {
   readonly replicas: readonly Standing[]
   readonly row: Row
   /** The other changes that went out just before the failure. */
@@ -90,6 +93,13 @@ export function* surveyChange(
   const running = yield* filterInSteps(all, ([, own]) =>
     own.some(({ unit }) => unit.revision > 0 && !isFailing(unit)),
   )
+  const lone = yield* filterInSteps(
+    all.values(),
+    (own) => own.length === 1 && own.every(isHealthyWith),
+  )
+  const peers = yield* groupInSteps(lone.flat(), ({ unit }) => roleOf(unit))
+  const peersOf = ([only, other]: readonly Standing[]): number =>
+    only !== undefined && other === undefined ? (peers.get(roleOf(only.unit))?.length ?? 0) : 0
   const services = new Map<string, ServiceSurvey>()
   for (const [key, replicas] of yield* filterInSteps(all, ([one]) => troubled.has(one))) {
     const row = yield* countRow(replicas, { history, nowMs, isLastStage: !isRollingOut(reach) })
@@ -102,6 +112,7 @@ export function* surveyChange(
         one === reach ? [] : one.change.delivery.changeId,
       ),
       isNewcomer: yield* isNewcomer(replicas, { isShared, history }),
+      healthyPeers: peersOf(replicas),
       isOverLimit: overLimit.has(key),
     })
     yield 0

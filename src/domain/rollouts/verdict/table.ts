@@ -17,6 +17,7 @@ import {
   isFailing,
   isLost,
   togetherMs,
+  triedRevisionsOf,
   troubleOf,
 } from '../accidents.js'
 import { countsAgainst, suspectsOf, type History } from '../blame.js'
@@ -92,13 +93,22 @@ export function* countRow(service: readonly Standing[], moment: Moment): Steps<R
 export function countAfterRollback(
   service: readonly Standing[],
   rolledBackAt: number,
-): Pick<Row, 'with' | 'without'> {
-  const hasIt = ({ at = Infinity, unit }: Standing): boolean =>
-    unit.revision >= at && Math.max(unit.revision, unit.problem?.revision ?? 0) < rolledBackAt
+): Pick<Row, 'with' | 'without' | 'isLatest'> {
+  const hasTried = ({ unit }: Standing): boolean =>
+    triedRevisionsOf(unit).some((revision) => revision >= rolledBackAt)
+  const hasIt = (one: Standing): boolean =>
+    one.unit.revision >= (one.at ?? Infinity) && one.unit.revision < rolledBackAt && !hasTried(one)
   const replicas = currentReplicas(service)
+  // One that has failed with the change, and is new to the old values, shows nothing yet.
+  const without = replicas.filter(
+    (one) => !hasIt(one) && (one.at === undefined || !isUnhealthy(one) || hasTried(one)),
+  )
+  const wasHealthy = ({ unit }: Standing): boolean =>
+    (triedRevisionsOf(unit)[0] ?? 0) >= rolledBackAt
   return {
     with: count(replicas.filter(hasIt)),
-    without: count(replicas.filter((one) => !hasIt(one))),
+    without: count(without),
+    isLatest: without.some(wasHealthy),
   }
 }
 

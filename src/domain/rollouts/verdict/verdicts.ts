@@ -99,7 +99,7 @@ export class Verdicts {
       if (telling.length > 0)
         rulings.set(survey.change.changeId, yield* rule(survey, telling, sight))
     }
-    this.#answers = yield* this.#collectAnswers(findings)
+    this.#answers = yield* this.#collectAnswers(findings, sight.nowMs)
     this.#rulings = rulings
   }
 
@@ -173,16 +173,16 @@ export class Verdicts {
     return 'proven'
   }
 
-  *#collectAnswers(findings: readonly Ranked[]): Steps<ReadonlyMap<string, Turn>> {
+  *#collectAnswers(findings: readonly Ranked[], nowMs: Ms): Steps<ReadonlyMap<string, Turn>> {
     const answers = new Map<string, Turn>()
     yield* eachInSteps(this.#services.values(), ({ asker, verdicts: { comparisons } }) => {
-      if (comparisons.isExpected) answers.set(asker, comparisons.answerTo(undefined))
+      if (comparisons.isExpected) answers.set(asker, comparisons.answerTo(undefined, nowMs))
     })
     for (const { key, replicas } of findings) {
       const { comparisons } = this.#services.get(key)?.verdicts ?? {}
       yield* eachInSteps(replicas, ({ unit }) => {
         if (comparisons !== undefined && attemptOf(unit) !== undefined)
-          answers.set(`${askerOf(unit)}\n${unit.unit}`, comparisons.answerTo(unit))
+          answers.set(`${askerOf(unit)}\n${unit.unit}`, comparisons.answerTo(unit, nowMs))
       })
     }
     return answers

@@ -12,6 +12,8 @@ export interface Habits extends Pick<Behaviour, 'symptom' | 'failsAfterMs' | 'st
   readonly takesTurns: boolean
   /** True for a release that makes no comparisons. */
   readonly isOlder?: boolean
+  /** True if its receipts allow no attempt. */
+  readonly declines?: boolean
 }
 
 export interface Identity {
@@ -98,7 +100,7 @@ export class SimFleet {
 
   #start(replica: Replica): void {
     const { service, person, prefix, isBad } = this.#identity
-    const { names, takesTurns, restartMs, isOlder = false } = this.#habits
+    const { names, takesTurns, restartMs, isOlder = false, declines = false } = this.#habits
     const link = this.#link
     const around: Surroundings = {
       run: `run-${++this.#runs}`,
@@ -109,7 +111,9 @@ export class SimFleet {
       timers: link.clock,
       share: replica.number / this.#added,
       turn: takesTurns ? (question) => link.turn({ ...question, person }) : undefined,
-      rollbackUntil: isOlder ? undefined : (changeId) => link.rollbackUntil(changeId),
+      rollbackUntil: isOlder
+        ? undefined
+        : (changeId) => (declines ? 0 : link.rollbackUntil(changeId)),
       send(report) {
         link.send(person, report)
       },

@@ -71,10 +71,7 @@ for (const habits of fleets) {
       t.equal(await mostWithout(shop, id, 100_000), 1)
       const { text, steps } = await readStatus(shop.cluster)
       t.match(text, 'tried the earlier values, and that did not help')
-      t.same(
-        steps.filter(({ target }) => target === id),
-        [],
-      )
+      t.equal(steps[0]?.kind, 'inspect')
       shop.failsNow = (load) => !hasChange(load, id)
       await shop.pass(30_000)
       t.same([shop.undone, shop.serving], [[], shop.replicas.length])
@@ -198,6 +195,34 @@ for (const habits of [{}, { symptom: 'crashes' }, { isOlder: true }] as const) {
       shop.failsNow = () => false
       await shop.pass(4 * minute, () => shop.undone.length > 0)
       t.same([shop.undone, reached.size], [[id], 1])
+    },
+  )
+}
+
+await t.test('a rollback that helps crashed replicas is never offered for undoing', async (t) => {
+  const shop = await open({ size: 5, symptom: 'crashes', startMs: 3000 })
+  const id = await ranWell(shop)
+  const crashing = new Set(shop.replicas.slice(2).map(({ process }) => process?.program.running))
+  shop.failsNow = (load) => crashing.has(load)
+  await shop.pass(1000)
+  shop.cluster.rollBack(id)
+  const kinds = new Set<string>()
+  await shop.pass(minute, () => {
+    for (const kind of shop.cluster.findingsAbout(id)) kinds.add(kind)
+    return false
+  })
+  t.same([kinds.has('needed'), kinds.has('unhelped'), shop.serving], [false, false, 5])
+})
+
+for (const symptom of ['is unwell', 'crashes'] as const) {
+  await t.test(
+    `replicas that decline an attempt keep the rule of one minute: ${symptom}`,
+    async (t) => {
+      const shop = await open({ symptom, declines: true })
+      const id = await ranWell(shop)
+      shop.failsNow = (load) => hasChange(load, id)
+      await shop.pass(80_000)
+      t.same(shop.undone, [id])
     },
   )
 }
