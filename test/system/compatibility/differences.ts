@@ -8,6 +8,11 @@ export const differences: readonly Difference[] = [
     corrected: 'A new file agent writes no file if its template has a wrong slash',
   },
   {
+    file: 'test/system/process/exec.test.ts',
+    tests: { 'a first start waits for the rest of its staged first values': [151] },
+    corrected: 'A new replica gets its first values at once',
+  },
+  {
     file: 'test/cli/help.test.ts',
     tests: { '`propose` groups all its options, the everyday ones first': [77] },
     notComparable: "It compares the headings of this build's help with the release's manual.",

@@ -15,7 +15,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../../support/repository.js'
 import { commandModule, type Build } from './modules.js'
-import { movedPaths, renamedExports, renamedOptions, rewordings } from './renamed.js'
+import { movedPaths, renamedExports, renamedOptions, repairs, rewordings } from './renamed.js'
 
 export function redirect(release: Build, product: Build, folder: string): void {
   const checkout = path.dirname(release.dist)
@@ -67,7 +67,7 @@ function renameOptions(release: Build, folder: string): void {
 }
 
 const reworded = (text: string): string =>
-  rewordings.reduce((done, [old, now]) => done.replaceAll(old, () => now), text)
+  [...rewordings, ...repairs].reduce((done, [old, now]) => done.replaceAll(old, () => now), text)
 
 function reword(release: Build, folder: string): void {
   for (const file of release.modules.keys()) {

@@ -74,3 +74,14 @@ export const rewordings: readonly (readonly [old: string, now: string])[] = [
   ['/stood/', '/has been healthy/'],
   ['/ lapsed .*', '/ rolled back, not ratified .*'],
 ]
+
+/** Code of the last release's tests with which they would wait for ever, each with its replacement. No assertion is edited. */
+export const repairs: typeof rewordings = [
+  // This fake node writes a revision with each listing, and an agent now also lists what is staged.
+  [
+    'list: () => {\n    revision += 1;',
+    'list: (_, how) => {\n    if (how?.reader !== "tree") revision += 1;',
+  ],
+  // A first start no longer waits. differences.ts has the assertion that says it does.
+  ['printed("still in their stages")', 'printed("run 1")'],
+]
