@@ -124,6 +124,12 @@ export function define(command: Command, open: OpenSession): void {
         request = hurried
           ? copyAsEmergency(opened, { ...copy, ops }, requested)
           : mergeRequests({ ...copy, ops }, requested)
+        // Approvers see no difference in the values, so the title must say what the emergency does.
+        if (isStaged(hurried) && requested.ops.length === 0 && options.title === undefined)
+          request = {
+            ...request,
+            title: `Give change ${shortId(change.changeId)} to all replicas at once`,
+          }
       }
       if (options.extend !== undefined)
         request = await extending(session, options.extend, requested)
@@ -149,6 +155,10 @@ export function define(command: Command, open: OpenSession): void {
       if (names.includes(option.name())) option.helpGroup(heading)
 }
 
+/** The values of such a change are set already, but have not reached every replica. */
+const isStaged = (change: ChangeView | undefined): boolean =>
+  change?.state === 'ACTIVE' && (change.rollout?.state ?? 'everywhere') !== 'everywhere'
+
 /** `copied` is the ordinary change whose place the emergency takes. */
 async function proposeEmergency(
   session: Session,
@@ -158,12 +168,9 @@ async function proposeEmergency(
   // A gate with --max-age waits for a value that is there already.
   const mayRenew =
     copied && isOpen(copied) && copied.paths.every((path) => path.startsWith(deploymentsPrefix))
-  // The values of a rollout are set already, but have not reached every replica.
-  const isStaged =
-    copied?.state === 'ACTIVE' && (copied.rollout?.state ?? 'everywhere') !== 'everywhere'
   const awaited = await proposeChange(session, async () => ({
     ...(await compose()),
-    ...((isStaged || mayRenew) && { isRewrite: true }),
+    ...((isStaged(copied) || mayRenew) && { isRewrite: true }),
   })).catch((thrown: unknown) => throwWithRuleAdvice(session, thrown))
   if (copied) await warnOfWaiting(session, copied)
   if (copied) session.output.note(await linkedLines(session, copied))

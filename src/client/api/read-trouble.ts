@@ -123,7 +123,7 @@ class Reading {
       ifKnown(() => this.#worstUnit(service)),
       this.#switches(reads),
     ])
-    const ids = await this.#withSuspects(changesInQuestion(subject, events ?? []))
+    const ids = await this.#withSuspects(changesInQuestion(subject, events ?? []), reads)
     const found = await Promise.all(ids.map((id) => this.#change(id)))
     return {
       service,
@@ -135,11 +135,15 @@ class Reading {
     }
   }
 
-  /** Adds the changes that the verdicts on these name as possible causes. */
-  async #withSuspects(ids: readonly Hex16[]): Promise<readonly Hex16[]> {
+  /** Adds the service's own changes that the verdicts on these name. The verdict on another's is not about its replicas. */
+  async #withSuspects(ids: readonly Hex16[], reads: readonly string[]): Promise<readonly Hex16[]> {
     const found = await Promise.all(ids.map((id) => this.#change(id)))
     const suspects = found.flatMap((one) => one?.adoption?.verdict?.suspects ?? [])
-    return [...new Set([...ids, ...suspects])].slice(0, 2 * changesMax)
+    const others = [...new Set(suspects)].filter((id) => !ids.includes(id)).slice(0, changesMax)
+    const own = (await Promise.all(others.map((id) => this.#change(id)))).flatMap((one) =>
+      one?.change.paths.some((path) => isRead(path, reads)) === true ? one.change.changeId : [],
+    )
+    return [...ids, ...own]
   }
 
   #change(changeId: Hex16): Promise<ChangeFacts | undefined> {

@@ -1,4 +1,5 @@
 /** Turns an ordinary change, such as a deployment that waits, into the request for an emergency with the same writes. */
+import { isAbortOnly } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type { OpenedRevision } from '../api/index.js'
 import { withoutOrdinaryTerms } from '../api/internal.js'
@@ -10,7 +11,12 @@ export function copyAsEmergency(
   copy: ChangeRequest,
   given: ChangeRequest,
 ): ChangeRequest {
-  const request = mergeRequests(withoutOrdinaryTerms(body, copy), given)
+  const withoutPlan: ChangeRequest = { ...copy, rollback: { plan: 'none' } }
+  // That plan only says how to abort the stages, which an emergency does not have.
+  const request = mergeRequests(
+    withoutOrdinaryTerms(body, isAbortOnly(body) ? withoutPlan : copy),
+    given,
+  )
   if (body.sponsor === undefined || given.ops.length > 0) return request
   // A pipeline's reason lists the commits, which approvers need. It does not say why they cannot wait.
   if (!given.reason?.trim()) return request

@@ -29,8 +29,7 @@ import { maxOf } from '../../base/lists.js'
 import { ReportDates } from '../../base/report-dates.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../api/index.js'
-import type { TurnQuestion } from '../../domain/rollouts/index.js'
-import type { AskForOrder } from './comparison/attempts.js'
+import type { Turn, TurnQuestion } from '../../domain/rollouts/index.js'
 import {
   lookUpMsMax,
   announceMsMax,
@@ -64,6 +63,8 @@ export interface ReporterOptions {
   readonly isOnce?: boolean
   readonly clock?: Clock
 }
+
+export type AskForOrder = (deadlineMs: number, signal: AbortSignal) => Promise<Turn>
 
 export interface DatedProblem extends UnitProblem {
   /** When the harm began, by the steady clock. Each report turns it into `forMs`. */

@@ -6,8 +6,7 @@ import { revertedWhy } from './decision/cut-offs.js'
 import { emptyRecord } from './decision/record.js'
 import type { Refusal, Selection, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset, Values, type VersionedValue } from './decision/values.js'
-import { retryRevertedMs } from './limits.js'
-import { formerKeptMs } from './limits.js'
+import { formerKeptMs, retryRevertedMs } from './limits.js'
 
 type StoredEdits = readonly (readonly [string, VersionedValue | null])[]
 

@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
-import { Attempts, type AskForOrder } from './comparison/attempts.js'
+import { Attempts } from './comparison/attempts.js'
 import { findEarlierValues } from './comparison/earlier-values.js'
 import type { Contact } from './contact.js'
 import { confirmCutOff, excuseCutOff, recordContact } from './decision/cut-offs.js'
@@ -37,7 +37,7 @@ import {
 } from './problems.js'
 import type { Program } from './program.js'
 import type { AskReplicas } from './replicas.js'
-import type { DatedProblem, Reporter } from './reporter.js'
+import type { AskForOrder, DatedProblem, Reporter } from './reporter.js'
 import { Retries } from './retries.js'
 import { realClock, type Clock } from './time.js'
 import { Turns, type AskNode } from './turns.js'
@@ -232,7 +232,9 @@ export class Unit {
       clock,
       signal: this.#stop.signal,
       findEarlier: async (id, running) => {
-        const [nowMs, dateMs] = [clock.now(), this.#dateMs()]
+        const nowMs = clock.now()
+        // One node can set the reporter's time back, which must not revive a rollback that has expired.
+        const dateMs = Math.max(this.#dateMs(), Math.min(nowMs, clock.wallMs?.() ?? nowMs))
         const earlier = await findEarlierValues(id, running, { ledger, range, nowMs: dateMs })
         return earlier && { ...earlier, untilMs: nowMs + earlier.untilMs - dateMs }
       },

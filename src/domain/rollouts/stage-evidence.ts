@@ -228,7 +228,14 @@ export function* lackOf(
   heardSince: Ms = -Infinity,
 ): Steps<string | null> {
   const ofStage = yield* unitsOfStage(reporters, delivery)
+  const unproven = yield* findUnproven(reporters, delivery)
+  const untried =
+    unproven &&
+    `no replica of ${declaredServiceOf(unproven) ?? unproven.person} has been healthy with it, and some fail`
   if (ofStage.every(({ length }) => length === 0)) {
+    // The stage has its replicas then, but they failed before they got it.
+    if (untried !== undefined && isShare(delivery) && reporters.some((own) => own.some(isReached)))
+      return untried
     const lack = yield* emptinessOf(reporters, delivery)
     if (lack !== null) return lack
   }
@@ -241,9 +248,7 @@ export function* lackOf(
     const person = units[0]?.unit.person ?? ''
     return `${good.length} of ${units.length} replicas of ${person} have applied it, and ${applied} % must${leftText(units)}`
   }
-  const unproven = yield* findUnproven(reporters, delivery)
-  if (unproven !== undefined)
-    return `the replicas of ${declaredServiceOf(unproven) ?? unproven.person} fail, and none has been healthy with it`
+  if (untried !== undefined) return untried
   const others = isShare(delivery) ? yield* independentOf(reporters) : []
   if (others.length === 0) return null
   return `all its replicas depend on one key, so it needs one that does not: ${awaitedText(others)}`

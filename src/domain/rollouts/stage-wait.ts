@@ -49,7 +49,7 @@ const holds: Readonly<Record<StageHold, Reason>> = {
   callers: {
     why: 'another service has failed since it went out',
     remedy:
-      'If that service calls this one, this change may be the cause. To see what fails: countersign status',
+      'If that service calls this one, this change may be the cause. To see what fails: countersign services',
   },
   untried: {
     why: 'the services that it mostly concerns have not tried it',
@@ -97,11 +97,12 @@ export function* explainWait(
   // eslint-disable-next-line local/no-sentence-matching -- It is a member of a union, so the compiler checks it.
   const isMetricBad = signals.some(({ problem }) => problem === 'is bad')
   // What to do about failing replicas is the verdict's to say.
-  if (isMetricBad || hold === 'callers')
+  if (isMetricBad || (hold === 'callers' && verdict === undefined))
     nextSteps.push(`To undo the change: countersign rollback ${id}`)
   // A waiver is for evidence that is missing, not for evidence of harm, unless that is the word of one service.
   const isHarmful =
     isMetricBad ||
+    verdict?.rows.some(({ kind }) => kind === 'untested' || kind === 'comparing') === true ||
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
     )

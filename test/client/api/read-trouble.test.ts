@@ -195,3 +195,21 @@ await t.test(
     t.match(text, /Then .* by dev/)
   },
 )
+
+await t.test(
+  'a change that failing replicas need is moved on, or its freeze is named',
+  async (t) => {
+    const scene = shop()
+    scene.set({ 'shop/pool': 2 }, { stages: twoStages })
+    const verdict = { kind: 'forward', steps: ['forward'], suspects: [], stepTexts: [] }
+    const source = { adoption: async () => adoption(1, [], { verdict }) }
+    t.same(
+      (await ask(scene, 'dave', source)).steps.map(({ kind }) => kind),
+      ['follow', 'hurry'],
+    )
+    scene.freeze('**', 'ordinary')
+    const { alone, text } = await ask(scene, 'dave', source)
+    t.same(alone, [])
+    t.match(text, /is frozen by[^]*reaches no further replica/)
+  },
+)

@@ -149,7 +149,8 @@ await t.test('a replica reads from the receipt whether a change may be tested', 
     base: [{ path: secret, modRevision: 0 }],
     ops: [{ action: 'put', path: secret, sealed: { ciphertext: 'AAAA', keyReference: 'vault' } }],
   })
-  const { changeId } = await harness.client.propose(sign(composed, alice))
+  const { changeId } = composed.body
+  await harness.client.propose(sign(composed, alice))
   await approve(harness, { changeId })
   t.same([await stateOf(changeId), await ledger.automaticRollbackUntil(changeId)], ['ACTIVE', 0])
 })

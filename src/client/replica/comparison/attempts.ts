@@ -13,15 +13,13 @@ import type { Turn } from '../../../domain/rollouts/index.js'
 import type { Values } from '../decision/values.js'
 import { attemptMsMax, failingMsMin, heartbeatMsMin, lookUpMsMax } from '../limits.js'
 import type { Program } from '../program.js'
-import type { DatedProblem } from '../reporter.js'
+import type { AskForOrder, DatedProblem } from '../reporter.js'
 import type { Clock } from '../time.js'
 import type { EarlierValues } from './earlier-values.js'
 
 const askAgainMs = { min: 500, max: 5000 }
 /** A replica whose program has ended stays this long, so that every node hears of it and can give an order. */
 const lingerMs = 2500
-
-export type AskForOrder = (deadlineMs: number, signal: AbortSignal) => Promise<Turn>
 
 interface AttemptsOptions {
   readonly program: Program

@@ -14,6 +14,8 @@ import type { KnownUnit } from '../types.js'
 
 /** Each attempt is watched for longer than the failure took to show, or a restart would hide a leak. */
 const watched = { msMin: 30_000, times: 1.5 }
+/** A replica that is stopped sooner has not had the time to recover. */
+const triedMsMin = 15_000
 /** A replica that has no outcome by then holds up no other verdict. */
 const startMsMax = 6 * 60 * 1000
 /** The first replica must outlast the second by this much. */
@@ -35,6 +37,8 @@ export interface Comparison {
   readonly first: KnownUnit
   /** The other replicas that were failing then. */
   readonly others: ReadonlySet<string>
+  /** How long the first has been starting with the earlier values. */
+  readonly triedMs: number
   /** The time for which the first has been healthy with the earlier values. */
   readonly well?: { readonly from: Ms; readonly to: Ms }
   /** When the second was last seen starting. */
@@ -81,7 +85,7 @@ export function beginComparison(
   const leftMs = (until - nowMs) / (replicas.length > 1 ? 1 : 2)
   const watchMs = Math.max(watched.msMin, Math.min(watched.times * ranMs + provenMs, leftMs))
   const others = new Set(failing.flatMap(({ unit }) => (unit === first.unit ? [] : unit)))
-  return { changeId, beganAt: nowMs, watchMs, first, others }
+  return { changeId, beganAt: nowMs, watchMs, first, others, triedMs: 0 }
 }
 
 /** Takes in the latest reports of the replicas with the change. `void` means that it has ended and shown nothing. */
@@ -98,13 +102,17 @@ export function advanceComparison(
     if (before.restartedAt !== undefined && before.others.size === 0)
       return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')
     const isOvertaken = (first?.revision ?? 0) > before.first.revision
-    return isOvertaken || before.well !== undefined ? 'void' : 'cleared'
+    const isCutShort = first?.startedAt !== before.first.startedAt && before.triedMs < triedMsMin
+    return isOvertaken || isCutShort || before.well !== undefined ? 'void' : 'cleared'
   }
   if (attempt.kind === 'approved')
     return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')
   if (attempt.health === 'failing') return 'cleared'
   if (attempt.health === 'declined') return 'declined'
-  if (attempt.health === 'starting') return nowMs < before.beganAt + startMsMax ? before : 'void'
+  if (attempt.health === 'starting') {
+    const triedMs = first.heardAt - before.beganAt
+    return triedMs < startMsMax ? { ...before, triedMs } : 'void'
+  }
   const well = { from: before.well?.from ?? nowMs, to: first.heardAt }
   return weigh(noteRestarts({ ...before, well }, replicas, nowMs), nowMs, 'running')
 }

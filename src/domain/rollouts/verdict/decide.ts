@@ -39,9 +39,9 @@ export function decideVerdict(row: Row, context: Context): VerdictKind {
 
 function readRow(row: Row, context: Context): VerdictKind {
   const { comparison } = context
-  const isWell = row.with.healthy > 0 && row.with.failing <= row.with.healthy * unwellShareMax
+  const isHealthy = row.with.healthy > 0 && row.with.failing <= row.with.healthy * unwellShareMax
   const isOutage = row.without.failing > row.without.healthy
-  if (isWell && isOutage && row.harm !== 'refused') return 'forward'
+  if (isHealthy && isOutage && row.harm !== 'refused') return 'forward'
   if (row.failed.length === 0)
     return row.without.failing + row.without.silent > 0 ? 'unrelated' : 'healthy'
 

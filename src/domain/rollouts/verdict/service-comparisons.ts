@@ -111,6 +111,7 @@ export class ServiceComparisons {
     this.#wanted = next.changeId
     if (this.#results.has(next.changeId) && nowMs < testedAt(next) + repeatAfterMs) return
     const isBusy = next.replicas.some((unit) => {
+      if (unit.presence === 'left') return false
       const { kind, health } = attemptOf(unit) ?? {}
       return (
         kind === 'earlier' &&

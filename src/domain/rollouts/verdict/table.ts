@@ -63,7 +63,12 @@ export interface Moment {
 export function* countRow(service: readonly Standing[], moment: Moment): Steps<Row> {
   const suspected = yield* filterInSteps(service, (one) => countsAgainst(one, moment.history))
   const blamed = new Set(suspected)
-  const hasIt = (one: Standing): boolean => blamed.has(one) || hasChange(one)
+  const isAnyHealthy = service.some(isHealthyWith)
+  // A failing replica that is just trying the change as its cure has not failed with it.
+  const isBeingCured = ({ hasOlderProblem, unit }: Standing): boolean =>
+    isAnyHealthy && hasOlderProblem === true && isTakingTurn(unit)
+  const hasIt = (one: Standing): boolean =>
+    blamed.has(one) || (hasChange(one) && !isBeingCured(one))
   const replicas = currentReplicas(service)
   const having = yield* filterInSteps(replicas, hasIt)
   const failed = [...new Set([...suspected, ...having.filter((one) => isUnhealthy(one))])]

@@ -209,7 +209,7 @@ const innocentKinds: readonly VerdictKind[] = [
   'new',
 ]
 
-/** Returns the changes that could be the cause of a service's trouble, the newest first. */
+/** Returns the changes that could be the cause of a service's trouble: its own and then those of others, the newest first. */
 function suspectsAmong(findings: readonly Finding[]): readonly Hex16[] {
   const idOf = ({ survey }: Finding): Hex16 => survey.change.changeId
   const decisive = findings.filter(({ kind }) => isDecisive(kind))
@@ -221,7 +221,7 @@ function suspectsAmong(findings: readonly Finding[]): readonly Hex16[] {
       (one) => !innocentKinds.includes(one.kind) || (cleared.length > 1 && cleared.includes(one)),
     )
     .map(idOf)
-  return [...own, ...findings.flatMap(({ suspects }) => suspects)].reverse()
+  return [...findings.flatMap(({ suspects }) => suspects), ...own].reverse()
 }
 
 function* rule(survey: Survey, given: readonly Ranked[], sight: Sight): Steps<Ruling> {

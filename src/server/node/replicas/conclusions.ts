@@ -167,8 +167,10 @@ export class Conclusions {
     const causes = [...situation.outsideCauses.values()].filter(
       ({ failed: [one] }) => one && counts(one),
     )
-    if (yield* isHeldByCallers(causes, reach, reporters, situation)) return 'callers'
     const kinds = ruling?.verdict.rows.map(({ kind }) => kind) ?? []
+    // A service that is down for lack of the change must get it, and its callers may fail for just that reason.
+    if (!kinds.includes('forward') && (yield* isHeldByCallers(causes, reach, reporters, situation)))
+      return 'callers'
     // Such a stage cannot pass, but it still selects units of the other services, which may fail too.
     if (kinds.includes('outweighed')) this.#good.delete(changeId)
     // A unit that an accident has ended, and that has been replaced, will never come back.
@@ -233,7 +235,15 @@ export class Conclusions {
   }
 
   *#stage(
-    { changeId, reach, delivery, wants, watch, mayPassEarly }: RecentChange,
+    {
+      changeId,
+      reach,
+      delivery,
+      wants,
+      watch,
+      mayPassEarly = false,
+      isWaivable = false,
+    }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
     { nowMs, isSignalGood, reads, rulingOn, hasOlderEdge = false }: Situation,
@@ -277,7 +287,8 @@ export class Conclusions {
     const evidence = yield* filterInSteps(allOf(reporters), isEvidence)
     if (yield* isOutweighed(evidence, reach, reporters, reads)) return 'untried'
     const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
-    const isEarly = mayPassEarly === true && nowMs < sinceMs + durationMs(stage.bake)
+    // After a long hold, the stage's time is over in the log, and only this node's own count keeps it waiting.
+    const isEarly = (mayPassEarly || isWaivable) && nowMs < sinceMs + durationMs(stage.bake)
     const cured =
       isEarly &&
       nowMs >= sinceMs + curedAfterMs &&
@@ -297,7 +308,7 @@ export class Conclusions {
     const tally = {
       ...tallyOf('pass', reporters, sinceMs),
       ...(selection && { selection }),
-      ...(cured && { cured }),
+      ...(cured && mayPassEarly && { cured }),
     }
     return { kind: 'tally', tally }
   }

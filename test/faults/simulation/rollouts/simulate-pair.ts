@@ -122,7 +122,7 @@ class Night {
   }
 
   /** True if all replicas are healthy, with exactly the approved values. */
-  get isWell(): boolean {
+  get isHealthy(): boolean {
     const { shop } = this
     const isApproved = (id: string): boolean =>
       shop.replicas.every((one) => shop.runs(one, id) !== shop.undone.includes(id))
@@ -169,7 +169,7 @@ class Night {
       const [step] = serving < shop.replicas.length ? (await readStatus(shop.cluster)).steps : []
       this.looks.push({ serving, step })
       if (at === obeyAt && step !== undefined) shop.cluster.rollBack(step.target)
-      if (at * lookEveryMs > nightMs.min && this.isWell && this.harmful.length === 0) return
+      if (at * lookEveryMs > nightMs.min && this.isHealthy && this.harmful.length === 0) return
       await this.pass(lookEveryMs)
     }
   }
@@ -193,7 +193,7 @@ export async function simulatePair(
   await night.play(pair, isAutomatic)
   const { shop, looks, bad, leaks, harmful } = night
   if (isAutomatic && harmful.length === 0)
-    shop.expect(night.isWell, 'the service did not recover by itself')
+    shop.expect(night.isHealthy, 'the service did not recover by itself')
   shop.expect(
     bad.every((id) => shop.stageOf(id) === 1),
     'a stage passed that was never healthy',

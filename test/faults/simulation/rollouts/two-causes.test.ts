@@ -226,3 +226,57 @@ for (const symptom of ['is unwell', 'crashes'] as const) {
     },
   )
 }
+
+await t.test(
+  'an attempt that is cut short shows nothing, and another replica makes it',
+  async (t) => {
+    const shop = await open({ startMs: 3000 })
+    const id = await ranWell(shop)
+    shop.failsNow = (load) => hasChange(load, id)
+    await shop.pass(minute, () => shop.cluster.findingsAbout(id).includes('comparing'))
+    shop.fleets.shop.remove(shop.replicas[0]!)
+    await shop.pass(10_000)
+    t.equal(shop.serving, 1)
+    await shop.pass(minute)
+    t.same(shop.undone, [id])
+  },
+)
+
+await t.test(
+  'another service that fails neither holds a cure, nor is told to wait for it',
+  async (t) => {
+    const shop = await open()
+    shop.fleets.cache.add(0)
+    await shop.pass(minute)
+    const id = shop.change('shop', '10m')
+    await shop.pass(20_000)
+    shop.fleets.cache.replicas[0]!.isBroken = true
+    shop.failsNow = (load) => !hasChange(load, id)
+    await shop.pass(8000)
+    const { steps, text } = await readStatus(shop.cluster)
+    t.same(
+      steps.flatMap(({ target, kind }) => (target === id ? kind : [])),
+      ['follow'],
+    )
+    t.notMatch(text, 'To undo the change')
+    await shop.pass(minute, () => shop.serving === 3)
+    t.equal(shop.serving, 3)
+  },
+)
+
+await t.test('a cure also ends a stage whose time has passed in a pause', async (t) => {
+  const shop = await open()
+  const id = shop.change('shop', '2m')
+  await shop.pass(20_000)
+  shop.cluster.harness.steer('pause', 'bob', id)
+  await shop.pass(2 * minute)
+  shop.fleets.shop.restart(
+    shop.replicas.find((one) => shop.runs(one, id))!,
+    0,
+  )
+  await shop.pass(10_000)
+  shop.failsNow = (load) => !hasChange(load, id)
+  shop.cluster.harness.steer('resume', 'bob', id)
+  await shop.pass(45_000)
+  t.equal(shop.serving, 3)
+})

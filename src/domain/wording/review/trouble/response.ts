@@ -73,17 +73,23 @@ function whyKept(
   return nextStepTexts(adoption).length > 0 ? undefined : 'no detector has blamed it so far'
 }
 
-function rolloutLines({
-  change: { rollout, explanation, activation },
-  adoption,
-}: ChangeFacts): string[] {
+export const waitsForReports = ({ rules }: ChangeView): boolean =>
+  rules.some(({ rule }) => rule.bake?.reports !== undefined)
+
+/** Returns what keeps the change from further replicas whatever those report, such as a freeze. */
+export const holdTexts = ({ explanation }: ChangeView): readonly string[] =>
+  explanation.blocked.filter((one) => !isExplainedByUnits(one)).map((one) => obstacleText(one))
+
+function rolloutLines({ change, adoption }: ChangeFacts): readonly string[] {
+  const { rollout } = change
   if (rollout === undefined || rollout.state === 'everywhere') return []
   const stage = stageNumberText(rollout)
   if (rollout.state === 'paused') return [`The rollout is paused in ${stage}.`]
   const waits = adoption?.waitsFor === undefined ? '' : `: ${escapeLine(adoption.waitsFor)}`
-  const unwatched =
-    activation?.reports === undefined ? ', and failing replicas do not stop its stages' : ''
-  if (rollout.state === 'running') return [`The rollout is in ${stage}${unwatched}${waits}.`]
-  const holds = explanation.blocked.filter((one) => !isExplainedByUnits(one))
-  return [`It holds the rollout in ${stage}${waits}.`, ...holds.map((one) => obstacleText(one))]
+  const unwatched = waitsForReports(change) ? '' : ', and failing replicas do not stop its stages'
+  const state =
+    rollout.state === 'running'
+      ? `The rollout is in ${stage}${unwatched}${waits}.`
+      : `It holds the rollout in ${stage}${waits}.`
+  return [state, ...holdTexts(change)]
 }

@@ -17,7 +17,7 @@ import { escapeLine } from '../escape.js'
 import { rolloutCommand } from '../next-commands.js'
 import { plainWords } from '../plain-words.js'
 import { possibleActions } from '../possible-actions.js'
-import { canRollBack, isRollbackHarmful } from './response.js'
+import { canRollBack, holdTexts, isRollbackHarmful, waitsForReports } from './response.js'
 import { isBystander } from './stranded-units.js'
 import { namesText, switchStep, whoText } from './switch-step.js'
 import type { ChangeFacts, Circumstances, TroubleFacts, TroubleStep } from './types.js'
@@ -77,25 +77,26 @@ function inspectSteps({ service, changes }: TroubleFacts): readonly TroubleStep[
       target: service.name,
       isAlone: true,
       label: 'Look at its replicas',
-      text: 'No change is known to be the cause, and undoing the wrong one can make it worse.',
+      text: 'Nothing shows that undoing a change would help now, and it could make things worse.',
       command: `countersign services ${escapeLine(shellWord(service.name))}`,
     },
   ]
 }
 
 function* forwardSteps(facts: ChangeFacts, circumstances: Circumstances): Iterable<Found> {
-  const { changeId: target, rollout, activation, paths } = facts.change
+  const { changeId: target, rollout, paths } = facts.change
   const id = shortId(target)
   if (rollout?.state === 'paused') {
     yield (
       grantStep('resume', facts, circumstances) ??
       `Others can let it go on: ${rolloutCommand('resume', target)}`
     )
+  } else if (holdTexts(facts.change).length > 0) {
+    yield `${id} reaches no further replica while its rollout is held. To see how to end that: countersign show ${id}`
   } else {
-    const text =
-      activation?.reports === undefined
-        ? 'The other replicas get it when their stage begins.'
-        : 'The nodes try it on a failing replica. If that recovers, the stage ends early.'
+    const text = !waitsForReports(facts.change)
+      ? 'The other replicas get it when their stage begins.'
+      : 'The nodes try it on a failing replica. If that recovers, the stage ends early.'
     const command = `countersign show ${id} --wait 10m`
     yield { kind: 'follow', target, isAlone: true, label: `Let ${id} go on`, text, command }
   }

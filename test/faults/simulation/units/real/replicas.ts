@@ -131,6 +131,7 @@ async function startExec(place: Place): Promise<Replica> {
       unit.noteHealth(revision, true)
     },
     health: () => (settings === null ? 'idle' : 'healthy'),
+    expectRestart: ignore,
     problem: ignore,
     warn: ignore,
     waiting: ignore,
