@@ -8,9 +8,10 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { maxOf } from '../../base/lists.js'
+import { covers, prefixesIn } from '../../base/prefixes.js'
 import { isVague, type Fault } from './decision/faults.js'
 import type { UnitRecord } from './decision/types.js'
-import { isUnset, type Values } from './decision/values.js'
+import { isUnset, type Values, type VersionedValue } from './decision/values.js'
 import { continuesFrom, type Snapshot } from './mirror.js'
 import type { Program } from './program.js'
 import { findStagedChanges, type StagedChange, type StagedSource } from './staged-changes.js'
@@ -49,11 +50,14 @@ export class FirstValues {
 
     const staged = await this.#findStaged(delivered)
     if (staged instanceof CountersignError) {
-      if (!isUnset(delivered.values) || this.#taken.length > 0)
-        return this.#take(delivered, this.#taken)
-      // An empty listing is no reason to start empty, or to drop what runs, while first values may be staged.
-      if (running === undefined) throw staged
-      return this.#take(delivered, asChanges(running))
+      if (this.#taken.length > 0) return this.#take(delivered, this.#taken)
+      // A prefix without values is no reason to start empty, or to drop what runs, while first values may be staged.
+      const empty = prefixesIn(this.#source).filter((prefix) =>
+        isUnset([...delivered.values].filter(([path]) => covers(prefix, path))),
+      )
+      if (running === undefined && empty.includes(prefixesIn(this.#source)[0] ?? '')) throw staged
+      const early = [...(running ?? [])].filter(([path]) => covers(empty, path))
+      return this.#take(delivered, asChanges(early))
     }
     const inUse = staged.filter((change) => running !== undefined && isIn(running, change))
     const first = (isNew ? staged : inUse).filter(({ isFirst }) => isFirst)
@@ -180,8 +184,10 @@ function applyChanges(values: Values, changes: readonly StagedChange[]): Values 
   return values.with(new Map(open.flatMap(({ edits }) => [...edits])), revision)
 }
 
-function asChanges(values: Values): readonly StagedChange[] {
-  const written = groupedBy([...values], ([, { revision }]) => revision)
+function asChanges(
+  values: readonly (readonly [string, VersionedValue])[],
+): readonly StagedChange[] {
+  const written = groupedBy(values, ([, { revision }]) => revision)
   return Array.from(written, ([revision, edits]) => ({
     revision,
     edits: new Map(edits),

@@ -12,7 +12,7 @@ export interface StagedChange {
   /** The revision that wrote it. */
   readonly revision: number
   readonly edits: Edits
-  /** True if it sets a value under one of the unit's prefixes that had none for all readers. */
+  /** True if it sets the first values of the unit's own prefix, or only such of its other prefixes. */
   readonly isFirst: boolean
 }
 
@@ -40,12 +40,16 @@ export async function findStagedChanges(
   )
   const changes: StagedChange[] = []
   for (const [revision, written] of groupedBy(lacked, ({ modRevision }) => modRevision)) {
-    let isFirst = false
+    const areEmpty: boolean[] = []
     for (const prefix of prefixesIn(source)) {
       if (!written.some(({ path }) => covers(prefix, path))) continue
       const present = [...values].filter(([path]) => covers(prefix, path) && !isLayoutPath(path))
-      isFirst ||= !(await wasRolledOutBefore(source, present, entries, revision))
+      areEmpty.push(!(await wasRolledOutBefore(source, present, entries, revision)))
     }
+    // The first value of a shared prefix must not carry a change of the service's own past its stages.
+    const [own = source.prefix] = prefixesIn(source)
+    const writesOwn = written.some(({ path }) => covers(own, path))
+    const isFirst = areEmpty[0] === true && (writesOwn || !areEmpty.includes(false))
     changes.push({ revision, isFirst, edits: await readEdits(source, written, values) })
   }
   return changes

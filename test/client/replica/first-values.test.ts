@@ -5,7 +5,7 @@ import { CountersignError } from '../../../src/base/errors.js'
 import type { ConfigValues } from '../../../src/client/library/index.js'
 import { edgeBelow } from '../../daemons/edge/upstream.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { shopCluster, until, valuesOf } from './units.js'
+import { prefix, shopCluster, until, valuesOf } from './units.js'
 
 const labels = [{ name: 'canary', value: 'yes' }]
 const stagedFor = (bake: string) =>
@@ -88,4 +88,28 @@ await t.test('first values without a receipt are not taken', async (t) => {
   cluster.write({ POOL: 5 }, staged)
   cluster.node.receipt = () => Promise.reject(new CountersignError('UNKNOWN_CHANGE', 'Gone.'))
   await t.rejects(cluster.start(takesAnything), { code: 'UNPROVEN' })
+})
+
+const shared = { ...takesAnything, prefix: [prefix, '/prod/shared/'] }
+
+await t.test('the first shared value carries no other change past its stages', async (t) => {
+  const cluster = await shopCluster(t)
+  cluster.write({ POOL: 1 })
+  cluster.write({ POOL: 2, '/prod/shared/MAIL': 'mail' }, staged)
+  t.strictSame(valuesOf(await cluster.start(shared)), { POOL: 1 })
+})
+
+await t.test('a failed look-up does not leave a replica with only its shared values', async (t) => {
+  const cluster = await shopCluster(t)
+  const cacheDir = t.testdir()
+  cluster.write({ '/prod/shared/MAIL': 'mail' })
+  const first = cluster.write({ POOL: 5 }, staged)
+  await (await cluster.start({ ...shared, cacheDir })).config.close()
+  const receipt = cluster.node.receipt.bind(cluster.node)
+  cluster.node.receipt = (...given) =>
+    JSON.stringify(given[0]).includes(first)
+      ? Promise.reject(new CountersignError('UNKNOWN_CHANGE', 'Gone.'))
+      : receipt(...given)
+  t.strictSame(valuesOf(await cluster.start({ ...shared, cacheDir })), { MAIL: 'mail', POOL: 5 })
+  await t.rejects(cluster.start(shared), { code: 'UNPROVEN' })
 })
