@@ -127,6 +127,7 @@ export type VerdictKind =
   | 'alike'
   | 'few'
   | 'unknown'
+  | 'unproven'
   // People must decide.
   | 'protected'
   | 'new'

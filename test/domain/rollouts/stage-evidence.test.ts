@@ -95,8 +95,8 @@ await t.test('what a share stage lacks', (t) => {
     ['one gone before the change', [unit('a', applied), unit('b', problem('silent', 5))], null],
     ['one failing before the change', [unit('a', applied), unit('b', older)], null],
     ['one in an older crash loop', [unit('a', applied), unit('b', problem('died', 5))], null],
-    ['its only unit failing before', [unit('b', older), ...fleet(3)], /not selected/],
-    ['all failing before', [unit('a', older), unit('b', older)], /had a problem before/],
+    ['its only unit failing before', [unit('b', older), ...fleet(3)], /has been healthy with it/],
+    ['all failing before', [unit('a', older), unit('b', older)], /has been healthy with it/],
   ]
   for (const [name, units, expected] of cases) {
     if (expected === null) t.equal(lack(selected, units), null, name)

@@ -154,3 +154,15 @@ await t.test('a replica reads from the receipt whether a change may be tested', 
   await approve(harness, { changeId })
   t.same([await stateOf(changeId), await ledger.automaticRollbackUntil(changeId)], ['ACTIVE', 0])
 })
+
+await t.test('the emergency that status offers gives a rollout to all readers', async (t) => {
+  const at = `${prefixes.staged}token`
+  const staged = ['--title=Rotate', `--set=${at}=new`, '--rollback=none']
+  const id = await approve(harness, await run(harness, 'propose', '--as=alice', ...staged))
+  await t.rejects(harness.client.get(at), { code: 'UNKNOWN_PATH' })
+  const hurry = [`--like=${id}`, '--emergency', '--reason=The old one is retired']
+  const emergency = String((await run(harness, 'propose', '--as=alice', ...hurry))['changeId'])
+  await run(harness, 'approve', emergency, '--as=bob')
+  t.match((await harness.client.getChange(emergency)).value.title, 'to all replicas at once')
+  t.match((await harness.client.get(at)).value, { changeId: emergency, content: { value: 'new' } })
+})

@@ -25,7 +25,7 @@ const lead = { ms: 5000, times: 1.25 }
  * - `confirmed`: the earlier values helped, and a restart did not.
  * - `cleared`: the earlier values did not help, or not for long.
  * - `restarted`: both helped.
- * - `declined`: the replica could not work out the earlier values, or its receipts did not allow them.
+ * - `declined`: the replica could not verify the earlier values, or was stopped before it could try them.
  */
 export type Outcome = 'confirmed' | 'cleared' | 'restarted' | 'declined'
 
@@ -103,7 +103,8 @@ export function advanceComparison(
       return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')
     const isOvertaken = (first?.revision ?? 0) > before.first.revision
     const isCutShort = first?.startedAt !== before.first.startedAt && before.triedMs < triedMsMin
-    return isOvertaken || isCutShort || before.well !== undefined ? 'void' : 'cleared'
+    if (isOvertaken || before.well !== undefined) return 'void'
+    return isCutShort ? 'declined' : 'cleared'
   }
   if (attempt.kind === 'approved')
     return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')

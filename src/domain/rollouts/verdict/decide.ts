@@ -10,7 +10,7 @@ import type { Ms } from '../../../core/approval/index.js'
 import { recoveredWithinMs, reportedWithinMs } from '../accidents.js'
 import type { NextStep, VerdictKind } from '../types.js'
 import type { Outcome } from './comparison.js'
-import { unwellShareMax, type Row } from './table.js'
+import { unwellShareMax, type Row, type RowAfterRollback } from './table.js'
 
 /** What is known besides the row. */
 export interface Context {
@@ -34,7 +34,9 @@ export interface Context {
 
 export function decideVerdict(row: Row, context: Context): VerdictKind {
   const kind = readRow(row, context)
-  return context.comparison === 'running' && kind !== 'harmful' ? 'comparing' : kind
+  return context.comparison === 'running' && kind !== 'harmful' && kind !== 'unproven'
+    ? 'comparing'
+    : kind
 }
 
 function readRow(row: Row, context: Context): VerdictKind {
@@ -61,6 +63,7 @@ function readRow(row: Row, context: Context): VerdictKind {
 
 function decideOnHarm(row: Row, { isOverLimit, protection, nowMs }: Context): VerdictKind {
   if (!isOverLimit) return 'few'
+  if (row.harm === 'remaining') return 'unproven'
   const isAlone = row.with.healthy + row.without.healthy === 0
   const isPlain = row.harm === 'refused' || (row.harm === 'at once' && protection === 'none')
   // A common cause may show on these replicas first, so the others get the time to report it too.
@@ -80,9 +83,9 @@ function decideWithoutComparison(row: Row, context: Context): VerdictKind {
   return 2 * row.lasting > row.with.failing + healthyAnywhere ? 'lasting' : 'untested'
 }
 
-export function decideAfterRollback(row: Pick<Row, 'with' | 'without' | 'isLatest'>): VerdictKind {
+export function decideAfterRollback(row: RowAfterRollback): VerdictKind {
   if (row.without.failing <= row.without.healthy) return 'healthy'
-  return row.isLatest && row.with.healthy > row.with.failing ? 'needed' : 'unhelped'
+  return row.failsOnlyWithout && row.with.healthy > row.with.failing ? 'needed' : 'unhelped'
 }
 
 /** A step that could cost a healthy replica comes first only on evidence. */
@@ -92,6 +95,7 @@ const nextSteps: Readonly<Record<VerdictKind, readonly NextStep[]>> = {
   forward: ['forward'],
   needed: ['undo-rollback'],
   outweighed: ['inspect', 'rollback'],
+  unproven: ['inspect', 'rollback'],
   lasting: ['inspect', 'rollback'],
   comparing: ['inspect', 'rollback'],
   untested: ['inspect', 'rollback'],
@@ -117,7 +121,7 @@ export const isDecisive = (kind: VerdictKind): boolean =>
 
 /** True if the detectors ask for the rollback. */
 export const isBlaming = (kind: VerdictKind): boolean =>
-  kind === 'harmful' || kind === 'confirmed' || kind === 'lasting'
+  kind === 'harmful' || kind === 'confirmed' || kind === 'lasting' || kind === 'unproven'
 
 /** Returns what to do about a change with these verdicts, one for each service. If they conflict, people must look. */
 export function decideNextSteps(kinds: readonly VerdictKind[]): readonly NextStep[] {

@@ -16,6 +16,7 @@ const findings: Readonly<Record<VerdictKind, string>> = {
     'Only one service reports failures, and this change mostly concerns others, so it is not rolled back. People must decide whether to undo it.',
   lasting:
     'Most replicas with this change have failed for a minute, and none can try the earlier values.',
+  unproven: 'Undoing a later change has not helped, and no replica has run this one well.',
   comparing:
     'One failing replica is trying the earlier values, and counts as failing meanwhile. The change is rolled back only if that helps, and a restart does not.',
   untested: 'The cause is unknown.',
@@ -28,7 +29,7 @@ const findings: Readonly<Record<VerdictKind, string>> = {
   few: 'The replicas that are down are silent or a minority. That is no evidence against this change, so it is not rolled back. Look at their hosts.',
   early: 'The failures have only just begun, so it is too early to tell their cause.',
   unhelped:
-    'Replicas still fail with the old values. Either the cause lies elsewhere, or those no longer work.',
+    'Replicas still fail after the rollback. Either the cause lies elsewhere, or the old values no longer work.',
   cleared:
     'A failing replica tried the earlier values, and that did not help. So the change is not rolled back, and all replicas keep it. Look at the services that they call, and whether the change overloads one, which a single replica cannot show.',
   restarted:

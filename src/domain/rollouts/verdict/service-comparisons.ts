@@ -23,6 +23,8 @@ const rollbackComesMs = 60_000
 /** A large service asks not much more often than a small one. */
 const askAgainMs = { min: 500, perReplica: 4, max: 5000 }
 
+const runOf = ({ unit, startedAt }: KnownUnit): string => `${startedAt} ${unit}`
+
 export const noComparison: Turn = { state: 'stopped', askAgainMs: askAgainMs.max }
 
 /** A change that the service has. */
@@ -37,6 +39,8 @@ export interface Candidate {
 export class ServiceComparisons {
   #running: Comparison | undefined
   readonly #results = new Map<Hex16, { readonly outcome: Outcome; readonly at: Ms }>()
+  /** For each change, the run that has last declined it. */
+  readonly #declinedBy = new Map<Hex16, string>()
   #offeredAt: Ms = -Infinity
   #order: { readonly unit: string; readonly turn: Turn } | undefined
   /** The replica whose attempt has shown nothing, until another comparison is ordered. */
@@ -69,10 +73,11 @@ export class ServiceComparisons {
   }
 
   #observeChange({ changeId, until, replicas }: Candidate, nowMs: Ms): void {
+    const declined = new Set(this.#declinedBy.values())
     for (const unit of replicas)
-      if (attemptOf(unit) && unit.problem?.kind !== 'silent')
+      if (attemptOf(unit) && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent')
         this.#offeredAt = Math.max(this.#offeredAt, unit.heardAt)
-    const first = findAttempt(replicas.filter(isDown), 'earlier', changeId)
+    const first = findAttempt(this.#willing(changeId, replicas).filter(isDown), 'earlier', changeId)
     // An attempt shows in the reports for a while after its outcome.
     const isSettled = nowMs < (this.#results.get(changeId)?.at ?? -Infinity) + repeatAfterMs
     if (first !== undefined && !isSettled && this.#voided !== first.unit)
@@ -84,13 +89,26 @@ export class ServiceComparisons {
       this.#tell(chooseSecond(next, replicas), { compared: changeId })
       return
     }
-    if (next === 'void') this.#voided = this.#running.first.unit
-    else this.#results.set(changeId, { outcome: next, at: nowMs })
+    const { first: tried } = this.#running
+    if (next === 'void') this.#voided = tried.unit
+    // One replica may have a bad node or bad luck, so a second is asked before the nodes decide without a comparison.
+    else if (next === 'declined' && !this.#declinedBy.has(changeId))
+      this.#declinedBy.set(changeId, runOf(tried))
+    else {
+      this.#results.set(changeId, { outcome: next, at: nowMs })
+      this.#declinedBy.delete(changeId)
+    }
     this.#running = undefined
   }
 
+  #willing(changeId: Hex16, replicas: readonly KnownUnit[]): readonly KnownUnit[] {
+    const declined = this.#declinedBy.get(changeId)
+    return declined === undefined ? replicas : replicas.filter((one) => runOf(one) !== declined)
+  }
+
   keep(changeIds: ReadonlySet<Hex16>): void {
-    for (const id of this.#results.keys()) if (!changeIds.has(id)) this.#results.delete(id)
+    for (const memory of [this.#results, this.#declinedBy])
+      for (const id of memory.keys()) if (!changeIds.has(id)) memory.delete(id)
   }
 
   /** A result from long before the present failure says nothing about it. */
@@ -121,7 +139,10 @@ export class ServiceComparisons {
     })
     if (isBusy) return
     this.#voided = undefined
-    this.#tell(chooseReplica(next.replicas), { compared: next.changeId, triesEarlier: true })
+    this.#tell(chooseReplica(this.#willing(next.changeId, next.replicas)), {
+      compared: next.changeId,
+      triesEarlier: true,
+    })
   }
 
   /** `unit` is undefined if the replica's offer has not arrived yet. */

@@ -98,8 +98,12 @@ export function* surveyChange(
     (own) => own.length === 1 && own.every(isHealthyWith),
   )
   const peers = yield* groupInSteps(lone.flat(), ({ unit }) => roleOf(unit))
-  const peersOf = ([only, other]: readonly Standing[]): number =>
-    only !== undefined && other === undefined ? (peers.get(roleOf(only.unit))?.length ?? 0) : 0
+  const peersOf = ([only, other]: readonly Standing[]): number => {
+    const role = only !== undefined && other === undefined ? roleOf(only.unit) : ''
+    const { length } = peers.get(role) ?? []
+    // Two that look alike may be different services, and a comparison can settle that.
+    return role !== '' && length > 1 ? length : 0
+  }
   const services = new Map<string, ServiceSurvey>()
   for (const [key, replicas] of yield* filterInSteps(all, ([one]) => troubled.has(one))) {
     const row = yield* countRow(replicas, { history, nowMs, isLastStage: !isRollingOut(reach) })

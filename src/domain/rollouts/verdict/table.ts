@@ -44,8 +44,11 @@ export interface Row {
   readonly harmedAt: Ms
   /** True if nothing else has reached one of them between the change and its failure. */
   readonly isLatest: boolean
-  /** What the rollout itself shows: a replica refuses the change, or fails with it while others do not. */
-  readonly harm: 'refused' | 'at once' | 'later' | 'none'
+  /**
+   * What the rollout itself shows: a replica refuses the change, or fails with it while others do not. `remaining` means
+   * only that a later change was undone in vain.
+   */
+  readonly harm: 'refused' | 'at once' | 'later' | 'remaining' | 'none'
   /** True if replicas that did not have the change began to fail at about the same time. */
   readonly hasCommonCause: boolean
   /** The replicas that had been running, and have failed with the change for a minute. */
@@ -94,11 +97,16 @@ export function* countRow(service: readonly Standing[], moment: Moment): Steps<R
   }
 }
 
+export interface RowAfterRollback extends Pick<Row, 'with' | 'without'> {
+  /** True if a replica fails with the old values that had not failed with the change. */
+  readonly failsOnlyWithout: boolean
+}
+
 /** After a rollback, the replicas with the change are those that have not taken the rollback yet. */
 export function countAfterRollback(
   service: readonly Standing[],
   rolledBackAt: number,
-): Pick<Row, 'with' | 'without' | 'isLatest'> {
+): RowAfterRollback {
   const hasTried = ({ unit }: Standing): boolean =>
     triedRevisionsOf(unit).some((revision) => revision >= rolledBackAt)
   const hasIt = (one: Standing): boolean =>
@@ -108,12 +116,12 @@ export function countAfterRollback(
   const without = replicas.filter(
     (one) => !hasIt(one) && (one.at === undefined || !isUnhealthy(one) || hasTried(one)),
   )
-  const wasHealthy = ({ unit }: Standing): boolean =>
-    (triedRevisionsOf(unit)[0] ?? 0) >= rolledBackAt
+  const failsOnlyWithout = (one: Standing): boolean =>
+    one.at === undefined ? isUnhealthy(one) : (triedRevisionsOf(one.unit)[0] ?? 0) >= rolledBackAt
   return {
     with: count(replicas.filter(hasIt)),
     without: count(without),
-    isLatest: without.some(wasHealthy),
+    failsOnlyWithout: without.some(failsOnlyWithout),
   }
 }
 
@@ -182,6 +190,8 @@ function* findHarm(
     return !isLost(one.unit) && (failsLate(one) ? suspected.length > well : hasTakenIt(one))
   })
   if (harmed.length === 0) return 'none'
+  if (!hasControls && harmed.slice(0, 1).some(({ unit }) => suspectsOf(unit, history).length > 0))
+    return 'remaining'
   const isAtOnce = suspected.some(({ unit }) => (unit.trouble?.healthyMs ?? 0) < atOnceMs)
   return isAtOnce && !isProven ? 'at once' : 'later'
 }

@@ -168,16 +168,20 @@ export class Conclusions {
       ({ failed: [one] }) => one && counts(one),
     )
     const kinds = ruling?.verdict.rows.map(({ kind }) => kind) ?? []
+    const hasCallers = yield* isHeldByCallers(causes, reach, reporters, situation)
     // A service that is down for lack of the change must get it, and its callers may fail for just that reason.
-    if (!kinds.includes('forward') && (yield* isHeldByCallers(causes, reach, reporters, situation)))
-      return 'callers'
+    if (hasCallers && !kinds.includes('forward')) return 'callers'
     // Such a stage cannot pass, but it still selects units of the other services, which may fail too.
     if (kinds.includes('outweighed')) this.#good.delete(changeId)
     // A unit that an accident has ended, and that has been replaced, will never come back.
     else if (blamed.length > 0 && !kinds.includes('early'))
       reporters = yield* filterEach(reporters, ({ unit }) => !unit.isReplaced)
     if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
-    return yield* this.#stage(change, reporters, criteria, situation)
+    const found = yield* this.#stage(change, reporters, criteria, situation)
+    const passes =
+      typeof found === 'object' && found?.kind === 'tally' && found.tally.verdict === 'pass'
+    // Only a cure for every key outweighs the callers, or one service could take that protection from another.
+    return passes && hasCallers && !(yield* isCure(reporters, terms.applied)) ? 'callers' : found
   }
 
   /**

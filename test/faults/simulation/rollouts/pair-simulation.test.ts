@@ -7,13 +7,18 @@ const replay = process.env['PAIR_SEED']
 const rounds = Number(process.env['PAIR_ROUNDS'] ?? 1)
 t.setTimeout((rounds + 1) * 900_000)
 
+const harmful: readonly string[] = ['a bad change', 'a slow leak']
 let followed = 0
 for (const [seed, pair] of Array.from({ length: rounds }, () => pairs)
   .flat()
   .entries()) {
   if (replay !== undefined && seed !== Number(replay)) continue
   const name = `${pair.first}, and ${pair.second} ${pair.phase} (${seed})`
-  t.same((await simulatePair(pair, seed, 'on')).broken, [], name)
+  const { broken, left } = await simulatePair(pair, seed, 'on')
+  t.same(broken, [], name)
+  // Each change is tested alone, which cannot show that two are harmful.
+  if (![pair.first, pair.second].every((cause) => harmful.includes(cause)))
+    t.equal(left, 0, `${name}: the nodes undo what is harmful`)
   // Only a harmful change gives `status` a reason to advise a rollback.
   if (![pair.first, pair.second].includes('a bad change')) continue
   const manual = await simulatePair(pair, seed, 'off')
