@@ -15,7 +15,7 @@ interface Unit {
   readonly config: Config
 }
 
-const prefix = '/prod/shop/'
+export const prefix = '/prod/shop/'
 const marker = 'MARKER_'
 
 /** Values by their names. Undefined deletes. */

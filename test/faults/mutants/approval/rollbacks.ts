@@ -104,8 +104,8 @@ export const rollbackMutants: readonly Mutant[] = [
     name: 'rollback by one service',
     breaks: 'the reports of one service undo a change that mostly concerns others',
     source: 'rollback by detectors',
-    file: 'src/server/node/replicas/conclusions.ts',
-    find: '!(yield* isOutweighed(failure.failed, reach, reporters, situation.reads))',
-    replace: 'true',
+    file: 'src/domain/rollouts/verdict/verdicts.ts',
+    find: '(yield* isOutweighed(failure.failed, change.reach, reporters, sight.reads))',
+    replace: 'false',
   },
 ]

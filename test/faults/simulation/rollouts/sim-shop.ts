@@ -30,6 +30,8 @@ export class SimShop {
   /** Says whether a replica that starts with these changes fails. */
   isBad: (changes: readonly string[], replica: Replica) => boolean = () => false
   failsNow: (load: Load) => boolean = () => false
+  /** Says whether a replica has crashed with a change that is rolled back. It then takes that rollback without a turn. */
+  mayHurry: (replica: Replica) => boolean = () => false
   /** The replicas that were serving until they were given values that do not work. */
   readonly harmed = new Set<Replica>()
   readonly #link: SimLink
@@ -159,7 +161,8 @@ export class SimShop {
     for (const replica of restarted)
       if (replica.process?.program.loading?.isBad) this.harmed.add(replica)
     this.expect(
-      restarted.length <= Math.max(1, fleet.replicas.length / 4),
+      restarted.filter((one) => !this.mayHurry(one)).length <=
+        Math.max(1, fleet.replicas.length / 4),
       'budget: more than a quarter of the healthy units restarted at once',
     )
   }

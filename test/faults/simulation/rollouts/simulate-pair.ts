@@ -99,6 +99,9 @@ class Night {
     const shop = (this.shop = new SimShop(scenario))
     this.#isRetiredEarly = shop.random.chance(0.5)
     shop.isBad = (ids) => this.bad.some((id) => ids.includes(id))
+    shop.mayHurry = (one) =>
+      scenario.symptom === 'crashes' &&
+      this.leaks.some((id) => shop.undone.includes(id) && shop.runs(one, id))
     shop.failsNow = (load) =>
       this.away > 0 ||
       this.moves.some(({ id, isRetired }) => isRetired && !hasChange(load, id)) ||
