@@ -54,10 +54,11 @@ function readRow(row: Row, context: Context): VerdictKind {
   const isLeftOver = row.harmedAt <= context.outageAt
   if (row.harm === 'refused' || (row.harm !== 'none' && !row.hasCommonCause && !isLeftOver))
     return decideOnHarm(row, context)
+  if (comparison === 'confirmed' && !isMinority) return comparison
   if (isOutage || (row.hasCommonCause && row.without.failing > 0)) return 'alike'
   if (comparison === 'restarted') return comparison
   if (isMinority) return 'few'
-  if (comparison === 'confirmed' || comparison === 'cleared') return comparison
+  if (comparison === 'cleared') return comparison
   return comparison === 'offered' ? 'untested' : decideWithoutComparison(row, context)
 }
 

@@ -2,6 +2,7 @@
 import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { recoveredWithinMs, reportedWithinMs } from '../accidents.js'
 import { provenMs } from '../services.js'
+import { isEvidence } from '../stage-evidence.js'
 import { isReached } from '../standing.js'
 import type { VerdictKind } from '../types.js'
 import { decideAfterRollback, decideVerdict, isDecisive, type Context } from './decide.js'
@@ -95,6 +96,8 @@ export class ServiceVerdicts {
   #needsTest(finding: Finding, sight: Sight): boolean {
     const { kind, row, survey } = finding
     if (!isTestable(finding) || !mayHaveRunWithout(finding, sight)) return false
+    // A replica that was healthy until it took the change may have another reason to fail than the others.
+    if (kind === 'alike') return row.harm === 'at once'
     const { outageAt = -Infinity } = this.#past.get(survey.change.changeId) ?? {}
     const mayRecover =
       row.without.healthy > 0 && !row.hasCommonCause && sight.nowMs < outageAt + provenMs
@@ -109,9 +112,11 @@ const isTestable = ({ survey, protection }: Entry): boolean =>
 const mayHaveRunWithout = ({ row, isNewcomer, survey }: Entry, { listensSince }: Sight): boolean =>
   ((row.hasRunWithout || row.failed.length === 0) && !isNewcomer) || survey.change.at < listensSince
 
-function candidateOf({ survey, replicas }: Entry): Candidate {
+function candidateOf({ survey, replicas, row }: Entry): Candidate {
   const { changeId, until = Infinity } = survey.change
-  const present = replicas.filter((one) => isReached(one) && !one.unit.isReplaced)
+  // While replicas fail without the change too, one that failed before it could show nothing.
+  const isTelling = row.isLatest && row.without.failing > 0 ? isEvidence : isReached
+  const present = replicas.filter((one) => isTelling(one) && !one.unit.isReplaced)
   return { changeId, until, replicas: present.map(({ unit }) => unit) }
 }
 
