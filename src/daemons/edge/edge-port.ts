@@ -141,6 +141,7 @@ export class EdgePort implements ConfigPort {
     if (!everyStage) this.#lateListeners.add(onLate)
     return {
       delivered: () => subscription.delivered(),
+      isCatchingUp: () => subscription.isCatchingUp?.() === true,
       close: () => {
         this.#lateListeners.delete(onLate)
         subscription.close()

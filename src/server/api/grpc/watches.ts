@@ -326,7 +326,8 @@ class WatchStream {
   readonly #reportCaughtUp = (): void => {
     if (this.#isCaughtUp || this.#isOver || this.#buffered !== null || !this.#outbox.isIdle) return
     if (this.#subscription === null) return
-    if (this.#subscription.delivered() < this.#completeRevision) {
+    const isBehind = this.#subscription.delivered() < this.#completeRevision
+    if (isBehind || this.#subscription.isCatchingUp?.() === true) {
       setImmediate(this.#reportCaughtUp)
       return
     }

@@ -137,6 +137,7 @@ export class WatchHub {
       // During catch-up, more activations of the same revision may follow.
       delivered: () =>
         watcher.isLive ? this.#deliveredTo(watcher, this.#appliedIndex()) : watcher.from - 1,
+      isCatchingUp: () => !watcher.isLive,
     }
   }
 

@@ -25,6 +25,8 @@ export interface Subscription {
 export interface WatchSubscription extends Subscription {
   /** Returns the revision up to which everything has been delivered, for progress messages. */
   delivered(): number
+  /** True while earlier revisions are still being read. `delivered` cannot show that if a filter drops their batches. */
+  isCatchingUp?(): boolean
 }
 
 export interface WatchRequest extends Range {

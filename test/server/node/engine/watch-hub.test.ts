@@ -240,6 +240,7 @@ await t.test('a catch-up that finds nothing takes turns, and ends with its watch
   const first = gathered()
   t.ok(first > 0 && first <= 64, `${first} in the first turn`)
   t.ok(watch.delivered() < 1, 'it does not count as up to date')
+  t.equal(watch.isCatchingUp?.(), true)
   watch.close()
   await settle()
   t.equal(gathered(), first)
