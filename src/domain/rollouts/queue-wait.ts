@@ -10,7 +10,7 @@ import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 
 const undoText = ({ change }: Reach): string =>
-  `If those have stopped working, bring the change back: countersign rollback ${shortId(change.delivery.changeId)} --undo`
+  `If the old values have stopped working, bring the change back: countersign rollback ${shortId(change.delivery.changeId)} --undo`
 
 function stoppedTexts(reach: Reach, isInVain: boolean): readonly string[] {
   const { rolledBackAt, isEnd } = reach.change

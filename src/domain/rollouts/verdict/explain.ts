@@ -85,7 +85,7 @@ function tableText(row: VerdictRow): string {
     const counts = countsText(row[side])
     return counts === '' ? [] : `${side} the change: ${counts}`
   })
-  return sides.length === 0 ? '' : `(Replicas ${sides.join('; ')}.)`
+  return sides.length === 0 ? '' : `Replicas ${sides.join('; ')}.`
 }
 
 function countsText(counts: Counts): string {
