@@ -74,7 +74,7 @@ function reword(release: Build, folder: string): void {
     if (!file.endsWith('.test.js')) continue
     const copy = path.join(folder, 'dist', file)
     // The two runs are compared test by test, so the names stay. They are at the odd places.
-    const parts = readFileSync(copy, 'utf8').split(/(\bt\.test\(\s*"[^"\n]*")/)
+    const parts = readFileSync(copy, 'utf8').split(/(\b(?:t\.test|inNewCluster)\(\s*"[^"\n]*")/)
     writeFileSync(copy, parts.map((part, at) => (at % 2 === 1 ? part : reworded(part))).join(''))
   }
 }
