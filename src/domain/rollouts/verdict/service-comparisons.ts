@@ -63,6 +63,14 @@ export class ServiceComparisons {
     if (this.#wanted === changeId) this.#wanted = undefined
   }
 
+  /** An offer shows that the replicas can compare, even while no change may be tested. */
+  noteOffers({ replicas }: Candidate): void {
+    const declined = new Set(this.#declinedBy.values())
+    for (const unit of replicas)
+      if (attemptOf(unit) && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent')
+        this.#offeredAt = Math.max(this.#offeredAt, unit.heardAt)
+  }
+
   /** Follows the attempts in the reports. */
   observe(candidates: readonly Candidate[], nowMs: Ms): void {
     if (!candidates.some(({ changeId }) => changeId === this.#running?.changeId))
@@ -73,10 +81,6 @@ export class ServiceComparisons {
   }
 
   #observeChange({ changeId, until, replicas }: Candidate, nowMs: Ms): void {
-    const declined = new Set(this.#declinedBy.values())
-    for (const unit of replicas)
-      if (attemptOf(unit) && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent')
-        this.#offeredAt = Math.max(this.#offeredAt, unit.heardAt)
     const first = findAttempt(this.#willing(changeId, replicas).filter(isDown), 'earlier', changeId)
     // An attempt shows in the reports for a while after its outcome.
     const isSettled = nowMs < (this.#results.get(changeId)?.at ?? -Infinity) + repeatAfterMs

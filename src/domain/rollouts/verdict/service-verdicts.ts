@@ -40,9 +40,14 @@ export class ServiceVerdicts {
   /** The entries are in the order of their activation. */
   decide(entries: readonly Entry[], sight: Sight): readonly Finding[] {
     const { nowMs } = sight
-    for (const entry of entries)
-      if (!isTestable(entry)) this.comparisons.drop(entry.survey.change.changeId)
-    this.comparisons.observe(entries.filter(isTestable).map(candidateOf), nowMs)
+    const testable: Candidate[] = []
+    for (const entry of entries) {
+      const candidate = candidateOf(entry)
+      this.comparisons.noteOffers(candidate)
+      if (isTestable(entry)) testable.push(candidate)
+      else this.comparisons.drop(candidate.changeId)
+    }
+    this.comparisons.observe(testable, nowMs)
     const findings = entries.map((entry) => this.#decideOne(entry, sight))
     if (findings.some(({ kind }) => isDecisive(kind) || kind === 'early')) {
       return findings.map((one) =>

@@ -149,6 +149,26 @@ for (const [name, fields, words] of [
   })
 }
 
+for (const habits of fleets) {
+  await t.test(
+    `the end of a freeze undoes nothing untested: ${JSON.stringify(habits)}`,
+    async (t) => {
+      const shop = await open(habits)
+      await ranWell(shop)
+      const freeze = { paths: ['/prod/**'], from: 0, until: 9e15, reason: 'x', stops: ['rollback'] }
+      shop.cluster.activate('a'.repeat(32), { set: { '/sys/freezes/all': freeze } })
+      shop.failsNow = () => true
+      await shop.pass(3 * minute)
+      const { text } = await readStatus(shop.cluster)
+      t.match(text, 'a freeze or a later change blocks')
+      t.notMatch(text, 'none can try')
+      shop.cluster.activate('b'.repeat(32), { set: { '/sys/freezes/all': null } })
+      await shop.pass(3 * minute)
+      t.same(shop.undone, [])
+    },
+  )
+}
+
 await t.test('where the cause is unknown, every recent change is listed', async (t) => {
   const shop = await open()
   const ids = [await ranWell(shop), await ranWell(shop), await ranWell(shop)]
