@@ -49,6 +49,8 @@ await t.test('the first screen of a phone has the steps of status, and they work
   await keyActive(page)
   await go(page, '/')
   await card.getByRole('heading', { name: 'What dave can do alone' }).waitFor()
+  // For the first seconds, the verdict is that it is too early to tell.
+  await step('Look at its replicas').waitFor({ state: 'detached' })
   const { trouble } = await run(harness, 'status', '--as=dave')
   const [{ steps }] = trouble as [{ steps: { label: string; text: string }[] }]
   t.same(
