@@ -140,10 +140,15 @@ class Reading {
     const found = await Promise.all(ids.map((id) => this.#change(id)))
     const suspects = found.flatMap((one) => one?.adoption?.verdict?.suspects ?? [])
     const others = [...new Set(suspects)].filter((id) => !ids.includes(id)).slice(0, changesMax)
-    const own = (await Promise.all(others.map((id) => this.#change(id)))).flatMap((one) =>
-      one?.change.paths.some((path) => isRead(path, reads)) === true ? one.change.changeId : [],
-    )
-    return [...ids, ...own]
+    const isLaterSwitch = ({ standing, activatedIndex = 0 }: ChangeView): boolean =>
+      standing !== undefined &&
+      found.some((one) => (one?.change.activatedIndex ?? Infinity) < activatedIndex)
+    const own = (await Promise.all(others.map((id) => this.#change(id))))
+      .flatMap((one) => one?.change ?? [])
+      .filter(
+        (change) => change.paths.some((path) => isRead(path, reads)) && !isLaterSwitch(change),
+      )
+    return [...ids, ...own.map(({ changeId }) => changeId)]
   }
 
   #change(changeId: Hex16): Promise<ChangeFacts | undefined> {

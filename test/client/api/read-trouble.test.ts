@@ -120,6 +120,23 @@ await t.test('a temporary use is ended, which keeps its switch in force', async 
   t.match((await ask(scene, 'dev')).text, 'was temporary, and ended')
 })
 
+await t.test('a later use of a switch is not offered for undoing, even as a suspect', async (t) => {
+  const scene = shop()
+  scene.set({ 'shop/pool': 2 }, { stages: twoStages })
+  scene.use({ [flag]: false })
+  const verdict = {
+    kind: 'early',
+    steps: ['inspect', 'rollback'],
+    suspects: [scene.last],
+    stepTexts: [],
+  } as const
+  const { text, alone } = await ask(scene, 'dave', {
+    adoption: async () => ({ ...adoption(1), verdict }),
+  })
+  t.match(text, /Then .* by dev/)
+  t.same(alone, ['rollback', 'pause'])
+})
+
 await t.test('a rollback that has harmed nobody is not offered for undoing', async (t) => {
   const scene = shop()
   scene.harness.askRollback('bob', scene.set({ 'shop/pool': 2 }))
