@@ -8,7 +8,7 @@ import type { VerdictKind } from '../types.js'
 import { decideAfterRollback, decideVerdict, isDecisive, type Context } from './decide.js'
 import { ServiceComparisons, type Candidate } from './service-comparisons.js'
 import type { ServiceSurvey, Sight, Survey } from './survey.js'
-import { countAfterRollback, type Row } from './table.js'
+import { countAfterRollback, hadRunWell, type Row } from './table.js'
 
 /** One change, as one service has it. */
 export interface Entry extends ServiceSurvey, Pick<Context, 'protection'> {
@@ -99,10 +99,10 @@ export class ServiceVerdicts {
   }
 
   #needsTest(finding: Finding, sight: Sight): boolean {
-    const { kind, row, survey } = finding
+    const { kind, row, survey, replicas } = finding
     if (!isTestable(finding) || !mayHaveRunWithout(finding, sight)) return false
     // A replica that was healthy until it took the change may have another reason to fail than the others.
-    if (kind === 'alike') return row.harm === 'at once'
+    if (kind === 'alike') return row.harm !== 'none' && !hadRunWell(replicas, row.harmedAt)
     const { outageAt = -Infinity } = this.#past.get(survey.change.changeId) ?? {}
     const mayRecover =
       row.without.healthy > 0 && !row.hasCommonCause && sight.nowMs < outageAt + provenMs
@@ -119,8 +119,8 @@ const mayHaveRunWithout = ({ row, isNewcomer, survey }: Entry, { listensSince }:
 
 function candidateOf({ survey, replicas, row }: Entry): Candidate {
   const { changeId, until = Infinity } = survey.change
-  // While replicas fail without the change too, one that failed before it could show nothing.
-  const isTelling = row.isLatest && row.without.failing > 0 ? isEvidence : isReached
+  // A replica that failed before the change could show nothing, so those that have failed since make the attempts.
+  const isTelling = row.isLatest ? isEvidence : isReached
   const present = replicas.filter((one) => isTelling(one) && !one.unit.isReplaced)
   return { changeId, until, replicas: present.map(({ unit }) => unit) }
 }

@@ -12,8 +12,8 @@ export interface Habits extends Pick<Behaviour, 'symptom' | 'failsAfterMs' | 'st
   readonly takesTurns: boolean
   /** True for a release that makes no comparisons. */
   readonly isOlder?: boolean
-  /** True if its receipts allow no attempt. */
-  readonly declines?: boolean
+  /** The receipts of this many replicas, from the first on, allow no attempt. */
+  readonly declining?: number
 }
 
 export interface Identity {
@@ -100,7 +100,7 @@ export class SimFleet {
 
   #start(replica: Replica): void {
     const { service, person, prefix, isBad } = this.#identity
-    const { names, takesTurns, restartMs, isOlder = false, declines = false } = this.#habits
+    const { names, takesTurns, restartMs, isOlder = false, declining = 0 } = this.#habits
     const link = this.#link
     const around: Surroundings = {
       run: `run-${++this.#runs}`,
@@ -113,7 +113,7 @@ export class SimFleet {
       turn: takesTurns ? (question) => link.turn({ ...question, person }) : undefined,
       rollbackUntil: isOlder
         ? undefined
-        : (changeId) => (declines ? 0 : link.rollbackUntil(changeId)),
+        : (changeId) => (replica.number < declining ? 0 : link.rollbackUntil(changeId)),
       send(report) {
         link.send(person, report)
       },

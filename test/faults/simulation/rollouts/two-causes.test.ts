@@ -238,7 +238,7 @@ for (const symptom of ['is unwell', 'crashes'] as const) {
   await t.test(
     `replicas that decline an attempt keep the rule of one minute: ${symptom}`,
     async (t) => {
-      const shop = await open({ symptom, declines: true })
+      const shop = await open({ symptom, declining: 3 })
       const id = await ranWell(shop)
       shop.failsNow = (load) => hasChange(load, id)
       await shop.pass(80_000)
@@ -246,6 +246,14 @@ for (const symptom of ['is unwell', 'crashes'] as const) {
     },
   )
 }
+
+await t.test('one replica that declines an attempt decides nothing', async (t) => {
+  const shop = await open({ declining: 1 })
+  const id = await ranWell(shop)
+  shop.failsNow = () => true
+  await shop.pass(80_000)
+  t.same([shop.undone, shop.cluster.findingsAbout(id)[0]], [[], 'cleared'])
+})
 
 await t.test(
   'an attempt that is cut short shows nothing, and another replica makes it',
@@ -300,3 +308,27 @@ await t.test('a cure also ends a stage whose time has passed in a pause', async 
   await shop.pass(45_000)
   t.equal(shop.serving, 3)
 })
+
+for (const [bake, failsAfterMs] of [
+  [undefined, 2000],
+  ['10m', 0],
+  ['10m', 2000],
+] as const) {
+  await t.test(
+    `a change that takes down the last healthy replica is undone: ${bake ?? 'no'} stage, after ${failsAfterMs} ms`,
+    async (t) => {
+      const shop = await open({ seed: 3, failsAfterMs })
+      const move = shop.change('shop', '10m')
+      await shop.pass(20_000)
+      shop.cluster.harness.steer('pause', 'bob', move)
+      shop.failsNow = (load) => !hasChange(load, move)
+      await shop.pass(15_000)
+      t.notOk(shop.runs(shop.replicas[0]!, move), 'the first by name could show nothing')
+      const bad = shop.change('shop', bake)
+      shop.isBad = (ids) => ids.includes(bad)
+      await shop.pass(3 * minute, () => shop.undone.length > 0)
+      await shop.pass(15_000)
+      t.same([shop.undone, shop.serving], [[bad], 1])
+    },
+  )
+}
