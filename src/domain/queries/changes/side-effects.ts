@@ -1,5 +1,6 @@
-/** Warns signers of what a change or its rollback does beyond its own diff. It names only ids and documents, which are public. */
+/** Warns signers of what a change or its rollback does beyond its own diff. It names only its own paths, and ids and documents, which are public. */
 import { isOpen } from '../../../core/approval/change-state.js'
+import { groupedBy } from '../../../base/grouped-by.js'
 import { shortId } from '../../../base/short-id.js'
 import { describeWidenings, trueCopyText } from '../../wording/documents/index.js'
 import type { ReadContext, ApplyContext } from '../../../core/state-machine/apply-context.js'
@@ -10,10 +11,14 @@ import {
 } from '../../../core/state-machine/dependencies.js'
 import { widenedBy } from '../../../core/state-machine/readers/widenings.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
+import { inOwnSlice } from '../../../core/state-machine/state/large-change.js'
 import type { State } from '../../../core/state-machine/state/state.js'
 import { hasFeature } from '../../../core/approval/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
-import { stillRestsOn } from '../../../core/state-machine/rollback/rests-on.js'
+import {
+  findUnfinishedBefore,
+  stillRestsOn,
+} from '../../../core/state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../../core/state-machine/rollback/grant.js'
 import { warnOfSchemas } from './schema-warnings.js'
 import { isTemporary } from '../../../core/state-machine/state/change-index.js'
@@ -48,6 +53,7 @@ export function warnOfSideEffects(
     ...warnOfSchemas(state, reader.body(change)),
     ...warnOfCopies(context, change),
     ...warnOfBlockedRollbacks(context, change),
+    ...warnOfRollouts(state, change),
     ...warnOfStanding(context, change),
     ...warnOfTemporary(context, change),
     ...(target === undefined ? warnOfLapses(state, change, (stages?.length ?? 0) > 1) : []),
@@ -96,6 +102,22 @@ function warnOfBlockedRollbacks(context: ReadContext, change: ChangeRow): readon
   return [
     `It depends on ${blocked.map(shortId).join(', ')}, whose pre-approved rollback may then have to wait for that of this change.`,
   ]
+}
+
+/** The diff is against the latest values, although most replicas may still run those from before a rollout. */
+function warnOfRollouts(state: State, { changeId, kind, paths }: ChangeRow): readonly string[] {
+  if (kind !== 'emergency') return []
+  const byRollout = inOwnSlice(state, `rollouts under ${changeId}`, paths, () =>
+    groupedBy(
+      paths,
+      (path) => findUnfinishedBefore(state, { index: Infinity }, path)?.changeId ?? '',
+    ),
+  )
+  return [...byRollout].flatMap(([rolloutId, own]) => {
+    if (rolloutId === '') return []
+    const id = shortId(rolloutId)
+    return `It skips the stages of change ${id} at ${firstFew(own, 3)}, and pauses that rollout. Not all replicas have that change yet, so even what is shown as unchanged is new to them. See: countersign show ${id}`
+  })
 }
 
 /** The change shares a path with each of these emergencies, and so has their readers. */
