@@ -230,3 +230,10 @@ await t.test(
     t.match(text, /is frozen by[^]*reaches no further replica/)
   },
 )
+
+await t.test('a freeze that stops a rollback can be looked up', async (t) => {
+  const scene = shop()
+  scene.set({ 'shop/pool': 2 })
+  scene.freeze('**', 'rollback')
+  t.match((await ask(scene, 'dave')).text, /cannot be rolled back now.*countersign freeze list/)
+})

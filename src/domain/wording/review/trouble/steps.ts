@@ -149,7 +149,8 @@ function* stepsOfChange(
     const pause = grantStep('pause', facts, circumstances)
     if (pause !== undefined) yield pause
   } else if (rollback.by.length > 0 && circumstances.nowMs < (rollback.until ?? Infinity)) {
-    yield `${id} cannot be rolled back now. ${escapeLine(plainWords(rollback.why))}`
+    const freeze = rollback.code === 'FROZEN' ? ' To see the freeze: countersign freeze list' : ''
+    yield `${id} cannot be rolled back now. ${escapeLine(plainWords(rollback.why))}${freeze}`
   } else if (rollback.first.length === 0 && mayPropose('rollback', paths, circumstances)) {
     yield {
       ...proposal,
