@@ -121,7 +121,7 @@ const doors = [
   // Everything may import these, one by one.
   '^src/base/',
   '^src/server/node/(ports/index|engine/watch-hub)\\.ts$',
-  '^src/domain/risk/rules\\.ts$',
+  '^src/domain/risk/(rules|secrets)\\.ts$',
   '^src/core/signing/key-file\\.ts$',
   '^src/server/storage/lock-holder\\.ts$',
   '^src/client/api/(in-browser|internal)\\.ts$',

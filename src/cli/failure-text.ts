@@ -105,6 +105,7 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   // These let a program tell apart failures with one code. The message and its advice say the same.
   'missingOption',
   'unsupportedCall',
+  'texts',
 ])
 
 /** Lists up to eight short details that the message does not already contain. */

@@ -22,6 +22,7 @@ import {
   refuseOptionsOfParent,
   refuseRepeatedOptions,
 } from './strict-arguments.js'
+import { guardTextOptions } from './text-options.js'
 import { version } from '../base/version.js'
 import { workDone } from '../base/work-done.js'
 import type { CliEnvironment } from './environment.js'
@@ -172,6 +173,7 @@ function createProgram(
       sessions.push(session)
       return session
     })
+    guardTextOptions(command, environment)
     command.addHelpText('after', exampleText(examples))
     // Among other arguments, -h may have come from a variable, and help exits with 0.
     if (row.isVerdict === true && argv.length - argv.indexOf(command.name()) > 2) {

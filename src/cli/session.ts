@@ -36,8 +36,8 @@ export interface Session {
   readonly isFolderNamed: boolean
   /** ` --dir <dir>` or ` --cluster <name>` to append to suggested commands. Empty if the user gave neither. */
   readonly dirOption: string
-  /** `ticket` is set only by the commands that propose. */
-  readonly options: SharedOptions & Pick<TextOptions, 'ticket'>
+  /** `ticket` is set only by the commands that propose, and `notSecret` by those that take a text. */
+  readonly options: SharedOptions & Pick<TextOptions, 'ticket' | 'notSecret'>
   /** Reads genesis, the cluster id and the addresses. The result is cached. */
   readonly cluster: () => Promise<ClusterDirectory>
   /** Like `cluster`, but resolves to undefined if there is no cluster folder. */
@@ -338,8 +338,11 @@ function nonEmpty(text: string | undefined): string | undefined {
 }
 
 /** Returns true if somebody is at the terminal, and no option has turned the questions off. */
-export function mayAsk({ environment, output, options }: Session): boolean {
-  return environment.stdinIsTerminal && !output.json && options.yes !== true
+export function mayAsk({
+  environment,
+  options,
+}: Pick<Session, 'environment' | 'options'>): boolean {
+  return environment.stdinIsTerminal && options.json !== true && options.yes !== true
 }
 
 export function commandName(command: Command): string {

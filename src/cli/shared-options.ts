@@ -66,6 +66,7 @@ export interface TextOptions {
   readonly title?: string
   readonly reason?: string
   readonly ticket?: string
+  readonly notSecret?: readonly string[]
 }
 
 export const ticketOption = [
@@ -188,9 +189,18 @@ export const listenOption = [
 
 export const notSecretOption = [
   '--not-secret <path>',
-  'this value only looks like a secret; approvers see that you say so; repeatable',
+  'this value only looks like a secret; approvers see that you say so; also takes the words title and reason; repeatable',
   gather,
 ] as const
+
+export const notSecretTextOption = [
+  '--not-secret <name>',
+  'title, reason or comment: that text only looks like a secret; repeatable',
+  gather,
+] as const
+
+/** The options whose texts are stored. `--not-secret` takes their names. */
+export const textNames: readonly string[] = ['title', 'reason', 'comment']
 
 /** A misspelt path would only bring the same refusal again. */
 export function checkNotSecret(
@@ -198,7 +208,7 @@ export function checkNotSecret(
   values: readonly { readonly path: string }[],
 ): void {
   const paths = new Set(values.map(({ path }) => path))
-  const unknown = given.find((path) => !paths.has(path))
+  const unknown = given.find((path) => !paths.has(path) && !textNames.includes(path))
   if (unknown === undefined) return
   throw usage(
     `--not-secret ${unknown} names none of the values.`,

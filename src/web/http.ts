@@ -10,6 +10,8 @@ export interface Failure {
   readonly retryable: boolean
   /** The paths at which the page has found a secret in plain text. */
   readonly secretPaths?: readonly string[]
+  /** Set if the page has found a secret in a text. It takes the author's word that this is none. */
+  readonly overrule?: (isFalseAlarm: boolean) => void
 }
 
 export type Answer<T> =

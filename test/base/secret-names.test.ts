@@ -7,6 +7,7 @@ import type { DiffView } from '../../src/domain/queries/index.js'
 import { shown } from '../../src/domain/risk/changes/wording.js'
 import { checkSecrets, withoutPlainSecrets } from '../../src/domain/risk/index.js'
 import { findSecurityFaults } from '../../src/domain/risk/rules.js'
+import { addsSecret } from '../../src/domain/risk/secrets.js'
 import { shownValue } from '../../src/domain/risk/values/setting.js'
 import type { Json } from '../../src/core/signing/index.js'
 
@@ -16,8 +17,6 @@ const certain = namesIn(
 )
 const likely = namesIn(`DB_PW dbPw rootpw olcRootPW LDAP_BINDPW pw DB_PSWD REGISTRY_PSW WIFI_PSK
   PresharedKey HASH_SALT hmac.key Pwd EXTERNAL_TOKEN DB_PW_2 DB_PW_OLD DB_PASS_RO`)
-/** Released scripts propose harmless values under such names, such as the salt of an experiment. */
-const onlyReported = namesIn('PresharedKey HASH_SALT hmac.key EXTERNAL_TOKEN')
 const harmless: Readonly<Record<string, Json>> = {
   PW_MIN_LENGTH: 1024,
   PW_BROWSER: 'chromium',
@@ -46,7 +45,7 @@ function isRefused(path: string, value: Json, isEntered: boolean): boolean {
   const policy = { name: 'all', document: { format: 1, rules } } as const
   return (
     checkSecrets(
-      [{ path, value, isEntered }],
+      [{ path, value, isDetected: isEntered && addsSecret(path, value) }],
       () => [policy],
       () => undefined,
     ) !== null
@@ -78,7 +77,7 @@ await t.test('the nodes refuse only under a certain name', async (t) => {
 
 await t.test('all users agree on a secret, wherever its name stands', async (t) => {
   for (const name of [...certain, ...likely]) {
-    const expected = { ...all(true), refused: !onlyReported.includes(name) }
+    const expected = all(true)
     t.same(verdictsOn(name, secret), expected, name)
     for (const value of [
       { db: { [name]: secret } },
@@ -99,10 +98,15 @@ await t.test('all users agree on a secret, wherever its name stands', async (t) 
   }
 })
 
-await t.test('only `import` takes a name that mostly points elsewhere for a secret', async (t) => {
-  for (const name of namesIn('HTTP_PROXY_PASS uwsgi_pass PULL_SECRET existingSecret'))
-    t.same(verdictsOn(name, secret), { ...all(false), sealed: true }, name)
-})
+await t.test(
+  'under a name that mostly points elsewhere, the value decides what is refused',
+  async (t) => {
+    for (const name of namesIn('HTTP_PROXY_PASS uwsgi_pass PULL_SECRET existingSecret')) {
+      t.same(verdictsOn(name, 'shop-db'), { ...all(false), sealed: true }, name)
+      t.same(verdictsOn(name, secret), { ...all(false), sealed: true, refused: true }, name)
+    }
+  },
+)
 
 await t.test('all users agree on what only resembles a secret', async (t) => {
   for (const [name, value] of Object.entries(harmless)) {

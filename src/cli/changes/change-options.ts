@@ -36,6 +36,7 @@ import {
 import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { pasteFaultInJson } from '../../base/pasted-text.js'
+import { checkTexts } from '../sealing/check-texts.js'
 import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../tasks/file-sync/index.js'
 import { fitToCluster } from '../policies/schema-level.js'
@@ -60,7 +61,6 @@ export interface ChangeOptions extends TextOptions, SealOptions, PromoteOptions 
   readonly set?: readonly string[]
   readonly setString?: readonly string[]
   readonly setFile?: readonly string[]
-  readonly notSecret?: readonly string[]
   readonly delete?: readonly string[]
   readonly file?: string
   readonly reasonFile?: string
@@ -186,7 +186,12 @@ export async function readRequest(
     checkNotSecret(options.notSecret ?? [], [...request.ops, ...(request.rollback?.ops ?? [])])
   }
   await warnOfUnknownReaders(session, request.ops)
-  return { ...request, isEntered: request.ops.length > 0 && options.promote === undefined }
+  const own = new Set(given.ops.map((op) => op.path))
+  return {
+    ...request,
+    isEntered: own.size > 0 || given.rollback?.ops !== undefined,
+    copied: request.ops.flatMap((op) => (own.has(op.path) ? [] : op.path)),
+  }
 }
 
 async function readGiven(options: ChangeOptions, session: Session): Promise<ChangeRequest> {
@@ -205,7 +210,12 @@ async function readGiven(options: ChangeOptions, session: Session): Promise<Chan
     const { set = null } = document as Readonly<Record<string, Json>>
     remark(session, remarksOn(written.get('set') ?? null, maskedValue('', set), 'set'))
   }
-  return mergeRequests(decodeChange(document, nowMs), given)
+  const inFile = decodeChange(document, nowMs)
+  await checkTexts(session, {
+    ...(given.title === undefined && { title: inFile.title }),
+    ...(given.reason === undefined && { reason: inFile.reason }),
+  })
+  return mergeRequests(inFile, given)
 }
 
 async function fromOptions(
@@ -257,6 +267,7 @@ async function fromOptions(
     options.reasonFile === undefined
       ? options.reason
       : await readTextFile(session.resolve(options.reasonFile))
+  if (options.reasonFile !== undefined) await checkTexts(session, { reason })
   const provenance = {
     ...definedFields(options, ['model', 'tool']),
     ...(options.promptFile !== undefined && {

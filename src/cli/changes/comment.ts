@@ -8,6 +8,8 @@ import { shortCode } from '../../core/signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { conversationLines } from '../present/conversation.js'
 import { fact, signatoryLines, textLines } from '../present/review.js'
+import { checkTexts } from '../sealing/check-texts.js'
+import { notSecretTextOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { submittedJson } from './outcome.js'
 
@@ -16,10 +18,12 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<change>', 'change id or a prefix of it')
     .argument('<text>', 'a question, an answer or a remark')
     .option('--path <path>', 'the path of the change that the comment is about')
+    .option(...notSecretTextOption)
     .addHelpText('after', remarks)
     .action(async (change: string, text: string, { path }: { readonly path?: string }) => {
       const session = open()
       const { output } = session
+      await checkTexts(session, { comment: text })
       const { signer } = await session.signer()
       const client = await session.client()
       const asked = { change, text, ...definedFields({ path }) }

@@ -59,6 +59,7 @@ import { decisionSheet } from '../present/change-sheet.js'
 import { decisionQuestion, codeLines, commentLines, type DecisionWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
 import { signingLines } from '../present/signing.js'
+import { checkTexts } from '../sealing/check-texts.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -370,6 +371,7 @@ async function commentOf(
   const answer = await session.environment.ask('Reason for the rejection: ')
   if (answer === null) throw cancelled('Cancelled. Nothing was sent.')
   if (answer.trim() === '') throw missing
+  await checkTexts(session, { reason: answer })
   return answer
 }
 

@@ -34,7 +34,8 @@ import { pathsInFiles } from '../present/file.js'
 import { previewLines, shownFindings } from '../present/risk.js'
 import { rollbackLines, nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
 import { maskSecrets, pathsWithSecrets, withoutMaskFindings } from '../../tasks/file-sync/index.js'
-import { falseAlarmsIn, withoutPlainSecrets } from '../../domain/risk/index.js'
+import { falseAlarmsIn } from '../../domain/risk/index.js'
+import { withoutSecrets } from '../../domain/risk/secrets.js'
 import { shortCode } from '../../core/signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -59,7 +60,7 @@ export function define(command: Command, open: OpenSession): void {
       // The nodes get placeholders for refused secrets, so that the rest of the change is still judged.
       const ops = asked.ops.map((op) =>
         refusal !== null && 'value' in op && !marked.has(op.path)
-          ? { ...op, value: withoutPlainSecrets(op.path, op.value) }
+          ? { ...op, value: withoutSecrets(op.path, op.value) }
           : op,
       )
       const request = { ...asked, ops, title }

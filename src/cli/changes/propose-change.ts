@@ -127,7 +127,10 @@ async function reportSetAlready(
   }))
 }
 
-interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback' | 'lasts'> {
+interface OpsRequest extends Pick<
+  ChangeRequest,
+  'ops' | 'target' | 'rollback' | 'lasts' | 'isEntered' | 'notSecret'
+> {
   readonly title: string
   readonly reason: string | undefined
 }

@@ -136,8 +136,10 @@ export async function proposeLinked(
     const dependsOn = first === undefined ? request.dependsOn : [first]
     const explained = await withCommits(session, request, ops)
     let author = await ratingAuthor(session)
+    // The second change repeats the values of the first.
+    const isEntered = first === undefined && request.isEntered === true
     const compose = (): Promise<ComposedChange> =>
-      composeRoutine(client, { ...explained, ops, dependsOn }, author, { changeId })
+      composeRoutine(client, { ...explained, ops, dependsOn, isEntered }, author, { changeId })
     const ownIndex = first === undefined ? Infinity : (await versions.read(first)).askedIndex
     // A pipeline withdraws first, or the risk report would name a conflict with what it replaces. A human may still say no.
     const outdated = waiting.filter(

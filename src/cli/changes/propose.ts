@@ -35,6 +35,7 @@ import {
   withReason,
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
+import { offeringToSeal } from '../sealing/offer-to-seal.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { proposeByReaders, proposeRewrite } from './propose-several.js'
@@ -133,7 +134,10 @@ export function define(command: Command, open: OpenSession): void {
       }
       if (options.extend !== undefined)
         request = await extending(session, options.extend, requested)
-      await thenWait(session, options, async (signing) => {
+      const propose = async (
+        signing: Session,
+        request: ChangeRequest,
+      ): Promise<readonly Awaited[]> => {
         if (options.then !== undefined) {
           // Imported lazily, because it loads the gate.
           const { proposeLinked } = await import('./propose-linked.js')
@@ -148,7 +152,10 @@ export function define(command: Command, open: OpenSession): void {
         return request.emergency
           ? proposeEmergency(signing, compose, hurried)
           : proposeChange(signing, compose)
-      })
+      }
+      await thenWait(session, options, (signing) =>
+        offeringToSeal(signing, request, (settled) => propose(signing, settled)),
+      )
     })
   for (const [heading, names] of Object.entries(optionGroups))
     for (const option of command.options)

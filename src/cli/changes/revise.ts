@@ -9,6 +9,7 @@ import {
   isReplaceable,
   mergeRequests,
   readChange,
+  type ChangeRequest,
   type ComposedChange,
 } from '../../client/changes/index.js'
 import { ratingAuthor } from './rating-author.js'
@@ -16,6 +17,7 @@ import type { OpenSession } from '../command-module.js'
 import { failure } from '../../base/failures.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import { proposeChange } from './propose-change.js'
+import { offeringToSeal } from '../sealing/offer-to-seal.js'
 import { proposeAgainText } from '../present/state.js'
 
 type Options = ChangeOptions & { readonly auto?: true; readonly code?: readonly string[] }
@@ -31,9 +33,9 @@ export function define(command: Command, open: OpenSession): void {
       const { clusterId, person } = author
       const client = await session.client()
       const changeId = await findChangeId(client, text)
-      const requested = await readRequest(options, session)
+      const given = await readRequest(options, session)
 
-      async function compose(): Promise<ComposedChange> {
+      async function compose(requested: ChangeRequest): Promise<ComposedChange> {
         const found = await readChange(session, client, changeId, {
           asker: person,
           showsDiff: false,
@@ -64,7 +66,9 @@ export function define(command: Command, open: OpenSession): void {
         return { ...composed, previous: opened }
       }
 
-      await proposeChange(session, compose)
+      await offeringToSeal(session, given, (settled) =>
+        proposeChange(session, () => compose(settled)),
+      )
     })
 }
 

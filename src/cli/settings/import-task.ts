@@ -18,7 +18,7 @@ import { lookUpRequesters, requestersOf } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
 import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import { mayAsk, type Session } from '../session.js'
-import type { TextOptions } from '../shared-options.js'
+import { textNames, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { choosingOf, type SideOptions } from './choose-side.js'
@@ -28,7 +28,6 @@ export interface ImportOptions extends PlacingOptions, SideOptions, TextOptions,
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
   readonly secret?: readonly string[]
-  readonly notSecret?: readonly string[]
   readonly perChange?: number
   readonly model?: string
   readonly requestedBy?: readonly string[]
@@ -51,8 +50,12 @@ export async function readTask(
   const author = await session.author()
   const client = await session.client()
   const origin = { below: placing.below, source: sourceOf(place, resolved) }
+  // A setting can be called `title` too.
+  const named = (options.notSecret ?? []).filter(
+    (name) => !textNames.includes(name) || settings.some(({ path }) => path.endsWith(`/${name}`)),
+  )
   const marked = [
-    ...(await findNamed(client, options.notSecret ?? [], placing.below, settings)),
+    ...(await findNamed(client, named, placing.below, settings)),
     ...(await findCarriedMarks(client, author.clusterId, settings)),
   ]
   const secret = await findNamed(client, options.secret ?? [], placing.below, settings)

@@ -145,6 +145,8 @@ async function proposeTerms(
     ops: [putDocument(standingPathOf(name), document)],
     title: options.title ?? `${earlier ? 'Renew' : 'Add'} the standing approval ${name}`,
     reason: options.reason,
+    isEntered: true,
+    notSecret: (options.notSecret ?? []).map((path) => ({ path })),
   }
   await proposeOps(session, request, { name, document })
 }

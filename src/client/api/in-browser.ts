@@ -19,8 +19,9 @@ export { readPolicies } from './proposals/policies.js'
 export { previousVersions, type VersionSource } from './proposals/previous-versions.js'
 export { ordinaryInstead, ordinaryInsteadText, requestOfInverse } from './proposals/inverse.js'
 export { earlierTierOf, requestOf, type ProposalRequest } from './proposals/request.js'
+export { findSecretTexts, secretTextsMessage, type WrittenTexts } from './proposals/secret-texts.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
-export { fitsOneSecret, recipientsOf, sealValue, verifiedDocuments } from './secrets/sealing.js'
+export { fitsOneSecret, recipientsOf, sealJson, verifiedDocuments } from './secrets/sealing.js'
 export {
   chooseRecipients,
   recordsAmong,

@@ -23,6 +23,12 @@ export { Reasons } from './proposals/reasons.js'
 export { rebaseLayouts } from './proposals/rebase-layouts.js'
 export { earlierTierOf, signedReason } from './proposals/request.js'
 export {
+  findSecretTexts,
+  secretTextsFailure,
+  secretTextsMessage,
+  type WrittenTexts,
+} from './proposals/secret-texts.js'
+export {
   findUses,
   readStandingApprovals,
   requestOfUse,

@@ -2,6 +2,7 @@
 export {
   earlierTierOf,
   findLeftOut,
+  findSecretTexts,
   leftOutTexts,
   ordinaryInstead,
   ordinaryInsteadText,
@@ -16,12 +17,15 @@ export {
   requestOfExtension,
   requestOfUndoneRollback,
   resealValue,
+  secretTextsFailure,
+  secretTextsMessage,
   signedReason,
   type LeftOut,
   type NamedStanding,
   type PreviousVersion,
   type TroubleQuery,
   type TroubleSource,
+  type WrittenTexts,
 } from '../api/internal.js'
 export {
   mergeRequests,

@@ -47,6 +47,7 @@ import {
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
 import { needText, shownState, timingText, stageText } from '../../domain/wording/review/index.js'
 import { timeText } from '../../base/time-text.js'
+import { notSecretParameter, refuseSecretTexts, type FalseAlarms } from './false-alarms.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
 import {
@@ -60,7 +61,7 @@ import {
 } from './views.js'
 import { standingText } from '../../domain/wording/documents/index.js'
 
-interface ChangeArguments {
+interface ChangeArguments extends FalseAlarms {
   readonly title: string
   readonly reason: string
   readonly ticket?: string
@@ -110,6 +111,7 @@ const changeParameters = {
     type: 'string',
     description: 'Id of an open change of yours that this replaces as a whole.',
   },
+  ...notSecretParameter('Paths, or the words title and reason'),
 }
 
 export function proposingTools(
@@ -176,7 +178,9 @@ export function proposingTools(
       signs: true,
       run: (given, caller) => advised(() => propose(given, caller)),
     }),
-    defineTool<{ readonly change: string; readonly text: string; readonly path?: string }>({
+    defineTool<
+      FalseAlarms & { readonly change: string; readonly text: string; readonly path?: string }
+    >({
       name: 'comment_on_change',
       title: 'Comment on a change',
       description:
@@ -185,10 +189,12 @@ export function proposingTools(
         change: changeArgument,
         text: { type: 'string', minLength: 1, description: 'Plain text, for people.' },
         path: { type: 'string', description: 'The path of the change that it is about, if one.' },
+        ...notSecretParameter('The word comment'),
       },
       needs: ['change', 'text'],
       signs: true,
       async run(given, { signal }) {
+        refuseSecretTexts({ comment: given.text }, given)
         await readAgent(client, person)
         const { clusterId } = await access.cluster()
         const author = { clusterId, person, keyId: signer.keyId }
@@ -199,15 +205,20 @@ export function proposingTools(
         return { change: changeId, revision, state }
       },
     }),
-    defineTool<{ readonly change: string; readonly comment?: string }>({
+    defineTool<FalseAlarms & { readonly change: string; readonly comment?: string }>({
       name: 'withdraw_change',
       title: 'Withdraw a change',
       description:
         'Closes a change that you proposed and that is not active yet, or ends your temporary use of a standing approval early.',
-      takes: { change: changeArgument, comment: { type: 'string', description: 'Why.' } },
+      takes: {
+        change: changeArgument,
+        comment: { type: 'string', description: 'Why.' },
+        ...notSecretParameter('The word comment'),
+      },
       needs: ['change'],
       signs: true,
-      async run({ change, comment }, { signal }) {
+      async run({ change, comment, ...given }, { signal }) {
+        refuseSecretTexts({ comment }, given)
         await readAgent(client, person)
         const { clusterId } = await access.cluster()
         const found = await readChange(access, client, change, { asker: person, showsDiff: false })
@@ -236,6 +247,7 @@ export function proposingTools(
   }
 
   async function compose(given: ProposalArguments, caller: Caller) {
+    refuseSecretTexts({ title: given.title, reason: given.reason }, given)
     const { clusterId } = await access.cluster()
     const author = { clusterId, person, keyId: signer.keyId, rate, isAccepted, previewUse }
     const request = { ...requestOf(given, caller.name, model), isEntered: true }
@@ -342,6 +354,7 @@ function requestOf(
     title: given.title,
     reason: given.reason,
     ...definedFields({ ticket: given.ticket, lasts: given.lasts }),
+    notSecret: (given.not_secret ?? []).map((path) => ({ path })),
     asserts: (given.relies_on ?? []).map((path) => ({ path })),
     dependsOn: [],
     provenance: {
@@ -396,6 +409,9 @@ async function adviceOn(
   }
   if (code === 'TICKET_REQUIRED') {
     return `Give its link in the argument ticket. If you have none, ask ${sponsor} for it.`
+  }
+  if (code === 'SECRET_NOT_SEALED' && 'paths' in details) {
+    return `Nothing was recorded. You cannot seal a secret: ask ${sponsor} to propose it with \`countersign propose --seal PATH\`. If it is no secret, list its path in the argument not_secret. Approvers see that.`
   }
   if (code !== 'QUOTA_EXCEEDED') return undefined
   const { next } = details

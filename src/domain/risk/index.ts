@@ -40,6 +40,7 @@ export { findPlanRisks } from './infrastructure-plans.js'
 export { findWeakenings } from './weakenings.js'
 export { utcText } from './utc-text.js'
 export { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from './security/false-alarms.js'
+export { proseHoldsSecret } from './security/secrets-in-prose.js'
 export { hasSubstitution } from './security/substitutions.js'
 export { isIndirect, isPlaceholder, withoutReferences } from './security/references.js'
 export {

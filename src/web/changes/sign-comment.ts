@@ -6,6 +6,7 @@ import type { Settled } from '../http.js'
 import { send, type Signer } from '../keys/signer.js'
 import { settle, valueIn } from '../values/node-values.js'
 import { readOpened, type OpenedChange } from './open-answer.js'
+import { checkTexts } from './secret-texts.js'
 
 interface Comment {
   readonly shown: OpenedChange
@@ -20,6 +21,8 @@ interface Comment {
 
 export function signComment(comment: Comment): Promise<Settled<void>> {
   const { shown, signer, signatory, text, path, isRetry } = comment
+  const failure = checkTexts({ comment: text })
+  if (failure !== null) return Promise.resolve({ kind: 'failed', failure })
   return settle(async () => {
     const asked = { changeId: shown.change.changeId, clusterId: signer.clusterId }
     const { change, opened } = valueIn(await readOpened(asked, signer.person))

@@ -22,6 +22,7 @@ import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { changePath, openAnswer, type OpenedChange } from './open-answer.js'
+import { checkTexts } from './secret-texts.js'
 
 interface Signing {
   readonly action: ChangeAction
@@ -54,6 +55,11 @@ export interface NodeCalls {
 const thisNode: NodeCalls = { read: (path) => fetchJson(path, { cache: 'no-store' }), send }
 
 export async function signShown(signing: Signing, node: NodeCalls = thisNode): Promise<Signed> {
+  const { action, comment } = signing
+  const secret = checkTexts(
+    action === 'reject' || action === 'rollback' ? { reason: comment } : { comment },
+  )
+  if (secret !== null) return failed(secret)
   const now = await readNow(signing, node)
   if (now.kind === 'failed') {
     const { code, message, retryable } = now.failure

@@ -4,6 +4,7 @@ import type { Answer, Failure } from '../http.js'
 import { keyLink } from '../keys/key-link.js'
 
 export function FailureNote({ failure }: { readonly failure: Failure }) {
+  const { overrule } = failure
   return (
     <p class="failure" role="alert">
       {plainWords(failure.message)} <code>{failure.code}</code>
@@ -12,6 +13,16 @@ export function FailureNote({ failure }: { readonly failure: Failure }) {
           {' '}
           <a href={keyLink()}>Show it with your key.</a>
         </>
+      )}
+      {overrule && (
+        // Each refusal has its own function, so that a box does not stay ticked for another text.
+        <label key={overrule} class="choice">
+          <input
+            type="checkbox"
+            onChange={({ currentTarget }) => overrule(currentTarget.checked)}
+          />{' '}
+          Not a secret
+        </label>
       )}
     </p>
   )

@@ -2,7 +2,7 @@ import { isPath, readSealedFor } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import {
   recipientsOf,
-  sealValue,
+  sealJson,
   verifyRecipients,
   type ProposedOp,
   chooseRecipients,
@@ -26,8 +26,12 @@ export interface Edit {
   readonly isNew: boolean
   readonly form: EditForm
   readonly text: string
+  /** The text with which the form began, if the log has that value already. */
+  readonly loggedText?: string
   /** Kept apart from `text`, so that no click can turn a secret into a plain value. */
   readonly secret: string
+  /** A secret that was typed as JSON. It keeps its type while it is not edited. */
+  readonly typedSecret?: string
   /** The services that can open the secret, separated by commas. Empty for all that read the path. */
   readonly services: string
   readonly sealed?: Extract<ProposedOp, { sealed: object }>['sealed']
@@ -45,7 +49,10 @@ export function newEdit(path: string): Edit {
 
 export function editOf(op: ProposedOp): Edit {
   const edit = { ...newEdit(op.path), isNew: false }
-  if ('value' in op) return { ...edit, ...typedAs(op.value), isDetached: op.detach === true }
+  if ('value' in op) {
+    const { form, text } = typedAs(op.value)
+    return { ...edit, form, text, loggedText: text, isDetached: op.detach === true }
+  }
   if (!('sealed' in op)) return { ...edit, form: 'delete' }
   const services = readSealedFor(op.sealed.keyReference)?.map(({ service }) => service) ?? []
   return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', ') }
@@ -83,6 +90,13 @@ export function inForm(edit: Edit, form: EditForm): Edit {
   const isWord = text.trim() !== '' && read.kind === 'refused' && !/^\s*[[{"]/.test(text)
   const isQuoted = edit.form === 'text' && form === 'json' && isWord
   return { ...edit, form, text: isQuoted ? JSON.stringify(text) : text }
+}
+
+/** Moves what was typed as a plain value into the field for a secret. */
+export function asSecret(edit: Edit): Edit {
+  const { text } = inForm(edit, 'text')
+  const isTyped = edit.form === 'json' && text === edit.text
+  return { ...edit, form: 'secret', text: '', secret: text, ...(isTyped && { typedSecret: text }) }
 }
 
 const servicesOf = ({ services }: Edit): readonly string[] => [
@@ -134,7 +148,9 @@ export async function opOf(
         `No service was invited to read ${path}.`,
         'Name the services that can open it.',
       )
-    return { action: 'put', path, sealed: await sealValue(path, secret, services) }
+    const value =
+      secret !== '' && secret === edit.typedSecret ? (JSON.parse(secret) as Json) : secret
+    return { action: 'put', path, sealed: await sealJson(path, value, services) }
   }
   const value = form === 'text' ? text : (JSON.parse(text) as Json)
   return { action: 'put', path, value, ...(isDetached && { detach: true }) }

@@ -8,14 +8,16 @@ import {
   verifiedDocuments,
   withoutOrdinaryTerms,
 } from '../../client/api/in-browser.js'
+import { withoutFalseAlarms } from '../../domain/risk/index.js'
 import { escapeLine, timelyResult } from '../../domain/wording/review/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
+import { checkTexts } from '../changes/secret-texts.js'
 import type { Signer } from '../keys/signer.js'
 import { composeCovered, type Covered } from './compose-covered.js'
 import { opOf, type Edit } from './edits.js'
-import { nodeValues } from './node-values.js'
+import { nodeValues, valueIn } from './node-values.js'
 import { stillCurrent } from './revising.js'
 
 export interface Draft {
@@ -56,6 +58,13 @@ export async function prepare(
   fixed: ProposalRequest,
   { signer, logTimeMs, revises, copies }: Circumstances,
 ): Promise<Prepared> {
+  const failure = checkTexts({
+    ...(draft.title !== fixed.title && { title: draft.title }),
+    ...(withoutFalseAlarms(draft.reason) !== fixed.reason && {
+      reason: withoutFalseAlarms(draft.reason),
+    }),
+  })
+  if (failure !== null) valueIn({ kind: 'failed', failure })
   const replaced = revises && (await stillCurrent(revises))
   const { edits, isEmergency, isManual } = draft
   const isHurried = isEmergency && copies?.change.kind === 'config'
@@ -81,7 +90,12 @@ export async function prepare(
   }
   const { clusterId } = signer
   const isExtension = fixed.isUnstaged === true && fixed.lasts !== undefined
-  const entered = { ...request, isEntered: edits.length > 0 }
+  const copied = [...fixed.ops, ...edits.filter(({ text, loggedText }) => text === loggedText)]
+  const entered = {
+    ...request,
+    isEntered: edits.length > 0,
+    copied: copied.map(({ path }) => path),
+  }
   const { proposal, answer, use, remarks } = await composeCovered(entered, {
     signer,
     logTimeMs,

@@ -1,7 +1,7 @@
 /** The form to edit, preview and sign a proposal. The previewed bytes are signed, so any edit discards the preview. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { isTicket, limits } from '../../core/approval/index.js'
+import { isSystemPath, isTicket, limits } from '../../core/approval/index.js'
 import type { ProposalRequest } from '../../client/api/in-browser.js'
 import { withFalseAlarms } from '../../domain/risk/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
@@ -12,7 +12,7 @@ import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
 import { useLive } from '../store.js'
 import { EditFields } from './edit-fields.js'
-import { newEdit, problemsOf, type Edit } from './edits.js'
+import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
 import { settle } from './node-values.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
@@ -83,7 +83,10 @@ export function ProposalForm({
   const change = (more: Partial<Draft>): Draft => {
     const next = { ...draft, isOrdinary: false, ...more }
     setDraft(next)
-    unsent.set(address, { ...next, edits: next.edits.map((edit) => ({ ...edit, secret: '' })) })
+    unsent.set(address, {
+      ...next,
+      edits: next.edits.map((edit) => ({ ...edit, secret: '', typedSecret: '' })),
+    })
     return next
   }
   const ask = async (asked: Draft): Promise<void> => {
@@ -146,8 +149,14 @@ export function ProposalForm({
         )}
         {outcome?.kind === 'failed' && <FailureNote failure={outcome.failure} />}
         {outcome?.kind === 'failed' && outcome.failure.secretPaths && (
-          <FalseAlarms
+          <FoundSecrets
             paths={outcome.failure.secretPaths}
+            edits={draft.edits}
+            seal={(edit) =>
+              void ask(
+                change({ edits: draft.edits.map((one) => (one === edit ? asSecret(one) : one)) }),
+              )
+            }
             mark={(path) =>
               void ask(change({ reason: withFalseAlarms(draft.reason, [path]) ?? '' }))
             }
@@ -167,11 +176,15 @@ export function ProposalForm({
   )
 }
 
-function FalseAlarms({
+function FoundSecrets({
   paths,
+  edits,
+  seal,
   mark,
 }: {
   readonly paths: readonly string[]
+  readonly edits: readonly Edit[]
+  readonly seal: (edit: Edit) => void
   readonly mark: (path: string) => void
 }) {
   return (
@@ -182,6 +195,19 @@ function FalseAlarms({
       </p>
       {paths.map((path) => (
         <p key={path}>
+          {edits
+            .filter((edit) => edit.path === path && !isSystemPath(path))
+            .map((edit) => (
+              <button
+                key={edit.number}
+                type="button"
+                class="first"
+                aria-label={`Seal it: ${path}`}
+                onClick={() => seal(edit)}
+              >
+                Seal it
+              </button>
+            ))}{' '}
           <button type="button" aria-label={`Not a secret: ${path}`} onClick={() => mark(path)}>
             Not a secret
           </button>{' '}

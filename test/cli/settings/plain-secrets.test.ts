@@ -63,7 +63,7 @@ async function setLabRule(fields: object): Promise<void> {
 }
 
 await setLabRule({})
-await activate(`propose --set /lab/password=${secret}`)
+await activate(`propose --set /lab/password=${secret} --not-secret /lab/password`)
 await setLabRule({ secrets: 'sealed', notSecret: ['/lab/open/**'] })
 
 await t.test('propose and import refuse, and send nothing', async (t) => {

@@ -7,6 +7,7 @@ import { openRevision } from '../../../src/client/api/index.js'
 import { sha256Hex, type Json } from '../../../src/core/signing/index.js'
 import { loneMachine } from '../../cli/lone-machine.js'
 import { run, type Ran } from '../../cli/terminal.js'
+import { token, webhook } from '../../support/made-up-secrets.js'
 
 const workingDirectory = t.testdir()
 await run(['init', '--example', '--dir', 'c'], { workingDirectory })
@@ -104,6 +105,28 @@ await t.test('an agent finds a question, reads it as untrusted text, and answers
   const set = { '/prod/payments/timeout_ms': 2000 }
   t.match(await call('propose_change', { ...given, set, revises: change }), { revision: 2, ticket })
   await call('withdraw_change', { change })
+})
+
+await t.test('a secret is refused, unless the agent says that it is none', async (t) => {
+  const at = '/prod/payments/alerts'
+  const refusal = (next: RegExp): object => ({ error: { code: 'SECRET_NOT_SEALED', next } })
+  const given = { ...wanted, set: { [at]: webhook }, reason: `It needs ${token}` }
+  const proposal = { ...given, prompt: 'x', model: 'm' }
+  const answers = [await call('preview_change', given), await call('propose_change', proposal)]
+  t.match(answers, [refusal(/list reason in .*not_secret/), refusal(/list reason/)])
+  answers.push(await call('preview_change', { ...given, not_secret: ['reason'] }))
+  t.match(answers.at(-1), refusal(/ask alice .*--seal.*not_secret/))
+  t.notOk([token, webhook].some((secret) => JSON.stringify(answers).includes(secret)))
+
+  const { change } = await call('propose_change', { ...proposal, not_secret: ['reason', at] })
+  t.match(await call('explain_change', { change }), { reason: `Not a secret: ${at}` })
+  for (const [tool, text] of [
+    ['comment_on_change', { text: token }],
+    ['withdraw_change', { comment: token }],
+  ] as const) {
+    t.match(await call(tool, { change, ...text }), refusal(/list comment/), tool)
+    t.match(await call(tool, { change, ...text, not_secret: ['comment'] }), { change }, tool)
+  }
 })
 
 await t.test('nobody but an agent signs, and nothing approves', async (t) => {

@@ -24,8 +24,10 @@ export interface ProposalRequest {
   readonly reason?: string
   /** False alarms of the secret scanner. They become lines of the reason. */
   readonly notSecret?: readonly FalseAlarm[]
-  /** The author has just entered the values, so `secrets: sealed` also refuses a likely secret, such as `DB_PW`. */
+  /** The author has just entered the values, so a likely secret among them is refused, whatever the rules say. */
   readonly isEntered?: boolean
+  /** With `isEntered`: the paths whose values are taken from another change, so that the log has them already. */
+  readonly copied?: readonly string[]
   /** The https URL of the change's ticket. */
   readonly ticket?: string
   /** The name of the standing approval that it uses. */

@@ -37,12 +37,12 @@ export interface PlainWrite {
   readonly value: Json
   /** True if a node's risk report names a secret in the value. It does not say which, so an active one counts too. */
   readonly isReported?: boolean
-  /** True if its author has just entered it, and can be asked. The short name of a password, such as `DB_PW`, is then enough. */
-  readonly isEntered?: boolean
+  /** True if its author's machine has found a new secret in it. That is refused without a rule too. */
+  readonly isDetected?: boolean
 }
 
-export function isSuspect({ path, value, isReported }: PlainWrite): boolean {
-  return isReported === true || plainSecretsIn(path, value).size > 0
+export function isSuspect({ path, value, isReported, isDetected }: PlainWrite): boolean {
+  return isReported === true || isDetected === true || plainSecretsIn(path, value).size > 0
 }
 
 /** Returns the plain values of a proposal and of its rollback plan, except those that its reason marks as no secrets. */
@@ -79,29 +79,33 @@ export function checkSecrets(
 ): Refusal | null {
   const suspects = writes.filter(isSuspect)
   if (suspects.length === 0) return null
-  const demands = policies().flatMap(({ name, document }) =>
-    document.rules.flatMap((rule) => (rule.secrets ? { name: `${name}/${rule.id}`, rule } : [])),
+  const all = policies().flatMap(({ name, document }) =>
+    document.rules.map((rule) => ({ name: `${name}/${rule.id}`, rule })),
   )
   const [paths, rules] = [new Set<Path>(), new Set<string>()]
-  for (const { path, value, isReported, isEntered = false } of suspects) {
-    const binding = demands.filter(
-      ({ rule }) =>
-        ruleMatches(rule, path) && !(rule.notSecret ?? []).some((glob) => globMatches(glob, path)),
+  for (const { path, value, isReported, isDetected = false } of suspects) {
+    const exempting = all.filter(({ rule }) =>
+      rule.notSecret?.some((glob) => globMatches(glob, path)),
     )
-    if (binding.length === 0) continue
-    const names = isEntered ? 'passwords' : 'certain'
-    const active = secretsIn(path, activeAt(path) ?? null, names)
-    const isKnown = [...secretsIn(path, value, names)].every((secret) => active.has(secret))
-    if (isKnown && isReported !== true) continue
+    const binding = all.filter(
+      (one) => one.rule.secrets && ruleMatches(one.rule, path) && !exempting.includes(one),
+    )
+    if (binding.length === 0 && (!isDetected || exempting.length > 0)) continue
+    const active = secretsIn(path, activeAt(path) ?? null, 'certain')
+    const isKnown = [...secretsIn(path, value, 'certain')].every((secret) => active.has(secret))
+    if (isKnown && isReported !== true && !isDetected) continue
     paths.add(path)
     for (const { name } of binding) rules.add(name)
   }
   if (paths.size === 0) return null
   const named = [...paths].slice(0, namedMax)
   const more = paths.size > namedMax ? ` and ${paths.size - namedMax} more paths` : ''
+  const place = `in plain text at ${named.join(', ')}${more}`
   return refusal(
     'SECRET_NOT_SEALED',
-    `The rules (${[...rules].join(', ')}) demand sealed secrets, and there is one in plain text at ${named.join(', ')}${more}.`,
+    rules.size === 0
+      ? `There seems to be a secret ${place}. It would stay readable for ever.`
+      : `The rules (${[...rules].join(', ')}) demand sealed secrets, and there is one ${place}.`,
     { paths: named, rules: [...rules] },
   )
 }
@@ -122,21 +126,18 @@ function secretsIn(path: Path, value: Json, names: Scan['names']): ReadonlySet<S
   return found
 }
 
-/** Returns the value with a placeholder for each secret, so that it can be sent for a preview. */
+/** Returns the value with a placeholder for each secret that this scanner knows. */
 export function withoutPlainSecrets(path: Path, value: Json): Json {
   return replaceSecrets(path, value, { replace: () => '<secret>', names: 'likely' })
 }
 
 interface Scan {
   readonly replace: (secret: Scalar) => Scalar
-  /** Each takes more names than the one before. */
-  readonly names: 'certain' | 'passwords' | 'likely'
+  readonly names: 'certain' | 'likely'
 }
 
 const isNamed = ({ names }: Scan, name: string, value?: string): boolean =>
-  names === 'likely' || (names === 'passwords' && mentionsPassword(name))
-    ? isSecretName(name, value)
-    : isCertainSecretName(name)
+  names === 'likely' ? isSecretName(name, value) : isCertainSecretName(name)
 
 function replaceSecrets(path: Path, whole: Json, scan: Scan): Json {
   const walk = (name: string, value: Json): Json => {

@@ -11,9 +11,11 @@ import { CountersignError } from '../../../base/errors.js'
 import { readLevel, type CountersignClient } from '../../../client/api/index.js'
 import { olderReadersLevel, olderReadersText } from '../../../domain/wording/documents/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
-import { withoutPlainSecrets, type PlainWrite } from '../../../domain/risk/index.js'
+import type { PlainWrite } from '../../../domain/risk/index.js'
+import { addsSecret, withoutSecrets } from '../../../domain/risk/secrets.js'
 import type { DiffView } from '../../../domain/queries/index.js'
 import { planImport, type ImportPlan } from '../plan/plan-import.js'
+import { plainOf } from '../read/read-settings.js'
 import { pathsWithSecrets, reportedSecrets } from '../secrets/secrets.js'
 import { splitByReaders, splitImport } from '../plan/split-import.js'
 import { quotaUsedUp, readQuota, type Quota } from './quota.js'
@@ -85,8 +87,16 @@ export async function prepareImport(
   const refuse = (writes: readonly PlainWrite[]) =>
     refuseSecrets(reporter.warn, base, writes, terms.isDryRun === true)
   const isScanned = ({ path }: DiffView): boolean => request.notSecret?.has(path) !== true
-  // A dry run goes on with placeholders, so that no refused secret is sent for a preview.
   const plain = writesOf(plan.differences.filter(isScanned))
+  // Some secrets show only in a whole value. Plan again to seal those too, before anything is sent.
+  const missed = plan.differences.filter(
+    (item) => isScanned(item) && !alsoSecret.has(item.path) && isNewSecret(item),
+  )
+  if (missed.length > 0 && (await sealFor()).length > 0) {
+    const paths = new Set([...alsoSecret, ...missed.map(({ path }) => path)])
+    return prepareImport(access, reporter, task, paths)
+  }
+  // A dry run goes on with placeholders, so that no refused secret is sent for a preview.
   let isRefused = await refuse(plain)
   const sent = isRefused
     ? batches.map((batch) => batch.map((item) => (isScanned(item) ? withPlaceholders(item) : item)))
@@ -111,7 +121,7 @@ export async function prepareImport(
   // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
   const isSealable =
     [...secrets].some((path) => !alsoSecret.has(path)) && (await sealFor()).length > 0
-  if (isSealable) return prepareImport(access, reporter, task, secrets)
+  if (isSealable) return prepareImport(access, reporter, task, new Set([...alsoSecret, ...secrets]))
   if (!isRefused) {
     const reported = reportedSecrets(reports)
     const writes = writesOf(scanned).filter(({ path }) => reported.has(path))
@@ -120,14 +130,14 @@ export async function prepareImport(
   return { plan, prepared, differences, secrets, isRefused, quota, needed, separate }
 }
 
-/** Throws if a rule wants one of the values sealed. A dry run only warns, and returns true. */
+/** Throws if one of the values must be sealed. A dry run only warns, and returns true. */
 async function refuseSecrets(
   warn: Warn,
   client: CountersignClient,
   writes: readonly PlainWrite[],
   isDryRun: boolean,
 ): Promise<boolean> {
-  const refusal = await refusalOfSecrets(client, writes)
+  const refusal = await refusalOfSecrets(client, writes, { isEntered: true })
   if (refusal === null) return false
   if (!isDryRun) throw CountersignError.fromRefusal(refusal)
   warn(`The import would be refused. ${refusal.message} ${errorTable[refusal.code].sentence}`)
@@ -140,8 +150,12 @@ function writesOf(differences: readonly DiffView[]): readonly PlainWrite[] {
   )
 }
 
+function isNewSecret({ path, before, after }: DiffView): boolean {
+  return after?.kind === 'value' && addsSecret(path, after.value, plainOf(before))
+}
+
 function withPlaceholders(item: DiffView): DiffView {
   const { path, after } = item
   if (after?.kind !== 'value') return item
-  return { ...item, after: { ...after, value: withoutPlainSecrets(path, after.value) } }
+  return { ...item, after: { ...after, value: withoutSecrets(path, after.value) } }
 }

@@ -1,10 +1,8 @@
 /**
- * Finds plain-text secrets in new values, with the rules of the risk report (docs/reference/findings.md), and masks them for output.
+ * Finds the paths of an import that have plain-text secrets, and masks those for output.
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../../../core/approval/index.js'
-import { caches } from '../../../base/caches.js'
-import { isSealedName } from '../../../base/secret-names.js'
 import {
   isIndirect,
   isPlaceholder,
@@ -13,7 +11,7 @@ import {
   readReport,
   type PlainWrite,
 } from '../../../domain/risk/index.js'
-import { findSecurityFaults } from '../../../domain/risk/rules.js'
+import { addsSecret, isAboutSecret, possibleSecretsIn } from '../../../domain/risk/secrets.js'
 import { asJson, type Json, type JsonObject } from '../../../core/signing/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
 import {
@@ -35,7 +33,7 @@ export function pathsWithSecrets(
   const found = diff.filter(
     ({ path, after }) =>
       reported.has(path) ||
-      secretsIn(path, valueOf(after)).size > 0 ||
+      possibleSecretsIn(path, valueOf(after)).size > 0 ||
       plainSecretsIn(path, valueOf(after) ?? null).size > 0,
   )
   return new Set(found.map(({ path }) => path))
@@ -106,8 +104,8 @@ function maskWrites(diff: readonly DiffView[], secrets: ReadonlySet<string>): re
   return diff.map((given) => {
     const item = isLayoutPath(given.path) ? withMaskedMarks(given, secrets) : given
     const { path, before, after } = item
-    const old = secretsIn(path, valueOf(before))
-    const now = secretsIn(path, valueOf(after))
+    const old = possibleSecretsIn(path, valueOf(before))
+    const now = possibleSecretsIn(path, valueOf(after))
     // A node reported a secret in a format that is not known here, so every scalar of the value is masked.
     const isWhole = secrets.has(path) && now.size === 0
     if (old.size === 0 && now.size === 0 && !isWhole) return item
@@ -138,7 +136,8 @@ function withMaskedMarks(item: ShownDiff, secrets: ReadonlySet<string>): ShownDi
       const [, place, text = ''] = /^(.*)\/=([^/]*)$/s.exec(mark) ?? []
       if (place === undefined) continue
       const at = top + place.replace(/(\/(\*|\d+))+$/, '')
-      if (secrets.has(at) || isSecret(at, text)) hidden.set(mark, boundMark(place, '(secret)'))
+      if (secrets.has(at) || possibleSecretsIn(at, text).size > 0)
+        hidden.set(mark, boundMark(place, '(secret)'))
     }
   }
   if (hidden.size === 0) return item
@@ -155,7 +154,7 @@ function withMaskedMarks(item: ShownDiff, secrets: ReadonlySet<string>): ShownDi
 
 /** Masks the secrets in a value that a warning quotes. */
 export function maskedValue(path: string, value: Json): Json {
-  const secrets = secretsIn(path, value)
+  const secrets = possibleSecretsIn(path, value)
   return secrets.size === 0 ? value : mapped(value, (one) => (secrets.has(one) ? '(secret)' : one))
 }
 
@@ -167,7 +166,7 @@ export function withoutMaskFindings(risk: Json, writes: readonly PlainWrite[]): 
   const report = readReport(risk)
   if (report === null) return risk
   const replaced = new Set(
-    writes.flatMap(({ path, value }) => (plainSecretsIn(path, value).size > 0 ? path : [])),
+    writes.flatMap(({ path, value }) => (addsSecret(path, value) ? path : [])),
   )
   const findings = report.findings
     .filter(({ ruleId, path = '' }) => ruleId !== 'content.placeholder' || !replaced.has(path))
@@ -216,61 +215,6 @@ function mapped(value: Json, mask: (one: Scalar) => Scalar): Json {
   if (Array.isArray(value)) return (value as readonly Json[]).map((one) => mapped(one, mask))
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapped(one, mask)]))
 }
-
-/** Checks each scalar separately, under its full path, so that the other fields of an object stay readable. */
-function secretsIn(
-  path: string,
-  value: Json | undefined,
-  found = new Set<Scalar>(),
-): ReadonlySet<Scalar> {
-  if (isLayoutPath(path) && parseLayout(value) !== undefined) return found
-  if (typeof value === 'string' || typeof value === 'number') {
-    if (isSecret(path, value)) found.add(value)
-  } else if (Array.isArray(value)) {
-    for (const one of value as readonly Json[]) secretsIn(path, one, found)
-  } else if (typeof value === 'object' && value !== null) {
-    for (const [name, one] of Object.entries(value)) secretsIn(`${path}/${name}`, one, found)
-  }
-  return found
-}
-
-/** An import asks about each value at five of its steps. The bound counts characters. */
-const scanned = caches.bounded<string, { readonly value: Scalar; readonly isSecret: boolean }>(
-  16 * 1024 * 1024,
-  ({ value }, path) => path.length + String(value).length,
-)
-
-function isSecret(path: string, value: Scalar): boolean {
-  const known = scanned.get(path)
-  if (known?.value === value) return known.isSecret
-  const found = scanForSecret(path, value)
-  scanned.set(path, { value, isSecret: found })
-  return found
-}
-
-function scanForSecret(path: string, value: Scalar): boolean {
-  const isNamed = isSealedName(path.slice(path.lastIndexOf('/') + 1), String(value))
-  // A secret of only digits is parsed as a number.
-  if (typeof value === 'number') return isNamed && String(value).length >= 4
-  if (plainSecretsIn('', value).size > 0 || passwordHash.test(value)) return true
-  const edits = [{ path, before: undefined, after: value }]
-  // The risk rules skip short strings and some names, so check again as a long password to be safe.
-  if (isNamed && !noSecret.test(value) && !isIndirect(value)) {
-    edits.push({ path: '/password', before: undefined, after: value.padEnd(8, '.') })
-  }
-  return findSecurityFaults({ edits }).some(isAboutSecret)
-}
-
-function isAboutSecret({ ruleId }: { readonly ruleId: string }): boolean {
-  return ['security.secret', 'security.secret-name', 'security.random-text'].includes(ruleId)
-}
-
-/** The formats of crypt(3) and htpasswd. A hash that stays readable can be cracked at leisure. */
-const passwordHash =
-  /\$(2[abxy]|apr1|[156y]|argon2i?d?|scrypt|pbkdf2[\w-]{0,10})\$[\w./+=,$-]{20}|\{S?SHA\}[\w+/]{20}/
-
-/** Values that are no secret even under a secret's name. */
-const noSecret = /^(none|null|file|env|vault|yes|no|on|off|true|false)?$/i
 
 /** The largest secret. Sealed and in base64, it must fit a 40 KiB signed body with the rest of the change. */
 export const secretBytesMax = 24 * 1024

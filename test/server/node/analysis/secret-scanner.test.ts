@@ -1,6 +1,8 @@
 import t from 'tap'
 import { SecretScanner } from '../../../../src/server/node/analysis/analysis-thread.js'
 import { findSecurityFaults } from '../../../../src/domain/risk/rules.js'
+import { addsSecret } from '../../../../src/domain/risk/secrets.js'
+import { tokens } from '../../../support/made-up-secrets.js'
 
 // In pieces, so that no scanner of this repository takes them for real.
 const github = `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`
@@ -25,6 +27,20 @@ await t.test('secrets of known form are found in their paths, and not repeated',
   t.notMatch(said, /pa55w0rd/)
   t.notOk(said.includes(github.slice(4, 20)))
   t.same(await scanner.scan([]), [])
+})
+
+await t.test("an author's machine stops what this scanner would report", async (t) => {
+  const scanner = new SecretScanner()
+  t.teardown(() => scanner.close())
+  const edits = Object.values(tokens).map((after, at) => ({
+    path: `/prod/${at}/id`,
+    before: undefined,
+    after,
+  }))
+  const reported = new Set((await scanner.scan(edits)).map(({ path }) => path))
+  t.ok(reported.size >= 10, 'the made-up tokens have the real formats')
+  for (const { path, after } of edits.filter((edit) => reported.has(edit.path)))
+    t.ok(addsSecret(path, after), path)
 })
 
 await t.test('scans asked for at once are told apart', async (t) => {
