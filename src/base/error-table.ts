@@ -255,7 +255,7 @@ const rows = {
     'The rules require a more careful rollout. Propose or revise the change as the message says.',
   ),
   SECRET_NOT_SEALED: conflict(
-    'Nothing was recorded. Seal the secret: `import --seal-secrets <service>`, or `propose --seal <path> --for <service>`. If it is no secret, add `--not-secret <path>`, or the line `Not a secret: <path>` to the reason. Approvers see that.',
+    'Nothing was recorded. Seal the secret: `import --seal-secrets <service>`, or `propose --seal <path> --for <service>`. A new service needs `countersign invite` first. If it is no secret, add `--not-secret <path>`, or the line `Not a secret: <path>` to the reason. Approvers see that.',
   ),
   TICKET_REQUIRED: conflict(
     'The rules require a ticket. Propose or revise the change with `--ticket <URL>`. If no ticket fits all its rules, split the change.',

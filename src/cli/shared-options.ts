@@ -79,6 +79,7 @@ export function addTextOptions(command: Command): Command {
     .option('--title <text>', 'title of the change')
     .option('--reason <text>', 'why the change is needed; stored with it')
     .option(...ticketOption)
+    .option(...notSecretTextOption)
 }
 
 /** `--replica` and `--label`: read the configuration that this replica gets during a staged rollout. */

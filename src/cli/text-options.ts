@@ -2,13 +2,11 @@
 import type { Command } from 'commander'
 import type { CliEnvironment } from './environment.js'
 import type { Session } from './session.js'
-import { notSecretTextOption, textNames } from './shared-options.js'
+import { textNames } from './shared-options.js'
 
 /** Call this after the command's options are defined. */
 export function guardTextOptions(command: Command, environment: CliEnvironment): void {
-  const names = command.options.map((option) => option.name())
-  if (!names.some((name) => textNames.includes(name))) return
-  if (!names.includes('not-secret')) command.option(...notSecretTextOption)
+  if (!command.options.some((option) => textNames.includes(option.name()))) return
   command.hook('preAction', async (_, running) => {
     // The hook of a command also runs for its subcommands, which have their own.
     if (running !== command) return

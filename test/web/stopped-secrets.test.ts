@@ -38,7 +38,7 @@ async function signedIn(t: Test, harness: AuditHarness, view: string) {
 
 await t.test('a proposal is stopped for its reason and its value, which it seals', async (t) => {
   const harness = cluster()
-  const { identity, recipient } = await generateIdentity()
+  const { secret: identity, recipient } = await generateIdentity()
   const set = {
     '/sys/people/shop': json(person('shop', { kind: 'service', scope: ['/prod/shop/**'] })),
     '/sys/services/shop': { name: 'shop', reads: ['/prod/shop'], calls: [], recipient },

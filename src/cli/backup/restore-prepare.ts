@@ -39,7 +39,7 @@ import { exists } from '../../base/durable-files.js'
 import { addSourceOptions, loadSource } from './source-options.js'
 import { momentText } from '../../domain/formats/index.js'
 import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
-import { gather, alsoNameOption, listenOption } from '../shared-options.js'
+import { gather, alsoNameOption, listenOption, notSecretTextOption } from '../shared-options.js'
 
 interface Options extends SourceOptions {
   readonly node?: readonly string[]
@@ -59,6 +59,7 @@ export function define(command: Command, open: OpenSession): void {
       gather,
     )
     .option('--reason <text>', 'why you restore; recorded permanently in the audit log')
+    .option(...notSecretTextOption)
     .option(
       '--old-cluster-is-gone',
       'continue even if old nodes answer; they shut down when they learn of the restore',

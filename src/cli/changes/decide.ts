@@ -61,6 +61,7 @@ import { gistOf } from '../present/risk.js'
 import { signingLines } from '../present/signing.js'
 import { checkTexts } from '../sealing/check-texts.js'
 import type { Session } from '../session.js'
+import { notSecretTextOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { keepsRunningText, renewalCommand } from '../../domain/wording/documents/index.js'
@@ -119,6 +120,7 @@ export function define(command: Command, open: OpenSession): void {
       'change id or a prefix of it; give several to sign them together',
     )
     .option(flag, meaning)
+    .option(...notSecretTextOption)
     .addOption(codeOption())
     .action(async (changes: readonly string[], options: DecideOptions) => {
       await thenWait(open(), options, (session) => decide(session, word, changes, options))

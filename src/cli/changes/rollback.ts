@@ -25,7 +25,7 @@ import { shortId } from '../../base/short-id.js'
 import { readLevel, requestOfInverse } from '../../client/api/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import type { Session } from '../session.js'
-import { ticketOption, type TextOptions } from '../shared-options.js'
+import { notSecretTextOption, ticketOption, type TextOptions } from '../shared-options.js'
 import { usage } from '../../base/failures.js'
 
 type Options = DecideOptions & TextOptions & { readonly propose?: true; readonly undo?: true }
@@ -40,6 +40,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--undo', 'the rollback did harm: propose the values that it took away')
     .option('--title <text>', 'with --propose or --undo: the title of the new change')
     .option(ticketOption[0], 'with --propose or --undo: the https link of its ticket')
+    .option(...notSecretTextOption)
     .option(...recoveryWaitOption)
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {

@@ -6,6 +6,7 @@ import { previousOf } from '../../client/changes/index.js'
 import { releasesOf, shortCommit, type DeploymentSource } from '../../domain/deployments/index.js'
 import type { Proposal } from '../../tasks/pipeline-gate/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
+import { proseHoldsSecret } from '../../domain/risk/index.js'
 import { reviewLimits } from '../../domain/wording/review/index.js'
 import { gitIn } from '../changes/deployment.js'
 import type { CliEnvironment } from '../environment.js'
@@ -115,6 +116,9 @@ async function linesBetween(
 
 function lineOf(commit: string): string {
   const at = commit.indexOf(' ')
+  // Nobody can reword a commit for a pipeline, so a secret is left out instead of refused.
+  if (proseHoldsSecret(commit.slice(at + 1)))
+    return `  ${shortCommit(commit.slice(0, at))} (left out, because it seems to have a secret)`
   const subject = Array.from(commit.slice(at + 1).replace(/\p{Cc}/gu, ' '))
   const cut = subject.length > subjectLengthMax ? '…' : ''
   return `  ${shortCommit(commit.slice(0, at))} ${subject.slice(0, subjectLengthMax).join('')}${cut}`

@@ -12,7 +12,7 @@ import { shortId } from '../../base/short-id.js'
 import { splitList } from '../../base/text.js'
 import { readPolicies } from '../../client/changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/api/index.js'
-import { ticketOption, type TextOptions } from '../shared-options.js'
+import { notSecretTextOption, ticketOption, type TextOptions } from '../shared-options.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -45,6 +45,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--reason <text>', 'why; shown by `freeze list`')
     .option('--title <text>', 'title of the change')
     .option(...ticketOption)
+    .option(...notSecretTextOption)
     .addHelpText('after', remarks)
     .action(async (paths: readonly string[], options: Options) => {
       const session = open()

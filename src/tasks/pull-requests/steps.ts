@@ -8,6 +8,7 @@ import {
   refuseProductionChange,
   type AuthorAccess,
 } from '../../client/changes/index.js'
+import { proseHoldsSecret } from '../../domain/risk/index.js'
 import { namesOf } from '../../client/changes/path-names.js'
 import {
   changeOfPullRequest,
@@ -61,12 +62,14 @@ export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: s
   ]
     .flat()
     .join('\n')
+  // The title of a pull request can be edited later, but that of a change stays for ever.
+  const about = proseHoldsSecret(pull.title) ? task.terms.title : pull.title
   return {
     ...task,
     request: { ...task.request, isOfPullRequest: true },
     terms: {
       ...task.terms,
-      title: title ?? titleOf({ reason: `#${pull.number} ${pull.title}` }) ?? task.terms.title,
+      title: title ?? titleOf({ reason: `#${pull.number} ${about}` }) ?? task.terms.title,
       reason,
       perChange: limits.largeOpsMax,
     },

@@ -53,6 +53,7 @@ async function clusterWith(t: Test, fields: Partial<Rule>) {
   const staging = {
     id: 'staging',
     paths: ['/staging/**'],
+    notSecret: ['/staging/shop/password', '/staging/shop/token'],
     propose: { groups: ['operators'] },
     need: [{ count: 2, group: 'operators' }],
   }

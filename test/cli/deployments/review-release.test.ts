@@ -8,6 +8,7 @@ import { reviewLimits } from '../../../src/domain/wording/review/index.js'
 import { imageOf, web } from '../../support/shop-release.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
+import { token } from '../../support/made-up-secrets.js'
 
 const workingDirectory = t.testdir()
 const directory = path.join(workingDirectory, '.countersign')
@@ -46,7 +47,7 @@ await t.test(
     const commits = Array.from(
       { length: reviewLimits.commitsListedMax + 2 },
       (_, at) =>
-        `commit refs/heads/main\ncommitter A <a@example.org> ${at + 1} +0000\ndata <<.\nStep ${at}\n.\n`,
+        `commit refs/heads/main\ncommitter A <a@example.org> ${at + 1} +0000\ndata <<.\nStep ${at === 5 ? token : at}\n.\n`,
     )
     git(['init', '--quiet'])
     git(['fast-import', '--quiet'], commits.join(''))
@@ -60,6 +61,7 @@ await t.test(
     const changeId = await release('web:1.4.0', last)
     const { stdout } = await cs(['show', changeId])
     t.match(stdout, /Commits since \w{8}:\n +\w{8} Step 31\n.*Step 2\n +and 1 more\n/s)
+    t.match(stdout, /Step 6\n +\w{8} \(left out, because it seems to have a secret\)\n/)
     t.match(stdout, `https://git.example/shop/compare/${first}...${last}`)
     const shown = /1 object changed.*- "\S+web:1\.3\.0.*\+ "\S+web:1\.4\.0.*also approves 1 image/s
     t.match(stdout, shown)

@@ -37,6 +37,7 @@ const lab = {
   paths: ['/lab/**'],
   propose: { groups: ['operators'] },
   need: operators(2),
+  notSecret: ['/lab/*/password'],
 }
 await carry(`--set /sys/policies/lab=${JSON.stringify({ format: 1, rules: [lab] })}`)
 await carry('--set /lab/a/db=1 --set /lab/a/password=Xk29fjq1-Zp0 --set /lab/b/db={"port":1}')

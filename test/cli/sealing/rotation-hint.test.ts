@@ -8,7 +8,9 @@ await cs('sealed key shop --out shop.identity')
 await carry('propose --title Key --set-file /sys/services/shop=shop.service.json')
 write('secret', 'ann:hunter3')
 write('shop.env', 'AUTH=ann:hunter2\n')
-await carry('propose --title Plain --set /prod/shop/AUTH=ann:hunter2')
+await carry('propose --title Plain --set /prod/shop/AUTH=ann:hunter2 --not-secret /prod/shop/AUTH')
+// `import` would respect that mark, so the value is written again without it.
+await carry('propose --title Unmarked --set /prod/shop/AUTH=ann:hunter2 --set /prod/other=1')
 const seal = 'propose --title Seal --seal /prod/shop/AUTH=secret --for shop'
 const [history, rollback] = ['/prod/shop/AUTH stays readable', 'would bring the old one back']
 

@@ -15,15 +15,17 @@ import {
   token,
   webhook,
 } from '../../support/made-up-secrets.js'
+import { person } from '../../support/state-machine/harness.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
-const { identity, recipient } = await generateIdentity()
+const { secret: identity, recipient } = await generateIdentity()
 const need = [{ count: 2, group: 'operators' }]
 const rule = { id: 'lab', paths: ['/lab/**'], propose: { groups: ['operators'] }, need }
 const workingDirectory = t.testdir({
   'lab.json': JSON.stringify({ format: 1, rules: [{ ...rule, notSecret: ['/lab/open/**'] }] }),
   'shop.json': JSON.stringify({ name: 'shop', reads: ['/lab/shop'], calls: [], recipient }),
+  'person.json': JSON.stringify(person('shop', { kind: 'service', scope: ['/lab/shop/**'] })),
   'alerts.env': `ALERTS=${webhook}\n`,
   'plain.env': 'PORT=80\n',
   'pod.json': JSON.stringify({ env: [{ name: 'BASIC_AUTH', value: `shop:${password}` }] }),
@@ -67,13 +69,17 @@ function idIn({ stdout, stderr }: Ran): string {
 }
 
 async function activate(ran: Ran): Promise<string> {
-  for (const person of ['bob', 'carol']) await cs(`approve ${idIn(ran)} --as ${person}`)
+  for (const by of ['bob', 'carol']) await cs(`approve ${idIn(ran)} --as ${by}`)
   await tick(lone, directory)
   return idIn(ran)
 }
 
 await activate(await cs('propose --title x --set-file /sys/policies/lab=lab.json'))
-await activate(await cs('propose --title x --set-file /sys/services/shop=shop.json'))
+await activate(
+  await cs(
+    'propose --title x --set-file /sys/services/shop=shop.json --set-file /sys/people/shop=person.json',
+  ),
+)
 const open = idIn(await cs('propose --title x --set /lab/port=1'))
 
 await t.test('a value is refused with and without a rule, and is not printed', async (t) => {

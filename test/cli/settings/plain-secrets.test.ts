@@ -203,7 +203,7 @@ await t.test('an abbreviated password that its author enters is refused', async 
 })
 
 await t.test(
-  'a file with an abbreviated password imports, and warns until that is sealed',
+  'an abbreviated password is not imported, and an active one warns until it is sealed',
   async (t) => {
     const place = 'mail.json --below /lab/mail/'
     const importWith = async (password: string, more = ''): Promise<string> => {
@@ -216,8 +216,12 @@ await t.test(
       await tick(lone, directory)
       return stderr
     }
-    t.match(await importWith('Alder7-fig'), 'would stay readable', 'nobody can be sealed for')
-    t.match(await importWith('Birch8-fig'), 'would stay readable', 'nor for an edit')
+    await setLabRule({ notSecret: ['/lab/mail/**'] })
+    t.match(await importWith('Alder7-fig'), 'would stay readable')
+    await setLabRule({})
+    await write('mail.json', { MAIL_PW: 'Birch8-fig' })
+    t.match(await cs(`import ${place}`), { exit: 4, stderr: /SECRET_NOT_SEALED[^]*invite/ })
+    await write('mail.json', { MAIL_PW: 'Alder7-fig' })
     node.proposed = []
     for (const command of ['import', 'drift', 'pull']) {
       const stderr = /stored in plain text.*MAIL_PW\n.*Rotate/
