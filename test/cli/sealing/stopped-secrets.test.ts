@@ -42,7 +42,7 @@ const client: CountersignClient = { ...lone }
 for (const call of ['propose', 'preview', 'decide', 'comment', 'withdraw', 'rollback'] as const) {
   Object.assign(client, {
     [call](message: SignedMessage) {
-      sent.push(Buffer.concat([message.envelope.body, ...(message.detached ?? [])]).toString())
+      sent.push(Buffer.concat([message.envelope.body, ...message.detached]).toString())
       return lone[call](message)
     },
   })

@@ -72,7 +72,7 @@ const placeholder = '<secret>'
 function documentAddsSecret(path: Path, value: Json, active: Json | undefined): boolean {
   const newPartOf = comparedWith(path, active)
   const isNew = (one: Json): boolean => typeof one !== 'string' || newPartOf(one) !== ''
-  const choices = standingWrittenBy([{ action: 'put', path, value }])?.choices?.flat() ?? []
+  const choices = standingWrittenBy([{ path, value }])?.choices?.flat() ?? []
   return (
     choices.some((allowed) =>
       spelledValues(allowed).some((one) => isNew(one) && addsSecret(allowed.path, one)),

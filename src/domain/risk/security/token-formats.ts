@@ -3,7 +3,7 @@
  * plain-secrets.ts, because a new format there would stop released programs. Each pattern reads a bounded text.
  */
 const formats: readonly RegExp[] = [
-  // Whoever knows the address of a webhook can post to it.
+  // Anybody who knows the address of a webhook can post to it.
   /hooks\.slack\.com\/(?:services|workflows|triggers)\/[A-Z\d/]{6,80}\/[A-Za-z\d]{16}/,
   /discord(?:app)?\.com\/api\/webhooks\/\d{5,30}\/[\w-]{20}/,
   /\.office\.com\/webhook(?:b2)?\/[\w@-]{20}/,
