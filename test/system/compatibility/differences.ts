@@ -13,6 +13,15 @@ export const differences: readonly Difference[] = [
     corrected: 'A new replica gets its first values at once',
   },
   {
+    file: 'test/cli/settings/plain-secrets.test.ts',
+    tests: {
+      'a file with an abbreviated password imports, and warns until that is sealed': [
+        0, 212, 212, 224, 224, 224,
+      ],
+    },
+    corrected: 'so did an `import` with no service to seal for',
+  },
+  {
     file: 'test/cli/help.test.ts',
     tests: { '`propose` groups all its options, the everyday ones first': [77] },
     notComparable: "It compares the headings of this build's help with the release's manual.",

@@ -75,7 +75,7 @@ export const rewordings: readonly (readonly [old: string, now: string])[] = [
   ['/ lapsed .*', '/ rolled back, not ratified .*'],
 ]
 
-/** Code of the last release's tests with which they would wait for ever, each with its replacement. No assertion is edited. */
+/** Code of the last release's tests with which they would wait for ever or could not begin, each with its replacement. No assertion is edited. */
 export const repairs: typeof rewordings = [
   // This fake node writes a revision with each listing, and an agent now also lists what is staged.
   [
@@ -84,4 +84,21 @@ export const repairs: typeof rewordings = [
   ],
   // A first start no longer waits. differences.ts has the assertion that says it does.
   ['printed("still in their stages")', 'printed("run 1")'],
+  // These tests begin by storing a secret in plain text, which now takes a mark or an exemption.
+  [
+    'activate(`propose --set /lab/password=${secret}`)',
+    'activate(`propose --set /lab/password=${secret} --not-secret /lab/password`)',
+  ],
+  [
+    'need: operators(2)\n};\nawait carry(',
+    'need: operators(2), notSecret: ["/lab/*/password"]\n};\nawait carry(',
+  ],
+  [
+    'const staging = {\n    id: "staging",',
+    'const staging = {\n    id: "staging", notSecret: ["/staging/shop/password", "/staging/shop/token"],',
+  ],
+  [
+    'AUTH=ann:hunter2");\nconst seal',
+    'AUTH=ann:hunter2 --not-secret /prod/shop/AUTH"); await carry("propose --title Unmarked --set /prod/shop/AUTH=ann:hunter2 --set /prod/other=1");\nconst seal',
+  ],
 ]
