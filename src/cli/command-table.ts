@@ -344,6 +344,11 @@ const changing: CommandRows = {
     examples: ['rollback b634 --as dave', 'rollback b634 --as alice --propose'],
     load: () => import('./changes/rollback.js'),
   },
+  redact: {
+    summary: "propose to withhold a past change's content, such as a pasted secret",
+    examples: ['redact b634 --as alice --reason "It has a password"'],
+    load: () => import('./changes/redact.js'),
+  },
   stage: {
     summary: 'pause or resume a staged rollout',
     commands: {

@@ -92,7 +92,7 @@ export interface ClientNeeds {
   readonly local?: boolean
   /** A revoked key is an error. Without this, the read goes on anonymously, with a warning. */
   readonly requireIdentity?: boolean
-  /** Read only public data, without opening a key. */
+  /** Open no key, unless the cluster is private. */
   readonly anonymous?: boolean
 }
 
@@ -188,10 +188,11 @@ export function createSession(
     },
     isTimeoutGiven,
     eachNodeMs: isTimeoutGiven ? parseTime(options.timeout ?? '') : silentNodeMs,
-    readAs: async () =>
-      session.person() === undefined
-        ? {}
-        : readAs((await session.cluster()).clusterId, { isRequired: true }),
+    async readAs() {
+      await actAsMember()
+      if (session.person() === undefined) return {}
+      return readAs((await session.cluster()).clusterId, { isRequired: true })
+    },
     async confirm(question) {
       if (options.yes === true) return
       if (!environment.stdinIsTerminal || output.json) {
@@ -257,6 +258,19 @@ export function createSession(
     return readAs === undefined ? {} : { readAs }
   }
 
+  /** A program that runs for long must know from its start whether it needs the key that is there. */
+  async function actAsMember(): Promise<void> {
+    const known = session.person() === undefined && (await session.clusterIfThere())
+    if (known) actor = await (await ownKey()).ownerIfPrivate(known.genesis)
+  }
+
+  /** Other commands open the key only when a private cluster asks for it, which costs an open cluster nothing. */
+  async function readAsIfPrivate(): Promise<ReadAs<AsyncSigner> | undefined> {
+    actor = session.person() ?? (await (await ownKey()).owner())
+    if (reader.readAs === undefined) reader = await readAs((await session.cluster()).clusterId, {})
+    return reader.readAs
+  }
+
   function ownKey(): Promise<OwnKey> {
     return (key ??= import('./people/own-key.js').then(({ OwnKey }) => new OwnKey(session, dial)))
   }
@@ -283,12 +297,19 @@ export function createSession(
   async function connect(needs: ClientNeeds): Promise<CountersignClient> {
     const { proven, local = false, requireIdentity = false, anonymous = false } = needs
     const known = await session.cluster()
+    if (learnsNodes === 'meanwhile' && !anonymous) await actAsMember()
     reader = anonymous
       ? {}
       : await readAs(known.clusterId, requireIdentity ? { isRequired: true } : { notCounted })
     const upstreams = learnsNodes === 'meanwhile' ? await session.upstreams() : undefined
     const trust = upstreams?.trust ?? { genesis: known.genesisBytes, restores: known.restores }
-    const client = await dial({ local, ...upstreams?.place, ...reader, ...(proven && { trust }) })
+    const client = await dial({
+      local,
+      readAsIfPrivate,
+      ...upstreams?.place,
+      ...reader,
+      ...(proven && { trust }),
+    })
     upstreams?.start({ client, trust })
     return client
   }
@@ -299,7 +320,7 @@ export function createSession(
     const addresses = new Set(options.address ?? nodes.map((node) => node.client))
     const all = new Map<string, CountersignClient>()
     for (const address of addresses.size > 1 ? addresses : [])
-      all.set(address, await dial({ ...reader, addresses: [address] }))
+      all.set(address, await dial({ readAsIfPrivate, ...reader, addresses: [address] }))
     return all
   }
 

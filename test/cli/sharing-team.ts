@@ -39,7 +39,7 @@ export async function sharingTeam(t: Test) {
 
   async function sealedFor(path: string): Promise<string | undefined> {
     const { content } = (await client.get(path)).value
-    const targets = content.kind === 'sealed' ? readSealedFor(content.keyReference) : null
+    const targets = content.kind === 'sealed' ? readSealedFor(content) : null
     return targets?.map(({ service }) => service).join(' ')
   }
 

@@ -1,5 +1,8 @@
 /** Proposes what has different readers as separate changes: the values of `--rewrite`, and those of `--promote`. */
+import { listOf, textOf } from '../../base/unknown-json.js'
+import { definedFields } from '../../base/defined-fields.js'
 import {
+  limits,
   features,
   hasFeature,
   folderOfLayout,
@@ -22,7 +25,12 @@ import {
   type ChangeRequest,
   type ComposedChange,
 } from '../../client/changes/index.js'
-import { lostLines, planRewrite, splitLayout } from '../../tasks/file-sync/index.js'
+import {
+  type RewritePlan,
+  lostLines,
+  planRewrite,
+  splitLayout,
+} from '../../tasks/file-sync/index.js'
 import {
   readLevel,
   titleOf,
@@ -48,26 +56,72 @@ export async function proposeRewrite(
     throw usage('--rewrite alters no value.', 'Propose the other values as a change of their own.')
   }
   const client = await session.client()
-  const { entries, rewrites, remarks } = await planRewrite(
-    client,
-    (await session.cluster()).clusterId,
-    places,
-  )
+  const plan = await planRewrite(client, (await session.cluster()).clusterId, places)
+  for (const place of places.filter((one) => one.endsWith('/')))
+    await warnOfUnreadable(session, place)
+  return proposePlan(session, request, plan)
+}
+
+/**
+ * Proposes a restriction or a redaction. If readers still need what it would hide, the rewrites that free them of that
+ * are proposed first, and it waits for them.
+ */
+export async function proposeAfterRewrites(
+  session: Session,
+  request: ChangeRequest,
+  planFor: (places: readonly string[]) => Promise<RewritePlan>,
+): Promise<readonly Awaited[]> {
+  const client = await session.client()
+  const [author, { signer }] = [await ratingAuthor(session), await session.signer()]
+  const compose = (awaited: readonly Awaited[] = []): Promise<ComposedChange> => {
+    const ids = [...request.dependsOn, ...awaited.map(({ changeId }) => changeId)]
+    // The nodes hold it back until all rewrites are active, also those that it cannot name.
+    return composeChange(client, { ...request, dependsOn: ids.slice(-limits.dependsOnMax) }, author)
+  }
+  const { result } = (await previewMessage(client, (await compose()).message, signer)) ?? {}
+  const { details } = result?.kind === 'refused' ? result.refusal : {}
+  const places = listOf(details?.['rewrite']).map((place) => textOf(place))
+  if (places.length === 0) return proposeChange(session, compose)
+  const title = 'Write the same values again'
+  const reason = `So that no reader needs what this hides: ${request.title ?? ''}`
+  const rewrite = {
+    ops: [],
+    asserts: [],
+    dependsOn: [],
+    title,
+    reason,
+    ...definedFields(request, ['ticket']),
+  }
+  return proposePlan(session, rewrite, await planFor(places), compose)
+}
+
+async function proposePlan(
+  session: Session,
+  request: ChangeRequest,
+  { entries, rewrites, remarks }: RewritePlan,
+  composeLast?: (earlier: readonly Awaited[]) => Promise<ComposedChange>,
+): Promise<readonly Awaited[]> {
+  const client = await session.client()
   const paths = new Set(rewrites.flatMap(({ ops }) => ops.map(({ path }) => path)))
   await refuseHeldBack(
     client,
     entries.flatMap(({ path, changeId }) => (paths.has(path) ? changeId : [])),
   )
-  for (const place of places.filter((one) => one.endsWith('/')))
-    await warnOfUnreadable(session, place)
   for (const remark of remarks) session.output.warn(escapeLine(remark))
   // A value that is written meanwhile must make the change stale, and not be undone by it.
+  const existing = new Set(entries.map(({ path }) => path))
   const base = onBaseOf(entries, null, client)
-  return proposeEach(session, rewrites, async ({ ops, notSecret, losesNames }, place, earlier) => {
+  const parts = composeLast ? [...rewrites, composeLast] : rewrites
+  return proposeEach(session, parts, async (part, place, earlier) => {
+    if (typeof part === 'function') return part(earlier)
+    const { ops, notSecret, losesNames } = part
+    // That a path is asserted to be missing tells the nodes that its deletion is no mistake.
+    const missing = ops.filter(({ path, action }) => action === 'delete' && !existing.has(path))
     const awaited = earlier.filter((_, at) => losesNames && rewrites[at]?.takesNames === true)
     const composed = await composeRewrite(session, base, {
       ...request,
       ops,
+      asserts: [...request.asserts, ...missing.map(({ path }) => ({ path, modRevision: 0 }))],
       title: `${titleOf(request) ?? 'Write the same values again'}${place}`,
       notSecret: [...(request.notSecret ?? []), ...notSecret.map((path) => ({ path }))],
       dependsOn: [...request.dependsOn, ...awaited.map(({ changeId }) => changeId)],

@@ -38,6 +38,7 @@ import type { ChangeView } from '../../domain/queries/index.js'
 import { offeringToSeal } from '../sealing/offer-to-seal.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
+import { proposePrivate } from './propose-private.js'
 import { proposeByReaders, proposeRewrite } from './propose-several.js'
 
 interface ProposeOptions extends ChangeOptions, WaitOptions {
@@ -45,6 +46,7 @@ interface ProposeOptions extends ChangeOptions, WaitOptions {
   readonly then?: string
   readonly extend?: string
   readonly rewrite?: readonly string[]
+  readonly private?: true
 }
 
 /** The help shows the headings in the order in which their first options are defined. */
@@ -69,6 +71,7 @@ const optionGroups: Readonly<Record<string, readonly string[]>> = {
     'rewrite',
     'then',
   ],
+  'Read access:': ['private'],
   'When it takes effect:': ['assert', 'depends-on', 'not-before', 'manual', 'open', 'use'],
   'Rollout and rollback:': ['replace', 'stage', 'rollback', 'rollback-for'],
   'Deployments, pipelines and AI agents:': [
@@ -102,6 +105,12 @@ export function define(command: Command, open: OpenSession): void {
         '--then <prefix>',
         'also propose the values under this prefix, where they follow once they have been healthy',
       ).conflicts(['extend', 'rewrite', 'promote']),
+    )
+    .addOption(
+      new Option(
+        '--private',
+        'let only members read this cluster, and services only their own settings',
+      ).conflicts(['like', 'extend', 'rewrite', 'promote', 'then', 'emergency']),
     )
     .option(...waitOption())
     .action(async (options: ProposeOptions) => {
@@ -143,6 +152,7 @@ export function define(command: Command, open: OpenSession): void {
           const { proposeLinked } = await import('./propose-linked.js')
           return proposeLinked(signing, request, options.then, options.wait)
         }
+        if (options.private) return proposePrivate(signing, request)
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)
         if (options.promote !== undefined) return proposeByReaders(signing, request, options.title)
         const compose = (): Promise<ComposedChange> =>

@@ -24,13 +24,13 @@ import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { readServicesStatus, servicesLine, troubleJson, troubleLines } from './trouble.js'
 import { anonymousLogAccess } from '../audit/trust.js'
-import { openLogWarning } from './open-log.js'
+import { openLogWarning, restrictionsIfKnown } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
 import { standingListLines } from '../present/standing-state.js'
 import { standingIfKnown } from '../../client/changes/index.js'
-import { hasFeature } from '../../core/approval/index.js'
+import { isPrivacy, hasFeature } from '../../core/approval/index.js'
 
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
 
@@ -58,7 +58,14 @@ export function define(command: Command, open: OpenSession): void {
     const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
     const raise = findLevelGains(maxOf(known.map(({ featureLevel }) => featureLevel)))
     const answering = nodes.filter((node) => addresses.includes(node.client))
-    const warning = await openLogWarning(client, answering, eachNodeMs, anonymousLogAccess(session))
+    const restrictions = await restrictionsIfKnown(client, eachNodeMs)
+    const warning = restrictions?.length
+      ? await openLogWarning(answering, eachNodeMs, anonymousLogAccess(session))
+      : null
+    const isOpenToAll =
+      restrictions?.some(isPrivacy) === false &&
+      raise === undefined &&
+      !known.some(({ maintenance }) => maintenance?.isExample)
     if (warning !== null) output.warn(escapeLine(warning))
     const verdict = evaluateCluster(answers.map(({ answer }) => answer ?? null))
     if (check) session.exitCode = checkExitCodes[verdict.state]
@@ -122,6 +129,8 @@ export function define(command: Command, open: OpenSession): void {
         ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
         ...buildLines.map((line) => `  ${line}`),
         ...(raise ? levelGainLines(raise, known) : []),
+        isOpenToAll &&
+          'Anybody who reaches a node can read this cluster. To make it private: countersign propose --private',
       ],
     )
   })

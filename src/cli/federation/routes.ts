@@ -1,5 +1,7 @@
-import { readClusterDirectory } from '../../client/api/index.js'
+import path from 'node:path'
+import { readClusterDirectory, type ClusterDirectory, type ReadAs } from '../../client/api/index.js'
 import { usage } from '../../base/failures.js'
+import { peopleWithKeys, readSigner } from '../local-files.js'
 import { rememberedVia } from '../route.js'
 import type { Session } from '../session.js'
 import type { Route } from '../../tasks/federation/index.js'
@@ -28,8 +30,21 @@ export async function openRoutes(
         ca: known.caNow,
         via: rememberedVia(session.environment, known),
         deadlineMs: session.timeoutMs(),
+        readAsIfPrivate: () => onlyKeyIn(session, known),
       })
       return { name: text.slice(0, at), clusterId, sourceId: known.clusterId, here, there }
     }),
   )
+}
+
+/** The courier has joined a private cluster in that folder, so its key is there. */
+async function onlyKeyIn(
+  { environment }: Session,
+  { directory, clusterId }: ClusterDirectory,
+): Promise<ReadAs | undefined> {
+  const folder = path.join(directory, 'people')
+  const [person, ...others] = peopleWithKeys(folder)
+  if (person === undefined || others.length > 0) return undefined
+  const file = path.join(folder, `${person}.key.pem`)
+  return { clusterId, person, signer: await readSigner(environment, { person, file }) }
 }

@@ -85,7 +85,10 @@ export async function askRules(
       `Cool-off: how long a key added later must wait before it can approve (permanent) [${defaults.coolOff}]:`,
       (text) => (text === '' ? defaults.coolOff : parseCoolOff(text)),
     ))
-  return askExtras(session, { ...rules, lowRisk, coolOff })
+  const chosen = await askExtras(session, { ...rules, lowRisk, coolOff })
+  if (chosen.private === true || !hasFeature(chosen, 'privateClusters')) return chosen
+  const question = 'Make it private, so that only its members and services can read? [Y/n]'
+  return { ...chosen, private: await ask(session, question, yesOrNo) }
 }
 
 function askName(session: Session): Promise<string> {

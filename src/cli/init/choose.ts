@@ -42,6 +42,7 @@ export interface Choices {
   readonly stages?: true
   readonly pipelines?: true
   readonly emergencies?: boolean
+  readonly private?: true
   readonly featureLevel?: number
   readonly draft?: string
 }
@@ -70,6 +71,7 @@ export function addChoices(command: Command): Command {
       '--cool-off <time>',
       `how long a new key waits before it can approve; permanent (default: ${defaults.coolOff})`,
     )
+    .option('--private', 'let only members read, and services only their own settings')
     .option('--stages', 'roll every change out in stages that wait for the reports of replicas')
     .option('--pipelines', 'add the rule that `countersign gate` needs, for /deployments/**')
     .option(
@@ -134,6 +136,6 @@ export async function readChoices(
     ...(options.lowRiskPipelines === false && { lowRiskPipelines: false }),
     ...(approvals !== undefined && { approvals: parseApprovals(approvals) }),
     ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
-    ...definedFields(options, ['stages', 'pipelines', 'emergencies', 'featureLevel']),
+    ...definedFields(options, ['stages', 'pipelines', 'emergencies', 'private', 'featureLevel']),
   }
 }

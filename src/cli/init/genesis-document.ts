@@ -48,6 +48,7 @@ export function genesisDocument(settings: InitSettings): Json {
       ...(settings.lowRiskPipelines === false && { lowRiskPipelines: 'deny' }),
     },
     coolOff,
+    ...(settings.private === true && { readers: 'members' }),
   }
 }
 

@@ -137,7 +137,11 @@ async function create(
     ...definedFields({ listen: options.listen }),
     alsoNames: options.alsoName ?? [],
     elsewhere,
-    founding: { ...founding, ...(featureLevel !== undefined && { featureLevel }) },
+    founding: {
+      ...founding,
+      ...definedFields({ featureLevel }),
+      ...(options.private && { readers: 'members' }),
+    },
     peopleKeys,
     isExample: options.example === true,
     wallMs: environment.wallMs(),
@@ -226,6 +230,8 @@ async function invite(
 function refuseMixed(options: Options): void {
   const { example, genesisFile, draft, ifMissing, expectPeople, expectNodes, fromSsh, encrypt } =
     options
+  if (options.private && !hasFeature(options.featureLevel ?? featureLevelMax, 'privateClusters'))
+    throw usage(`--private needs feature level ${features.privateClusters}.`)
   if (options.invite === undefined) {
     if ((expectPeople ?? expectNodes ?? fromSsh ?? encrypt) === undefined) return
     throw usage('--expect-people, --expect-nodes, --from-ssh and --encrypt need --invite.')

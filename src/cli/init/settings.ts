@@ -58,6 +58,8 @@ export interface Rules {
   readonly emergencies?: boolean
   /** False for a genesis from before release 0.5, whose emergencies do not cover deployments. */
   readonly hotfixes?: boolean
+  /** Only members read, and services only their scope. */
+  readonly private?: boolean
   readonly featureLevel: number
 }
 

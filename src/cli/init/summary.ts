@@ -119,6 +119,7 @@ function ruleLines(rules: Rules): string[] {
       hasFeature(rules.featureLevel, 'promotedDeployments') &&
       'with `gate --then`, production waits until 15m after the approval for staging',
     `/sys/** (people, keys, policies, nodes)  ${others}`,
+    rules.private === true && 'only members can read, and services only their own settings',
   ].filter((line) => typeof line === 'string')
 }
 
@@ -175,7 +176,7 @@ function optionsOf(chosen: InitSettings): string[] {
     ...(chosen.lowRiskPipelines === false ? ['--no-low-risk-pipelines'] : []),
     `--approvals ${approvals}`,
     `--cool-off ${shellWord(coolOff)}`,
-    ...(['stages', 'pipelines', 'emergencies'] as const).flatMap((name) =>
+    ...(['private', 'stages', 'pipelines', 'emergencies'] as const).flatMap((name) =>
       chosen[name] ? [`--${name}`] : [],
     ),
     ...(chosen.emergencies === false ? ['--no-emergencies'] : []),

@@ -26,7 +26,14 @@ export function usualRules(genesis: Genesis): Rules | undefined {
   return genesisLines(rebuilt).join('\n') === genesisLines(genesis).join('\n') ? rules : undefined
 }
 
-function guessRules({ name, coolOff, featureLevel, floor: minimum, policies }: Genesis): Rules {
+function guessRules({
+  name,
+  coolOff,
+  featureLevel,
+  floor: minimum,
+  policies,
+  readers,
+}: Genesis): Rules {
   const rules = new Map(
     policies.flatMap(({ document }) => document.rules.map((rule) => [rule.id, rule])),
   )
@@ -43,6 +50,7 @@ function guessRules({ name, coolOff, featureLevel, floor: minimum, policies }: G
     pipelines: rules.has('deployments'),
     emergencies: rules.has('emergency'),
     hotfixes: rules.has('hotfix'),
+    private: readers !== undefined,
   }
 }
 
@@ -61,6 +69,7 @@ function planFor(genesis: Genesis, rules: Rules): GenesisPlan {
     policies: policies.map(([name, document]) => ({ name, document })) as GenesisPlan['policies'],
     floor: { config: approvalsMin, sys: approvalsMin, lowRisk: lowRiskGlobs(rules) },
     ...(rules.lowRiskPipelines === false && { lowRiskPipelines: 'deny' }),
+    ...(rules.private === true && { readers: 'members' }),
   }
 }
 

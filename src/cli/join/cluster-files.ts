@@ -1,10 +1,12 @@
 /** The cluster folder of somebody who joins a running cluster. */
+import { type AsyncSigner } from '../../core/signing/index.js'
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeGenesis } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
 import {
+  type ReadAs,
   fetchPublicFiles,
   readClusterDirectory,
   type ClusterDirectory,
@@ -84,15 +86,19 @@ export function listCluster(
   return isClear ? '' : ` --cluster ${listed}`
 }
 
+/** Somebody whose key is registered by now, and who needs it to read a private cluster. */
+export type Member = Pick<ReadAs<AsyncSigner>, 'person' | 'signer'>
+
 export function connectTo(
   session: Session,
-  { nodes, caNow, genesisBytes, restores }: ClusterDirectory,
-  { proven = false } = {},
+  { nodes, caNow, genesisBytes, restores, clusterId }: ClusterDirectory,
+  { proven = false, member }: { readonly proven?: boolean; readonly member?: Member } = {},
 ): Promise<CountersignClient> {
   return session.environment.connect({
     addresses: session.options.address ?? nodes.map((node) => node.client),
     ca: caNow,
     ...(proven && { trust: { genesis: genesisBytes, restores } }),
+    ...(member && { readAsIfPrivate: () => Promise.resolve({ clusterId, ...member }) }),
     deadlineMs: session.timeoutMs(),
   })
 }

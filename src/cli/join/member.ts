@@ -28,7 +28,7 @@ import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-f
 import { findOrMakeKey } from './find-or-make-key.js'
 import type { JoinOptions } from './options.js'
 import { TrialKeyFile } from './trial-key.js'
-import { entryAt, waitUntilAdded } from './wait.js'
+import { entryAt, unlessPrivate, waitUntilAdded } from './wait.js'
 import {
   finishService,
   requestOtherKeys,
@@ -111,7 +111,7 @@ export async function joinAsMember(
     const countsFrom =
       program === undefined ? (await entryAt(client, entry.path))?.key?.countsFrom : undefined
     const { keyId } = signer
-    if (isScoped) service = await readApprovedService(session, cluster, person)
+    if (isScoped) service = await readApprovedService(session, cluster, { person, signer })
     output.result(
       {
         event: 'joined',
@@ -136,7 +136,7 @@ export async function joinAsMember(
     client.close()
   }
   if (service !== undefined) {
-    await finishService(session, cluster, { terms, service, where })
+    await finishService(session, cluster, { terms, service, where, member: { person, signer } })
     return
   }
   if (program !== undefined) {
@@ -156,7 +156,9 @@ async function ownKeyIn(
   keyId: string,
 ): Promise<EntryView | undefined> {
   // The person is read first: one change adds both, so the key is then there too.
-  const isTaken = adds === 'person' && (await entryAt(client, `/sys/people/${id}`)) !== undefined
+  const isTaken =
+    adds === 'person' &&
+    (await entryAt(client, `/sys/people/${id}`).catch(unlessPrivate)) !== undefined
   const entry = await entryAt(client, `/sys/keys/${keyId}`)
   if (entry === undefined) {
     if (!isTaken) return undefined

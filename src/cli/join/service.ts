@@ -38,10 +38,10 @@ import {
 import { closedSecretsText, findClosedSecrets } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { connectTo } from './cluster-files.js'
+import { connectTo, type Member } from './cluster-files.js'
 import { findOrMakeIdentity } from './recipient.js'
 import { TrialKeyFile } from './trial-key.js'
-import { entryAt } from './wait.js'
+import { entryAt, unlessPrivate } from './wait.js'
 
 interface Joining {
   readonly invitation: MemberInvitation
@@ -87,7 +87,7 @@ async function makeRecipient(
 ): Promise<string> {
   const { id } = invitation.terms
   const recipient = await findOrMakeIdentity(identityFileOf(folder, id), invitation)
-  if ((await readService(client, id))?.recipient !== undefined) {
+  if ((await readService(client, id).catch(unlessPrivate))?.recipient !== undefined) {
     output.warn(
       `this replaces the key of ${id} for sealed values. Have its secrets sealed again with the old identity: \`countersign sealed reseal --for ${id} --identity FILE\`.`,
     )
@@ -101,9 +101,10 @@ export type ApprovedService = ServiceRecord & ApprovedScope
 export async function readApprovedService(
   session: Session,
   cluster: ClusterDirectory,
-  id: string,
+  member: Member,
 ): Promise<ApprovedService> {
-  const client = await connectTo(session, cluster, { proven: true })
+  const id = member.person
+  const client = await connectTo(session, cluster, { proven: true, member })
   const [{ value: person }, document] = await Promise.all([
     client.get(`/sys/people/${id}`),
     entryAt(client, servicePath(id)),
@@ -130,6 +131,7 @@ export async function readApprovedService(
 interface Joined {
   readonly terms: Terms
   readonly service: ApprovedService
+  readonly member: Member
   /** The option with which commands find the folder, or nothing. */
   readonly where: string
 }
@@ -137,7 +139,7 @@ interface Joined {
 export async function finishService(
   session: Session,
   cluster: ClusterDirectory,
-  { terms, service, where }: Joined,
+  { terms, service, where, member }: Joined,
 ): Promise<void> {
   const { output } = session
   const { name, prefixes } = service
@@ -161,7 +163,7 @@ export async function finishService(
   }
   const problem =
     (await findRecipientProblem(folder, service)) ??
-    (await findSecretsProblem(session, cluster, service))
+    (await findSecretsProblem(session, cluster, service, member))
   if (problem !== undefined) output.warn(problem)
   const as = (await listJoinedServices(folder)).length > 1 ? ` --as ${name}` : ''
   output.note('Keep that folder secret, and keep a copy. Replicas share it.')
@@ -177,9 +179,10 @@ async function findSecretsProblem(
   session: Session,
   cluster: ClusterDirectory,
   service: ServiceRecord,
+  member: Member,
 ): Promise<string | undefined> {
   const { name, prefixes, defaultPrefixes = prefixes } = service
-  const client = await connectTo(session, cluster)
+  const client = await connectTo(session, cluster, { member })
   try {
     const lists = await Promise.all(
       defaultPrefixes.map((one) => client.list(one, { reader: 'tree' })),

@@ -11,7 +11,7 @@ import { trialKeyFileOf } from '../joined-services.js'
 import { readSigner } from '../local-files.js'
 import type { Session } from '../session.js'
 import { connectTo, makeSecretFolder } from './cluster-files.js'
-import { entryAt } from './wait.js'
+import { entryAt, unlessPrivate } from './wait.js'
 
 export class TrialKeyFile {
   readonly #session: Session
@@ -58,7 +58,10 @@ export class TrialKeyFile {
     const entry = signer && (await entryAt(client, `/sys/keys/${signer.keyId}`))
     if (statusOf(entry) === 'active') return entry?.key?.state === 'pending' ? signer : undefined
     const person = this.#person
-    const others = documentsIn('key', (await client.list('/sys/keys/')).value)
+    const others = documentsIn(
+      'key',
+      (await client.list('/sys/keys/').catch(unlessPrivate))?.value ?? [],
+    )
       .filter(
         (key) => key.person === person && key.status === 'active' && key.uses.includes('check'),
       )
@@ -77,7 +80,9 @@ export class TrialKeyFile {
   async #isRevoked({ keyId }: Signer): Promise<boolean> {
     const client = await connectTo(this.#session, this.#cluster, { proven: true })
     try {
-      return statusOf(await entryAt(client, `/sys/keys/${keyId}`)) === 'revoked'
+      return (
+        statusOf(await entryAt(client, `/sys/keys/${keyId}`).catch(unlessPrivate)) === 'revoked'
+      )
     } finally {
       client.close()
     }

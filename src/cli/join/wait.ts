@@ -74,7 +74,7 @@ class Wait<Outcome> {
     try {
       // The open change is read first, so that one that becomes active in between is not taken for closed.
       const query = { states: openStates, prefix: this.#wanted.path, limit: 1 }
-      const [open] = (await this.#client.listChanges(query)).value
+      const [open] = (await this.#client.listChanges(query).catch(unlessPrivate))?.value ?? []
       const outcome = await this.#wanted.outcome(answers, (line) => this.#say(line))
       if (outcome !== undefined) return outcome
       if (open !== undefined) {
@@ -138,7 +138,8 @@ class Wait<Outcome> {
 
   async #refuseClosed(): Promise<void> {
     if (this.#changeId === undefined) return
-    const { state } = (await this.#client.getChange(this.#changeId)).value
+    const { state = 'OPEN' } =
+      (await this.#client.getChange(this.#changeId).catch(unlessPrivate))?.value ?? {}
     if (state === 'ACTIVE' || openStates.some((open) => open === state)) return
     const id = shortId(this.#changeId)
     throw failure(
@@ -157,6 +158,9 @@ class Wait<Outcome> {
 function isPassing(thrown: unknown): boolean {
   return errorTable[CountersignError.from(thrown).code].retryable
 }
+
+/** A private cluster tells somebody who is not a member yet only whether their key is registered. */
+export const unlessPrivate = ignoring('TOKEN_NEEDED')
 
 export async function entryAt(
   client: CountersignClient,

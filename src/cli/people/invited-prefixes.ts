@@ -2,8 +2,7 @@
 import { isFolderGlob } from '../../core/approval/index.js'
 import { badInput, ignoring, usage } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
-import { readServiceRecords } from '../../client/changes/index.js'
-import { fitsOneSecret } from '../../client/api/in-browser.js'
+import { readServiceRecords, whatMakesRoom } from '../../client/changes/index.js'
 import {
   checkPrefixes,
   clashText,
@@ -93,10 +92,12 @@ async function refuseFullSecrets(
   const records = await readServiceRecords(await session.client())
   const stays = (id: string): boolean =>
     id !== name && records.some((one) => one.name === id && one.status !== 'removed')
-  const full = secrets.find(({ services }) => !fitsOneSecret([...services.filter(stays), name]))
-  if (full === undefined) return
-  throw badInput(
-    `${full.path} is sealed for ${full.services.length} services, and has no room for ${name}.`,
-    `Let ${name} read another prefix, with a secret of its own.`,
-  )
+  for (const { path, services } of secrets) {
+    const next = await whatMakesRoom(session, [...services.filter(stays), name])
+    if (next === null) continue
+    throw badInput(
+      `${path} is sealed for ${services.length} services, and has no room for ${name}.`,
+      next,
+    )
+  }
 }

@@ -1,8 +1,9 @@
 /** Finds the signer's key: the one that `--key` names, else a file in the cluster folder, else one in the ssh-agent. */
+import { isPrivateCluster } from '../../client/api/internal.js'
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { documentIn, isId, type PersonKey } from '../../core/approval/index.js'
+import { type Genesis, documentIn, isId, type PersonKey } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   composeReadTokenAsync,
@@ -43,6 +44,9 @@ interface KeyContext extends Terminal {
   readonly person: () => string | undefined
   readonly resolve: (file: string) => string
 }
+
+/** A program must be able to start from its cache while the nodes are down. */
+const askedMs = 2000
 
 interface Signatory {
   readonly person: string
@@ -114,6 +118,23 @@ export class OwnKey {
     return this.#onlyPerson() ?? (await this.#inAgent(undefined).catch(() => undefined))?.person
   }
 
+  /** Returns whose key is there, without a word, or nobody if that is not clear. */
+  async owner(): Promise<string | undefined> {
+    const person = this.#onlyPerson({ isQuiet: true })
+    return person ?? (await this.#inAgent(undefined).catch(() => undefined))?.person
+  }
+
+  /** Like `owner`, but only in a private cluster. While no node answers, only genesis can tell that. */
+  async ownerIfPrivate(genesis: Genesis): Promise<string | undefined> {
+    if (genesis.readers !== undefined) return this.owner()
+    const person = this.#onlyPerson({ isQuiet: true })
+    if (person === undefined) return undefined
+    const asked = this.#readAnonymously((client) =>
+      client.list('/sys/readers/', { deadlineMs: askedMs }),
+    )
+    return (await asked.then(() => false, isPrivateCluster)) ? person : undefined
+  }
+
   async #find(): Promise<Signatory> {
     const session = this.#session
     const { key } = session.options
@@ -133,7 +154,7 @@ export class OwnKey {
   }
 
   /** A personal folder has one key. With several keys, the person must be named, or have joined from here. */
-  #onlyPerson(): string | undefined {
+  #onlyPerson({ isQuiet = false } = {}): string | undefined {
     const { options, directory, environment, output } = this.#session
     if (options.key !== undefined) return undefined
     const joinedAs = this.#session.found().listed?.person
@@ -141,6 +162,7 @@ export class OwnKey {
     const folder = path.join(directory, 'people')
     const [person, ...others] = peopleWithKeys(folder)
     if (person === undefined || others.length > 0) return undefined
+    if (isQuiet) return person
     output.note(
       `Signing as ${escapeLine(person)}, who has the only key in ${escapeLine(shortPath(environment, folder))}`,
     )
@@ -189,10 +211,13 @@ export class OwnKey {
   #isReadingRestricted(): Promise<boolean> {
     return this.#readAnonymously(
       async (client) => (await client.list('/sys/readers/')).value.length > 0,
-    )
+    ).catch((thrown: unknown) => {
+      if (isPrivateCluster(thrown)) return true
+      throw thrown
+    })
   }
 
-  /** Reads with a temporary anonymous client. `/sys/` is public, and the session's own client needs the key first. */
+  /** Reads with a temporary anonymous client. Everybody may look a key up, and the session's own client needs the key first. */
   async #readAnonymously<T>(read: (client: CountersignClient) => Promise<T>): Promise<T> {
     const client = await this.#dial({ local: true })
     try {

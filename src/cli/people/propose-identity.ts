@@ -3,6 +3,7 @@
  * sees its effect on open changes and on who can approve.
  */
 import {
+  isRedaction,
   checkRulesSatisfiable,
   durationMs,
   featureLevelMax,
@@ -22,7 +23,11 @@ import type { GovernanceSnapshot } from '../../domain/queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../domain/risk/index.js'
 import { documentsOf, delayOf, type IdentityChange } from '../../tasks/people/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, type Governance } from '../../client/changes/governed-documents.js'
+import {
+  valuesOf,
+  readGovernance,
+  type Governance,
+} from '../../client/changes/governed-documents.js'
 import type { Output } from '../output.js'
 import {
   affectedJson,
@@ -89,7 +94,7 @@ export async function proposeIdentity(
   output.note(leftBehindLines(leftBehind))
   const approvals = approvalsAfter(session, found, documents, genesis)
   // The risk report has the same findings, but it is hidden from people who cannot read every path.
-  const isReported = readers.length === 0
+  const isReported = valuesOf(readers, 'readers').every((one) => one.members ?? isRedaction(one))
   const remarks = [
     ...(first.remarks ?? []),
     ...(isReported ? [] : approvals.flatMap(({ message, advice }) => [message, `  ${advice}`])),

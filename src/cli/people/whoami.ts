@@ -40,7 +40,7 @@ async function showIdentity(session: Session, local: boolean): Promise<void> {
       throw thrown
     }
   const { id, keyId } = await identityOf(session).catch(failAfter())
-  // The documents under /sys/ are public, and a key that is pending or revoked could not sign the read.
+  // Unless the cluster is private, the documents under /sys/ need no key, and this one may be revoked.
   const client = await session.client({ proven: false, anonymous: true })
   const { governed, groups, standings, revision } = await readGovernance(client, genesis, {
     local,

@@ -19,6 +19,9 @@ export function genesisLines(genesis: Genesis): string[] {
       `Schema ${name}, for ${paths.join(' ')}`,
       ...valueLines(schema as Json).map((line) => `    ${line}`),
     ]),
+    genesis.readers
+      ? ['The cluster is private: only its members can read, and services only their scope.']
+      : [],
     nodeLines(genesis),
     permanentLines(genesis),
   ]

@@ -25,7 +25,7 @@ export function findClosedSecrets(
 ): readonly ClosedSecret[] {
   const mark = recipientMark(recipient)
   return entries.flatMap(({ path, content }) => {
-    const targets = content.kind === 'sealed' ? readSealedFor(content.keyReference) : null
+    const targets = content.kind === 'sealed' ? readSealedFor(content) : null
     if (targets === null || targets.some((one) => one.service === name && one.mark === mark))
       return []
     return { path, services: targets.map(({ service }) => service) }

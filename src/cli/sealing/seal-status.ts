@@ -29,7 +29,7 @@ export async function readSealedValues(
   ])
   const values = entries.flatMap(({ content, ...entry }) => {
     if (content.kind !== 'sealed') return []
-    const status = sealStatusOf(entry.path, content.keyReference, records, service)
+    const status = sealStatusOf(entry.path, content, records, service)
     const isWanted =
       service === undefined || [...status.services, ...status.missing].includes(service)
     return isWanted ? [{ entry: { ...entry, content }, ...status }] : []

@@ -28,7 +28,7 @@ export async function writePaths(
     if (secret !== undefined) set.push(member(path, secret))
     else {
       sealed.push(member(path, { ciphertext, keyReference }))
-      services.add(sealedReaders(keyReference))
+      services.add(sealedReaders(content))
     }
   }
   if (sealed.length > 0) {

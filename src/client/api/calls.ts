@@ -10,7 +10,7 @@ import { writeTraceparent, type Method } from '../../wire/index.js'
 import type { Failure } from './attempt.js'
 import type { Connections } from './connections.js'
 import type { LeaderSearch, LeaderProbe } from './leader.js'
-import { isClockSkew } from './read-token.js'
+import { isClockSkew, isPrivateCluster } from './read-token.js'
 import type { ClientTracing } from './types.js'
 
 export interface Attempts {
@@ -52,6 +52,23 @@ const largeRequestBytes = 64 * 1024
 export const hintMs = 1000
 
 export async function callUntilAnswered<Request, Response>(
+  attempts: Attempts,
+  method: Method<Request, Response>,
+  request: Request,
+  plan: CallPlan,
+): Promise<Response> {
+  const { connections } = attempts
+  const wasAnonymous = connections.isAnonymous
+  try {
+    return await callAsReader(attempts, method, request, plan)
+  } catch (thrown) {
+    // A key may wait for its owner, so the second call has a deadline of its own.
+    if (!wasAnonymous || !isPrivateCluster(thrown) || !(await connections.identify())) throw thrown
+    return callAsReader(attempts, method, request, plan)
+  }
+}
+
+async function callAsReader<Request, Response>(
   { connections, search, backoffMs, leaderProbe }: Attempts,
   method: Method<Request, Response>,
   request: Request,

@@ -60,13 +60,14 @@ export const channelOptions: ClientOptions = {
 
 type ConnectionOptions = Pick<
   ConnectOptions,
-  'ca' | 'plaintext' | 'readAs' | 'nodeCertified' | 'via'
+  'ca' | 'plaintext' | 'readAs' | 'readAsIfPrivate' | 'nodeCertified' | 'via'
 >
 
 export class Connections {
   readonly #options: ConnectionOptions
   readonly #tokenClocks: TokenClocks
-  readonly #tokens: ReadTokens | undefined
+  #tokens: ReadTokens | undefined
+  #identified: Promise<boolean> | undefined
   readonly #clients = new Map<string, Client>()
   readonly #callers = new WeakMap<Client, Caller>()
   readonly #idleWatches = new WeakMap<Client, IdleWatch>()
@@ -106,6 +107,21 @@ export class Connections {
     this.#clients.set(address, client)
     this.#openedAtMs.set(client, performance.now())
     return client
+  }
+
+  get isAnonymous(): boolean {
+    return this.#tokens === undefined
+  }
+
+  /** Asks for a key, once. Resolves to true if calls carry a token from now on. */
+  identify(): Promise<boolean> {
+    return (this.#identified ??= (async () => {
+      const readAs = await this.#options.readAsIfPrivate?.()
+      if (readAs === undefined) return false
+      this.#tokens = new ReadTokens(readAs)
+      for (const [address, client] of this.#clients) this.drop(address, client)
+      return true
+    })())
   }
 
   callerOn(client: Client): Caller {

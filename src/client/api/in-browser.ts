@@ -21,7 +21,7 @@ export { ordinaryInstead, ordinaryInsteadText, requestOfInverse } from './propos
 export { earlierTierOf, requestOf, type ProposalRequest } from './proposals/request.js'
 export { findSecretTexts, secretTextsMessage, type WrittenTexts } from './proposals/secret-texts.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
-export { fitsOneSecret, recipientsOf, sealJson, verifiedDocuments } from './secrets/sealing.js'
+export { fitsKeyReference, recipientsOf, sealJson, verifiedDocuments } from './secrets/sealing.js'
 export {
   chooseRecipients,
   recordsAmong,

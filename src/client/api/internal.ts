@@ -36,3 +36,4 @@ export {
 } from './proposals/standing.js'
 export { readTrouble, type TroubleQuery, type TroubleSource } from './read-trouble.js'
 export { recipientsIn, resealValue, sealWithKey } from './secrets/sealing.js'
+export { isPrivateCluster } from './read-token.js'

@@ -193,3 +193,8 @@ export class TokenClocks {
 export function isClockSkew({ code, details }: CountersignError): boolean {
   return code === 'TOKEN_REFUSED' && typeof details['serverTimeMs'] === 'number'
 }
+
+/** Reports whether a private cluster has refused a caller without a key that counts. */
+export function isPrivateCluster(thrown: unknown): boolean {
+  return thrown instanceof CountersignError && thrown.details['isPrivate'] === true
+}

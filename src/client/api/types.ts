@@ -88,6 +88,8 @@ export interface ConnectOptions {
   readonly reader?: Reader
   /** Authenticates reads, for paths with restricted access (docs/operating/read-access.md). */
   readonly readAs?: ReadAs<AsyncSigner>
+  /** Without `readAs`, this is asked for a key once a private cluster refuses a call. The call is then repeated. */
+  readonly readAsIfPrivate?: () => Promise<ReadAs<AsyncSigner> | undefined>
   /** Records a span for each call. Without it a call only has a request id. */
   readonly tracing?: ClientTracing
   /**

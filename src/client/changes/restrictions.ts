@@ -1,7 +1,8 @@
 /** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
 import {
-  asDocument,
   documentsIn,
+  isPartOf,
+  isRedaction,
   isRestrictedBy,
   Readership,
   type Path,
@@ -14,9 +15,7 @@ export async function readRestrictions(
   read: Pick<ReadOptions, 'local'> = {},
 ): Promise<readonly Readers[]> {
   const { value } = await client.list('/sys/readers/', read)
-  return value.flatMap(({ content }) =>
-    content.kind === 'value' ? [asDocument('readers', content.value)] : [],
-  )
+  return documentsIn('readers', value).filter((one) => !isRedaction(one))
 }
 
 /** Reports whether everybody who may read a change of the paths `to` may also read one of the paths `from`. */
@@ -28,12 +27,8 @@ export function mayQuote(
   const over = (paths: readonly Path[]): readonly Readers[] =>
     restrictions.filter((list) => paths.some((path) => isRestrictedBy([list], path)))
   const guarding = over(to)
-  return over(from).every((source) => guarding.some((target) => isWithin(target, source)))
+  return over(from).every((source) => guarding.some((target) => isPartOf(target, source)))
 }
-
-const isWithin = (inner: Readers, outer: Readers): boolean =>
-  inner.people.every((id) => outer.people.includes(id)) &&
-  inner.groups.every((id) => outer.groups.includes(id))
 
 export async function readReadership(client: Pick<CountersignClient, 'list'>): Promise<Readership> {
   const restrictions = await readRestrictions(client)

@@ -7,7 +7,7 @@ import { pathOf, type GovernedDocument } from './documents/registry.js'
 import type { Group, Person, PersonKey, Readers, Service } from './documents/types.js'
 import { globCovers, parsedGlobs } from './forms/path.js'
 import { isMember, sortedIds, type Governed } from './governed.js'
-import { overlapsSome, restrictionsAgainst } from './read-rights.js'
+import { documentsAgainst, everyMember, overlapsSome } from './read-rights.js'
 import { isWithin, serviceScopeOf } from './service-scope.js'
 import type { Glob, Id, Path } from './types.js'
 
@@ -118,6 +118,10 @@ function findNewReaders(comparison: Comparison, places: readonly Place[]): reado
     found.push({ ...common, who: null, globs: lifted, by: [pathOf({ kind: 'readers', name })] })
   }
   if (now === undefined) return found
+  if (now.members && !old.members) {
+    const by = [pathOf({ kind: 'readers', name })]
+    found.push({ ...common, who: everyMember, globs: old.paths, by })
+  }
   const causes = new Map<Id, Place[]>()
   for (const place of places) {
     for (const id of whoMayGain(comparison, now, place)) {
@@ -157,7 +161,7 @@ function readableBy(register: Register, readers: Readers, id: Id): readonly Glob
   const person = register.person(id)
   if (person?.status !== 'active') return []
   const group = (name: Id): Group | undefined => register.group(name)
-  const [against] = restrictionsAgainst({ readers: [readers], person: () => person, group }, id)
+  const [against] = documentsAgainst({ readers: [readers], person: () => person, group }, id)
   if (against === undefined) return readers.paths
   const { except = [] } = against
   const whole = readers.paths.filter((glob) => isWithin(except, glob))

@@ -8,6 +8,7 @@ import { decodeCanonical } from '../signing/canonical-json.js'
 import { messageDigest, payloadType } from '../signing/envelope.js'
 import { asJson, compareCodeUnits, type Json } from '../signing/json.js'
 import { decodePublicKey } from '../signing/verify.js'
+import { privacy } from './documents/readers.js'
 import { featureLevelMax, featureLevelPath, features, hasFeature } from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
@@ -117,6 +118,7 @@ export const genesisDocument = object<Genesis>({
     object<Genesis['defaults']>({ open: required(duration), use: required(duration) }),
   ),
   lifeMax: required(duration),
+  readers: optional(oneOf('members')),
   limits: required(
     object<Genesis['limits']>({
       openChanges: required(integer({ min: 1, max: limits.openChangesMax })),
@@ -165,6 +167,10 @@ function checkLevel(genesis: Genesis): Refusal | null {
   }
   if (!hasFeature(genesis, 'standingApprovals') && genesis.floor.lowRiskPipelines) {
     const message = `genesis: \`floor.lowRiskPipelines\` needs feature level ${features.standingApprovals}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
+  if (!hasFeature(genesis, 'privateClusters') && genesis.readers) {
+    const message = `genesis: a private cluster needs feature level ${features.privateClusters}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
   for (const [i, { document }] of genesis.schemas.entries()) {
@@ -300,6 +306,7 @@ export function genesisDocuments(
     ...genesis.policies.map((one) => [`/sys/policies/${one.name}`, asJson(one.document)] as const),
     ...genesis.schemas.map((one) => [`/sys/schemas/${one.name}`, asJson(one.document)] as const),
     ...genesis.nodes.map((one) => [`/sys/nodes/${one.id}`, asJson(one)] as const),
+    ...(genesis.readers ? [[privacy.path, privacy.document] as const] : []),
     [featureLevelPath, genesis.featureLevel],
   ]
 }

@@ -143,7 +143,10 @@ export {
   recipientMark,
   placeStanza,
   readAgeHeader,
+  listedInHeader,
+  listServices,
   readSealedFor,
+  servicesStanza,
   sealedPlace,
   writeSealedFor,
 } from './sealing.js'
@@ -189,6 +192,9 @@ export { lengthInWords } from './forms/length-in-words.js'
 export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.
+export { changesRedactedBy, isChangePath, isRedaction, pathOfChange } from './redaction.js'
+export { isPartOf } from './readership.js'
+export { privacy } from './documents/readers.js'
 export { foundedAt, foundingLevelOf, ownerOfNode } from './founding-level.js'
 export { computeClusterId, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
@@ -234,6 +240,10 @@ export {
   isRestrictedBy,
   overlapsSome,
   restrictionsAgainst,
+  documentsAgainst,
+  type ReadRules,
+  everyMember,
+  isPrivacy,
   type Restriction,
 } from './read-rights.js'
 export {

@@ -45,6 +45,8 @@ export const limits = {
   changeHistoryBytesMax: 3 * 1024 * 1024,
   /** The name of the external key that opens a sealed value. */
   keyReferenceBytesMax: 200,
+  /** Services that can open one sealed value. */
+  sealedServicesMax: 128,
   /** `deploy.repository`. */
   deployRepositoryBytesMax: 200,
   /** A deployment's `from` and `to`. A SHA-256 in hex fits. */

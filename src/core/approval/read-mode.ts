@@ -14,6 +14,8 @@ export interface ReadMode {
   /** The name that the unit gives its service. */
   readonly service?: Id | undefined
   readonly hasIdentity: boolean
+  /** Set by a file agent that opens a secret whose services are listed in its header. */
+  readonly readsLongLists?: true
   /** The names of `exec --allow`. */
   readonly allowed?: readonly string[]
   /** What its files read. */
@@ -47,6 +49,7 @@ export function writeReadMode(mode: ReadMode, lengthMax = readModeLengthMax): st
     kind,
     ...(isId(service) ? [`service=${service}`] : []),
     ...(hasIdentity ? ['identity'] : []),
+    ...(mode.readsLongLists ? ['long-lists'] : []),
     ...allowed.filter((name) => /^\w+$/.test(name)).map((name) => `allow=${name}`),
     ...(folder === '' ? [] : [`in=${folder}`]),
   ].join(' ')
@@ -85,7 +88,8 @@ export function parseReadMode(text: string): ReadMode | undefined {
       inputs.push({ from, ...(shared.length > 0 && { shared }), as: name, isOptional })
     }
   }
-  return { kind, service, hasIdentity: words.includes('identity'), allowed, inputs }
+  const mode: ReadMode = { kind, service, hasIdentity: words.includes('identity'), allowed, inputs }
+  return words.includes('long-lists') ? { ...mode, readsLongLists: true } : mode
 }
 
 /** Released nodes refuse new fields, so the text goes into as many labels of one name as it needs and as fit. */

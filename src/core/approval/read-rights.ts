@@ -13,6 +13,7 @@ import {
 } from './forms/path.js'
 import { isMember, type Governed } from './governed.js'
 import { isLayoutPath } from './layout-path.js'
+import { isChangePath, isRedaction } from './redaction.js'
 import type { Id, Path } from './types.js'
 import { isWithin, serviceScopeOf } from './service-scope.js'
 
@@ -25,25 +26,45 @@ export interface Restriction extends Readers {
   readonly except?: readonly string[]
 }
 
-/** Returns the documents that do not name this person. Null is an anonymous reader. */
+/** Stands for a member whom no document names, to ask what all members may read. It is no valid id. */
+export const everyMember = '*'
+
+/** Reports whether the document makes the cluster private. */
+export const isPrivacy = ({ members, paths }: Readers): boolean =>
+  members === true && paths.includes('/**')
+
+/** Returns the restrictions of values that do not name this person. Null is an anonymous reader. */
 export function restrictionsAgainst(rules: ReadRules, person: Id | null): readonly Restriction[] {
-  const except = person === null ? undefined : serviceScopeOf(rules.person?.(person))
+  return documentsAgainst(rules, person).filter((one) => !isRedaction(one))
+}
+
+/** Like {@link restrictionsAgainst}, with the redactions. */
+export function documentsAgainst(rules: ReadRules, person: Id | null): readonly Restriction[] {
+  const record = person === null ? undefined : rules.person?.(person)
+  const except = serviceScopeOf(record)
   if (except !== undefined) {
     // Groups do not count, so that one that it joins for its reports opens no other prefix.
     return [...rules.readers.values()]
       .filter(({ people }) => people.every((id) => id !== person))
       .map((readers) => ({ ...readers, except }))
   }
+  const isRegistered = record !== undefined || person === everyMember
   return [...rules.readers.values()].filter(
-    ({ people, groups }) =>
+    ({ people, groups, members }) =>
       person === null ||
-      !(people.includes(person) || groups.some((group) => isMember(rules, group, person))),
+      !(
+        (members === true && isRegistered) ||
+        people.includes(person) ||
+        groups.some((group) => isMember(rules, group, person))
+      ),
   )
 }
 
-/** `/sys/` is never restricted, because it is needed to verify changes and tokens. */
+/** The documents under `/sys/` are never restricted, because they are needed to verify changes and tokens. */
 export function isRestrictedBy(restrictions: readonly Restriction[], path: Path): boolean {
-  if (restrictions.length === 0 || isSystemPath(path)) return false
+  if (restrictions.length === 0) return false
+  if (isSystemPath(path))
+    return isChangePath(path) && restrictions.some(({ paths }) => paths.includes(path))
   const names = splitPath(path)
   return restrictions.some(
     ({ paths, except }) =>

@@ -14,7 +14,7 @@ import { isRestrictedBy, overlapsSome } from './read-rights.js'
 import { isWithin, serviceScopeOf } from './service-scope.js'
 import type { Id, Path } from './types.js'
 
-type Named = Pick<Readers, 'people' | 'groups'>
+type Named = Pick<Readers, 'people' | 'groups' | 'members'>
 
 export interface PathReaders {
   /** Equal for two paths if they have the same readers. */
@@ -69,12 +69,13 @@ export function areAmong(some: PathReaders, all: PathReaders): boolean {
 export const mayServiceRead = (id: Id, { lists, byScope }: Omit<PathReaders, 'key'>): boolean =>
   byScope.includes(id) || lists.every(({ people }) => people.includes(id))
 
-const isPartOf = (inner: Named, outer: Named): boolean =>
+export const isPartOf = (inner: Named, outer: Named): boolean =>
+  (inner.members === undefined || outer.members === true) &&
   inner.people.every((id) => outer.people.includes(id)) &&
   inner.groups.every((id) => outer.groups.includes(id))
 
-const textOf = ({ people, groups }: Named): string =>
-  `${sorted(people).join()};${sorted(groups).join()}`
+const textOf = ({ people, groups, members }: Named): string =>
+  `${sorted(people).join()};${sorted(groups).join()}${members ? ';members' : ''}`
 
 const sorted = (texts: readonly string[]): string[] => [...new Set(texts)].sort(compareCodeUnits)
 

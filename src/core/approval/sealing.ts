@@ -6,9 +6,12 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
 import { fromBase64 } from '../signing/base64.js'
+import { sha256 } from '../signing/hash.js'
 import { compareCodeUnits } from '../signing/json.js'
+import { features } from './bodies/features.js'
 import { invalid, isId, type Check } from './forms/shape.js'
 import type { Service } from './documents/types.js'
+import { limits } from './limits.js'
 import type { Id, Op, Path } from './types.js'
 
 type Sealed = Extract<Op, { readonly sealed: unknown }>['sealed']
@@ -16,13 +19,19 @@ type Sealed = Extract<Op, { readonly sealed: unknown }>['sealed']
 /** The stanza that binds a ciphertext to its path, so that a copy at another path is refused. */
 export const placeStanza = 'countersign-path'
 
+/** The stanza that lists the services if they do not fit into the key reference. */
+export const servicesStanza = 'countersign-services'
+
 export function checkSealed(
   path: Path,
-  { ciphertext, keyReference }: Sealed,
+  sealed: Sealed,
   serviceOf: (name: Id) => Service | undefined,
+  mayListInHeader = true,
 ): Refusal | null {
+  const { ciphertext, keyReference } = sealed
   if (!isForServices(keyReference)) return null
-  const services = readSealedFor(keyReference)
+  const listed = listedInHeader(sealed)
+  const services = (mayListInHeader ? listed : null) ?? parseServices(keyReference)
   if (services === null) {
     const form = 'age:<service>/<beginning of recipient>'
     const message = `The sealed value for ${path} does not fit: its reference is not of the form ${form}.`
@@ -32,15 +41,18 @@ export function checkSealed(
     const now = serviceOf(service)?.recipient
     if (now !== undefined && recipientMark(now) === mark) continue
     const message =
-      now === undefined
-        ? `The value for ${path} is sealed for ${service}, which has no recipient.`
-        : approvalText.recipientChanged({ path, service })
+      listed !== null && !mayListInHeader
+        ? `A secret for ${listed.length} services needs feature level ${features.manyRecipients}.`
+        : now === undefined
+          ? `The value for ${path} is sealed for ${service}, which has no recipient.`
+          : approvalText.recipientChanged({ path, service })
     return refusal('RECIPIENT_CHANGED', message, { path, service })
   }
   const stanzas = readAgeHeader(fromBase64(ciphertext) ?? new Uint8Array(0))
   if (stanzas === null) return misfit(path, approvalText.notAge)
   if (sealedPlace(stanzas) !== path) return misfit(path, approvalText.sealedForOtherPath)
-  const recipients = stanzas.filter(({ words }) => words[0] !== placeStanza)
+  const notes = services === listed ? [placeStanza, servicesStanza] : [placeStanza]
+  const recipients = stanzas.filter(({ words: [type = ''] }) => !notes.includes(type))
   const isSame = recipients.length === services.length && recipients.every(isX25519)
   return isSame ? null : misfit(path, approvalText.sealedForOthers)
 }
@@ -77,11 +89,25 @@ const scheme = 'age:'
 
 const isForServices = (keyReference: string): boolean => keyReference.startsWith(scheme)
 
-/**
- * Parses `age:payments/ql3z7hjy,shop/x0d8pfqw`: each service with the start of its recipient. Returns null if the
- * reference is malformed, or names an external key such as `kms/payments`.
- */
-export function readSealedFor(keyReference: string): readonly SealedFor[] | null {
+/** Returns null if the reference is malformed, or names an external key such as `kms/payments`. */
+export function readSealedFor(sealed: Sealed): readonly SealedFor[] | null {
+  return listedInHeader(sealed) ?? parseServices(sealed.keyReference)
+}
+
+/** Returns null unless the header has exactly one list, and the reference is the summary of that list. */
+export function listedInHeader({ ciphertext, keyReference }: Sealed): readonly SealedFor[] | null {
+  if (!/^age:\d+-services\/\w+$/.test(keyReference)) return null
+  const [stanza, ...others] = (
+    readAgeHeader(fromBase64(ciphertext) ?? new Uint8Array(0)) ?? []
+  ).filter(({ words }) => words[0] === servicesStanza)
+  if (stanza === undefined || others.length > 0) return null
+  const list = new TextDecoder().decode(stanza.body)
+  const services = referenceOf(list) === keyReference ? parseServices(list) : null
+  return services !== null && services.length <= limits.sealedServicesMax ? services : null
+}
+
+/** Parses `age:payments/ql3z7hjy,shop/x0d8pfqw`: each service with the start of its recipient. */
+function parseServices(keyReference: string): readonly SealedFor[] | null {
   if (!isForServices(keyReference)) return null
   const found = keyReference
     .slice(scheme.length)
@@ -98,9 +124,23 @@ export function readSealedFor(keyReference: string): readonly SealedFor[] | null
     : null
 }
 
-export function writeSealedFor(
-  services: readonly { readonly name: Id; readonly recipient: string }[],
-): string {
+type Targets = readonly { readonly name: Id; readonly recipient: string }[]
+
+/** Returns the key reference. It changes with every service and key, so references can be compared. */
+export const writeSealedFor = (services: Targets): string => referenceOf(listServices(services))
+
+/**
+ * A list that is too long is summarised as `age:100-services/<hash>`. That has the form of one service, because readers
+ * of version 0.5 open no other form.
+ */
+function referenceOf(list: string): string {
+  if (list.length <= limits.keyReferenceBytesMax) return list
+  const hash = sha256(new TextEncoder().encode(list)).subarray(0, markLength)
+  const mark = Array.from(hash, (byte) => alphabet.charAt(byte % alphabet.length)).join('')
+  return `${scheme}${list.split(',').length}-services/${mark}`
+}
+
+export function listServices(services: Targets): string {
   const sorted = services.toSorted((a, b) => compareCodeUnits(a.name, b.name))
   return (
     scheme + sorted.map(({ name, recipient }) => `${name}/${recipientMark(recipient)}`).join(',')

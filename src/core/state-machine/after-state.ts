@@ -28,6 +28,7 @@ import type { ReadContext } from './apply-context.js'
 import { checkAuditFrom } from './audit/retention.js'
 import { isolatedMembers } from './healing/autopilot.js'
 import { checkAcknowledgement } from './noise-alarm.js'
+import { isRepeatedDeletion } from './readers/rewrites.js'
 import { widenedBy } from './readers/widenings.js'
 import { changesGovernance } from './state/config-tree.js'
 import type { ChangeRow, NodeRow } from './state/records.js'
@@ -93,11 +94,12 @@ export function checkAfterState(
  */
 export function checkDeletions(
   { state }: Pick<ReadContext, 'state'>,
-  { ops, base }: ProposeBody,
+  body: ProposeBody,
 ): Refusal | null {
   if (!hasFeature(state.governance, 'strictDeletes')) return null
-  const missing = ops
-    .filter(({ action }, at) => action === 'delete' && base[at]?.modRevision === 0)
+  const missing = body.ops
+    .filter(({ action }, at) => action === 'delete' && body.base[at]?.modRevision === 0)
+    .filter((op) => !isRepeatedDeletion(state, body, op))
     .map(({ path }) => path)
   if (missing.length === 0) return null
   return refusal('NOTHING_TO_DELETE', `There is nothing to delete at ${missing.join(', ')}.`, {

@@ -194,6 +194,7 @@ export function checkSealedOps(
       op.path,
       op.sealed,
       (name) => services.get(name) ?? pending.find((one) => one.name === name),
+      hasFeature(state.governance, 'manyRecipients'),
     )
     if (fault !== null) return fault
   }

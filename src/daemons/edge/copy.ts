@@ -1,6 +1,7 @@
 /**
  * A verified copy of the configuration that follows its upstreams. The edge and the admission webhook are built on it.
  */
+import { Proofs, unproven } from '../../client/api/proofs.js'
 import path from 'node:path'
 import { decodeGenesis } from '../../core/approval/index.js'
 import { parseTrustPolicy } from '../../core/audit/index.js'
@@ -90,6 +91,8 @@ export interface Copy {
   readonly client: Pick<CountersignClient, 'report' | 'turn'>
   /** The follower is not started yet. Stop it before calling {@link close}. */
   readonly follower: CopyFollower
+  /** Gets a new receipt from an upstream, and verifies it. */
+  readonly fetchReceipt: (changeId: string, signal: AbortSignal) => Promise<Uint8Array>
   /** Returns the time, but no earlier than the nodes' last signature. A slow clock would keep expired things valid. */
   nowMs(ownMs?: number): number
   status(): CopyStatus
@@ -159,6 +162,12 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       store,
       client,
       follower,
+      async fetchReceipt(changeId, signal) {
+        const proofs = new Proofs(clientTrust)
+        const file = await client.receipt(changeId, { local: true, level: proofs.level, signal })
+        if (proofs.open(file).changeId === changeId) return file
+        throw unproven('it sent the receipt of another change')
+      },
       nowMs: (ownMs = wallMs()) => Math.max(ownMs, seenAt() ?? 0),
       status() {
         const { confirmed, view } = replica

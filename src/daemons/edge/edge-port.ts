@@ -16,9 +16,11 @@ import { WatchHub } from '../../server/node/engine/watch-hub.js'
 import type { ProvenLevel } from '../../core/audit/receipt/index.js'
 import { watchersMax } from './limits.js'
 import type { Replica } from './replica.js'
+import type { ServedReceipts } from './served-receipts.js'
 
 interface EdgePortOptions {
   readonly replica: Replica
+  readonly receipts: Pick<ServedReceipts, 'of'>
   /** The level of the receipts that the replica accepts. */
   readonly level: ProvenLevel
   readonly wallMs: () => number
@@ -153,7 +155,7 @@ export class EdgePort implements ConfigPort {
     changeId: string,
     { level, consistency }: { readonly level: ReceiptLevel; readonly consistency: Consistency },
   ): Promise<Uint8Array> {
-    const receipt = await this.#answer(consistency, () => this.#replica.receipt(changeId))
+    const receipt = await this.#answer(consistency, () => this.#options.receipts.of(changeId))
     if (receipt === null) {
       throw new CountersignError(
         'UNKNOWN_CHANGE',

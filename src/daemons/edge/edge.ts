@@ -1,4 +1,5 @@
 /** An edge is a non-voting copy of the configuration that keeps serving when its upstreams are down. */
+import { ServedReceipts } from './served-receipts.js'
 import { prefixesIn } from '../../base/prefixes.js'
 import { Callers } from '../../server/api/access/index.js'
 import {
@@ -53,14 +54,20 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     activated: (batches) => {
       unreadable.activated(batches)
       port.activated(batches)
+      receipts.activated(batches)
     },
   })
   const { replica, follower, clusterId } = copy
   const isReady = (): boolean => copy.status().ready
-  const port = new EdgePort({ replica, level, wallMs, clusterId, isReady })
+  const receipts = new ServedReceipts(copy)
+  const port = new EdgePort({ receipts, replica, level, wallMs, clusterId, isReady })
   const reports = new EdgeReports(copy, port.present, options)
   const unreadable = new UnreadablePaths(copy, options)
-  const undo: (() => unknown)[] = [() => copy.close(), () => unreadable.settled()]
+  const undo: (() => unknown)[] = [
+    () => copy.close(),
+    () => unreadable.settled(),
+    () => receipts.stop(),
+  ]
   const stop = async (): Promise<void> => {
     for (const step of undo.splice(0).reverse()) await step()
   }
@@ -88,7 +95,9 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       wallMs: () => copy.nowMs(reports.nowMs()),
       ...(audience !== undefined && { audience }),
     })
+    const sightings = new Sightings()
     const server = createEdgeServer({
+      guests: sightings.guests,
       source: port,
       access,
       reports: reports.intake,
@@ -99,13 +108,13 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     })
     const url = await listenOn(server, http.listen, 'configuration')
     undo.push(() => server.close())
-    const sightings = new Sightings()
     const disk = new DiskWatch(options.directory)
     undo.push(() => disk.stop())
     follower.readers = () => [
       ...findOwnTroubles(status(), unreadable.problem !== null, disk.usage),
       ...sightings.current(),
       ...sightings.older(),
+      ...sightings.guests.current(),
     ]
     const api: Api | null =
       grpc &&

@@ -16,7 +16,7 @@ import {
   addSecurityHeaders,
   type RouteRow,
 } from '../../server/api/http/index.js'
-import type { ReportIntake } from '../../server/api/reports/index.js'
+import type { Guests, ReportIntake } from '../../server/api/reports/index.js'
 import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
 import type { ReportsStatus } from './reports.js'
@@ -46,6 +46,7 @@ export function createEdgeServer(options: {
   readonly callers: ConfigCallers
   readonly access: Callers
   readonly reports: ReportIntake
+  readonly guests?: Guests
   readonly status: () => EdgeStatus
   readonly unexpected: (error: CountersignError) => void
   readonly connectionsMax: number
@@ -64,7 +65,7 @@ export function createEdgeServer(options: {
   addSecurityHeaders(server)
   const limits = { ...nodeConfigLimits, readersMax: readersWithin(connectionsMax) }
   const shared = { access, callers, reports, remedy: 'start it with --open' }
-  const config = addConfigRoutes(server, { ...shared, source, limits })
+  const config = addConfigRoutes(server, { ...shared, source, limits, guests: options.guests })
   addReportRoute(server, shared)
   server.addHook('preClose', (done) => {
     config.close()

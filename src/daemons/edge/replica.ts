@@ -2,6 +2,7 @@
  * The data of an edge, on disk and in memory: the configuration, its receipts, and the known audit log. Updates from
  * upstreams are verified and applied one at a time.
  */
+import { isSameBytes } from '../../base/bytes.js'
 import {
   epochStartIndex,
   genesisDocuments,
@@ -212,6 +213,17 @@ export class Replica {
 
   receipt(changeId: string): Promise<Uint8Array | null> {
     return storedReceipt(this.#store, changeId)
+  }
+
+  /** Stores another receipt of the same writes, unless a later step of the change has brought one meanwhile. */
+  replaceReceipt(changeId: string, before: Uint8Array, content: Uint8Array): Promise<void> {
+    return this.#enqueue(async () => {
+      for (const key of [keys.receipt(changeId), keys.stagedReceipt(changeId)]) {
+        const stored = await this.#store.get(key)
+        if (stored !== null && isSameBytes(stored, before))
+          await this.#store.write([{ key, content }])
+      }
+    })
   }
 
   /**

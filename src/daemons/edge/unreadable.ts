@@ -83,8 +83,8 @@ export class UnreadablePaths {
     this.#revisions = new Map(
       known.filter(([path, at]) => view.get(path, 'tree')?.modRevision === at),
     )
-    const { seesAll, sees } = this.#ownFilter()
-    const entries = seesAll ? [] : view.list('/', { limit: view.size }, 'tree')
+    const { seesAllPaths, sees } = this.#ownFilter()
+    const entries = seesAllPaths ? [] : view.list('/', { limit: view.size }, 'tree')
     for (const { path, modRevision } of entries)
       if (!sees(path)) this.#revisions.set(path, modRevision)
     const { problem } = this

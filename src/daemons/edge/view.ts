@@ -10,8 +10,8 @@ import {
   featureLevelPath,
   features,
   isAtOrBelow,
+  isPrivacy,
   restoreId,
-  restrictionsAgainst,
   type Delivery,
   type Id,
   type Path,
@@ -23,7 +23,8 @@ import {
   isFor,
   Touches,
   progressOf,
-  ReadFilter,
+  filterOf,
+  type ReadFilter,
   type Audience,
   type EntryRollout,
   type EntryView,
@@ -234,7 +235,7 @@ export class View {
       group: (name: Id) => documentIn('group', this.get(`/sys/groups/${name}`, 'tree')),
       person: (id: Id) => documentIn('person', this.get(`/sys/people/${id}`, 'tree')),
     }
-    return new ReadFilter(restrictionsAgainst(rules, person), {
+    return filterOf(rules, person, {
       revision: () => this.revision,
       writtenFrom: (path) => this.#writtenFrom(path),
       valuesAt: (path) =>
@@ -243,6 +244,14 @@ export class View {
           .map((content) => (content.kind === 'sealed' ? undefined : content.value)),
       writesOf: (path) => this.#writesOf(path),
       levelAt: (revision) => this.#levelAt(revision),
+      writersOf: (write) => this.#writersOf(write),
+      madePrivateBy: () =>
+        entries.find(
+          (entry) =>
+            entry.createRevision === entry.modRevision &&
+            documentsIn('readers', [entry]).some(isPrivacy),
+        ),
+      describeRedacted: () => 'A node can say who approved it.',
       // An edge shows a change only in its receipt, whose layouts are checked there.
       shownBy: (changeId) => ({ paths: this.pathsOf(changeId), layouts: [] }),
     })
@@ -410,6 +419,31 @@ export class View {
     for (const { written, isRestore } of (this.#byPrefix.get(path) ?? []).toReversed()) {
       const write = isRestore === true ? undefined : written.find((one) => one.path === path)
       if (write !== undefined) yield writeOf(write)
+    }
+  }
+
+  *#writersOf({ path, modRevision }: Pick<WrittenPath, 'path' | 'modRevision'>): Iterable<string> {
+    const batches = this.#byPrefix.get(path) ?? []
+    const writeAt = (place: number): WrittenPath | undefined =>
+      batches[place]?.written.find((one) => one.path === path)
+    let start = firstAfter(batches, modRevision - 1)
+    while (start < batches.length && writeAt(start)?.modRevision !== modRevision) start++
+    const own = writeAt(start)
+    if (own === undefined) return
+    const isSame = (place: number): boolean =>
+      canonicalText(writeAt(place)?.content ?? null) === canonicalText(own.content)
+    const isRollback = (place: number): boolean => {
+      const [first] = this.#byChange.get(batches[place]?.changeId ?? '') ?? []
+      return (first?.revision ?? Infinity) < (writeAt(place)?.modRevision ?? 0)
+    }
+    // A rollback brings back the latest content of that form that a change had written itself.
+    let signed = start
+    while (signed >= 0 && (isRollback(signed) || !isSame(signed))) signed--
+    yield batches[signed]?.changeId ?? ''
+    for (let place = start + 1; place < batches.length; place++) {
+      if (writeAt(place) === undefined || isRollback(place)) continue
+      if (!isSame(place)) return
+      yield batches[place]?.changeId ?? ''
     }
   }
 

@@ -70,7 +70,13 @@ export const hasStamp = ({ files }: Pick<Plan, 'files'>): boolean =>
 
 export function readModeOf({ service, identities, files }: Plan): ReadMode {
   const inputs = files.flatMap(({ template }) => template.inputs)
-  return { kind: 'files', service, hasIdentity: identities !== undefined, inputs }
+  return {
+    kind: 'files',
+    service,
+    hasIdentity: identities !== undefined,
+    readsLongLists: true,
+    inputs,
+  }
 }
 
 export interface ReleasePlan {

@@ -40,8 +40,8 @@ export function openValues(
   )
 }
 
-function isFor({ keyReference }: SealedContent, name: string): boolean {
-  return readSealedFor(keyReference)?.some(({ service }) => service === name) === true
+function isFor(sealed: SealedContent, name: string): boolean {
+  return readSealedFor(sealed)?.some(({ service }) => service === name) === true
 }
 
 export function renderFiles(

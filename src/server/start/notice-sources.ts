@@ -1,3 +1,4 @@
+import { everyMember } from '../../core/approval/index.js'
 import { timeSlices } from '../../base/time-slices.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import type { NoticeSources } from '../node/index.js'
@@ -32,7 +33,7 @@ export async function publicAdoption(
   changeId: string,
 ): Promise<Adoption | undefined> {
   const query = { changeIds: [changeId], paths: [], seesAllOf: () => false }
-  const isOpen = reads.filterFor(null).seesChange(changeId)
+  const isOpen = reads.filterFor(everyMember).seesChange(changeId)
   const [adoption] = await timeSlices.run(
     adoptionsOf(() => (isOpen ? publicReads(reads) : reads), units, query),
   )

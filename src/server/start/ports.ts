@@ -9,7 +9,7 @@ import {
   readBackups,
   readInvitations,
 } from '../storage/index.js'
-import { Callers, RateLimit } from '../api/access/index.js'
+import { servesLogToAll, Callers, RateLimit } from '../api/access/index.js'
 import type { Engine } from './engine.js'
 import { readExampleKeys } from './example.js'
 import { partLog, type NodeParts } from './parts.js'
@@ -166,7 +166,7 @@ export async function startPorts(
 
 function warnOnceRestricted(node: Engine['node'], log: NodeParts['log']): void {
   const look = (): void => {
-    if (node.present.filterFor(null).seesAll) return
+    if (node.present.filterFor(null).seesAll || !servesLogToAll(node.present, true)) return
     log.warn(
       '/tlog shows restricted values to callers without a key; set access.auditLog to "readers"',
     )

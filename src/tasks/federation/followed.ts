@@ -85,7 +85,8 @@ export async function findOutdated(
     ...(now.epoch === cluster.epoch ? [] : ['the cluster was restored']),
   ]
   const update = `${federationPath(name)} differs from that cluster: ${changes.join('; ')}. Propose a new document from \`countersign federation describe\`.`
-  const restrictions = await read<Readers>(there, '/sys/readers/')
+  // The courier of a private cluster is one of its members.
+  const restrictions = (await read<Readers>(there, '/sys/readers/')).filter((one) => !one.members)
   const hidden = cluster.carry
     .filter(({ from }) => overlapsSome(restrictions, `${from}**`))
     .map(({ from }) => `${name} restricts paths under ${from}. Propose their changes by hand.`)

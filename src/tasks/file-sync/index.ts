@@ -56,7 +56,12 @@ export { isDrift } from './compare/verdicts.js'
 export type { Doubt, SpellingDoubt, Traced } from './compare/trace-writes.js'
 export { findCarriedMarks, findWaitingMarks } from './secrets/carried-marks.js'
 export { findStoredSecrets } from './secrets/stored-secrets.js'
-export { planRewrite, readFalseAlarms } from './plan/plan-rewrite.js'
+export {
+  planRewrite,
+  planRewriteOfPaths,
+  readFalseAlarms,
+  type RewritePlan,
+} from './plan/plan-rewrite.js'
 export { lostLines, splitLayout } from './layouts/split-layout.js'
 export { findNotPulled, planPull, type PullPlan } from './pull/plan-pull.js'
 export { layOutPull, type PulledTrees } from './pull/pulled-trees.js'

@@ -54,6 +54,7 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
     ...(minimum.has('lowRiskPipelines') && {
       lowRiskPipelines: oneOf(minimum, 'lowRiskPipelines', ['allow', 'deny'] as const),
     }),
+    ...(fields.has('readers') && { readers: oneOf(fields, 'readers', ['members'] as const) }),
     ...fields.givenTexts(['coolOff', 'riskTimeout', 'agreementWindow', 'lifeMax']),
     ...(defaults !== undefined && {
       defaults: { open: defaults.text('open'), use: defaults.text('use') },

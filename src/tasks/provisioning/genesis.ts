@@ -43,14 +43,14 @@ export function makeGenesis(
   nodes: readonly GenesisNode[],
   createdAt: number,
 ): Genesis {
+  const { featureLevel = featureLevelMax, readers } = founding
+  const sorted = sortedBy(nodes, (node) => node.id)
   return {
     format: 1,
     name: founding.name,
     createdAt,
-    ...foundedAt(
-      founding.featureLevel ?? featureLevelMax,
-      sortedBy(nodes, (node) => node.id),
-    ),
+    // No older program may take a private cluster for an open one, so its genesis states its level.
+    ...(readers ? { featureLevel, nodes: sorted, readers } : foundedAt(featureLevel, sorted)),
     people: sortedBy(founding.people, (person) => person.id),
     keys: sortedBy(founding.keys, (key) => key.keyId),
     groups: sortedBy(founding.groups, (group) => group.name),

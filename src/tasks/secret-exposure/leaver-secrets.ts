@@ -149,10 +149,10 @@ function whySeen(seen: Exposure, { ids, agents = [] }: Leaver): SeenSecret['why'
  */
 function rotationOf(
   path: Path,
-  { keyReference }: SealedContent,
+  sealed: SealedContent,
   staying: readonly ServiceRecord[],
 ): string | null {
-  const sealedFor = readSealedFor(keyReference)?.map(({ service }) => service)
+  const sealedFor = readSealedFor(sealed)?.map(({ service }) => service)
   if (sealedFor === undefined) return null
   const withKey = staying.filter(({ recipient }) => recipient !== undefined)
   const { added: readers } = chooseRecipients(withKey, path, [])

@@ -103,13 +103,12 @@ async function readRelated(
 /** A renamed service keeps its identity, and a service with a new identity keeps its name. */
 function keysOf({ content }: Version): readonly string[] {
   if (content.kind !== 'sealed') return []
-  const { keyReference } = content
-  const services = readSealedFor(keyReference)
-  return services?.flatMap(({ service, mark }) => [service, mark]) ?? [keyReference]
+  const services = readSealedFor(content)
+  return services?.flatMap(({ service, mark }) => [service, mark]) ?? [content.keyReference]
 }
 
-const servicesOf = ({ keyReference }: SealedContent): readonly Id[] =>
-  readSealedFor(keyReference)?.map(({ service }) => service) ?? []
+const servicesOf = (sealed: SealedContent): readonly Id[] =>
+  readSealedFor(sealed)?.map(({ service }) => service) ?? []
 
 function compareVersions(
   secret: SealedContent,

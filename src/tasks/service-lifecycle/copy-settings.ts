@@ -33,7 +33,7 @@ export async function readSecrets(
   const all = new Map([...entries, ...others].map((entry) => [entry.path, entry]))
   return [...all.values()].flatMap(({ content, ...entry }) => {
     if (content.kind !== 'sealed') return []
-    const services = readSealedFor(content.keyReference)?.map(({ service }) => service) ?? []
+    const services = readSealedFor(content)?.map(({ service }) => service) ?? []
     const isOwn = services.length > 0 && entries.some(({ path }) => path === entry.path)
     return isOwn || records.some(({ name }) => services.includes(name))
       ? { entry: { ...entry, content }, services }

@@ -54,7 +54,7 @@ export function editOf(op: ProposedOp): Edit {
     return { ...edit, form, text, loggedText: text, isDetached: op.detach === true }
   }
   if (!('sealed' in op)) return { ...edit, form: 'delete' }
-  const services = readSealedFor(op.sealed.keyReference)?.map(({ service }) => service) ?? []
+  const services = readSealedFor(op.sealed)?.map(({ service }) => service) ?? []
   return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', ') }
 }
 

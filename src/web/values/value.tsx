@@ -106,8 +106,8 @@ function Current({
       {content.kind === 'deleted' && <p class="quiet">It was deleted.</p>}
       {content.kind === 'sealed' && (
         <p>
-          A sealed secret. Only {sealedReaders(content.keyReference)} can open it. The nodes and
-          this page cannot.
+          A sealed secret. Only {sealedReaders(content)} can open it. The nodes and this page
+          cannot.
         </p>
       )}
       {'value' in content && (

@@ -1,4 +1,5 @@
 // @integration
+import { limits } from '../../../src/core/approval/index.js'
 import t from 'tap'
 import { sharingTeam } from '../sharing-team.js'
 
@@ -100,19 +101,26 @@ await t.test('a node cannot invent a reader', async (t) => {
     t.match((await cs(line)).stderr, 'UNPROVEN')
 })
 
-await t.test('more readers than a secret can name are refused beforehand', async (t) => {
-  const names = Array.from({ length: 30 }, (_, at) => `app-${at + 10}`)
-  const line = 'propose --title Many --seal /prod/many/PASSWORD=secret'
-  await addServices(names.slice(0, 12), '/prod/many/')
-  await carry(line)
-  t.equal(await sealedFor('/prod/many/PASSWORD'), names.slice(0, 12).join(' '))
-  t.match(
-    (await cs('invite late --reads /prod/late/ --reads /prod/many/')).stderr,
-    'no room for late',
-  )
-  await addServices(names.slice(12), '/prod/many/')
-  t.match((await cs(line)).stderr, /for 30 services[^]*several prefixes/)
-})
+await t.test(
+  'a secret is rotated for a hundred services, and one too many is refused beforehand',
+  async (t) => {
+    const names = Array.from({ length: limits.sealedServicesMax + 1 }, (_, at) => `app-${at + 100}`)
+    const line = 'propose --title Many --seal /prod/many/PASSWORD=secret'
+    await addServices(names.slice(0, 8), '/prod/many/')
+    await carry(line)
+    for (let at = 8; at < limits.sealedServicesMax; at += 30)
+      await addServices(names.slice(at, at + 30), '/prod/many/')
+    await carry(line)
+    t.equal(await sealedFor('/prod/many/PASSWORD'), names.slice(0, -1).join(' '))
+    t.match((await cs('sealed open /prod/many/PASSWORD --identity app-227.identity')).stdout, 'Zp7c')
+    t.match(
+      (await cs('invite late --reads /prod/late/ --reads /prod/many/')).stderr,
+      'no room for late',
+    )
+    await addServices(names.slice(-1), '/prod/many/')
+    t.match((await cs(line)).stderr, /for 129 services[^]*several prefixes/)
+  },
+)
 
 await t.test('a secret is listed while it is in its first stage', async (t) => {
   const stages = [

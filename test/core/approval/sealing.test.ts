@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   isRecipient,
+  limits,
   recipientMark,
   readAgeHeader,
   readSealedFor,
@@ -100,7 +101,7 @@ await t.test('a reference is written in one way only', (t) => {
     `age:payments/${recipientMark(payments.recipient)},shop/${recipientMark(shop.recipient)}`,
   )
   t.equal(writeSealedFor(targets.toReversed()), sealed.keyReference)
-  t.match(readSealedFor(sealed.keyReference), [{ service: 'payments' }, { service: 'shop' }])
+  t.match(readSealedFor(sealed), [{ service: 'payments' }, { service: 'shop' }])
   const mark = recipientMark(recipient)
   for (const text of [
     'age:',
@@ -108,9 +109,47 @@ await t.test('a reference is written in one way only', (t) => {
     `age:a/${mark},a/${mark}`,
     `age:a/${mark}/`,
   ])
-    t.equal(readSealedFor(text), null, text)
+    t.equal(readSealedFor({ ...sealed, keyReference: text }), null, text)
   t.end()
 })
+
+await t.test(
+  'a long list of services is in the header, and is checked like a short one',
+  async (t) => {
+    const many = Array.from({ length: limits.sealedServicesMax }, (_, n) => ({
+      name: `app-${100 + n}`.padEnd(limits.idLengthMax, 'x'),
+      recipient: n === 77 ? shop.recipient : payments.recipient,
+    }))
+    const knownOf = (list: typeof many): ReadonlyMap<string, Service> =>
+      new Map(list.map((one) => [one.name, { ...one, reads: [], calls: [] }]))
+    const known = knownOf(many)
+    const long = await sealValue(at, 'hunter2', many)
+    t.match(long.keyReference, /^age:128-services\/\w{8}$/)
+    t.ok(long.ciphertext.length < limits.bodyBytesMax - 4096, 'it fits into a change')
+    t.strictSame(
+      readSealedFor(long)?.map(({ service }) => service),
+      many.map(({ name }) => name),
+    )
+    t.equal(say(at, long, known), 'ok')
+    t.equal(Buffer.from(await openSealed(at, long, shop.secret)).toString(), 'hunter2')
+
+    const rotated = many.with(99, { name: many[99]?.name ?? '', recipient })
+    t.match(say(at, long, knownOf(rotated)), /app-199x+, which has another/)
+    t.not(writeSealedFor(rotated), long.keyReference)
+    const misnamed = { ...long, keyReference: writeSealedFor(many.slice(1)) }
+    t.match(say(at, misnamed, known), /127-services, which has no recipient/)
+    const hidden = Buffer.from(long.ciphertext, 'base64')
+      .toString('latin1')
+      .replace(/-> X25519 .*\n.*\n/, '$&$&')
+    const withOneMore = { ...long, ciphertext: toBase64(Buffer.from(hidden, 'latin1')) }
+    t.match(say(at, withOneMore, known), /for others than/)
+    t.match(
+      checkSealed(at, long, (name) => known.get(name), false),
+      { code: 'RECIPIENT_CHANGED', message: /needs feature level 18/ },
+    )
+    await t.rejects(sealValue(at, 'hunter2', [...many, ...targets]), /the limit is 128/)
+  },
+)
 
 await t.test('only those open it for whom it is sealed, and only for its path', async (t) => {
   const open = async (path: string, identities: string) =>

@@ -37,6 +37,7 @@ import { recordParts } from './record-parts-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { recordWhole } from './record-whole-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
+import { recordLevelEighteen, recordPrivateAtEighteen } from './record-level-18.js'
 import { recordLevelSeventeen } from './record-level-17.js'
 import { recordFoundedAtSeventeen } from './record-founded-at-17.js'
 
@@ -82,6 +83,8 @@ const logs = {
   'held-at-16': recordHeld,
   'level-17': recordLevelSeventeen,
   'founded-at-17': recordFoundedAtSeventeen,
+  'level-18': recordLevelEighteen,
+  'private-at-18': recordPrivateAtEighteen,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

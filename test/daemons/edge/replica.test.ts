@@ -25,6 +25,7 @@ async function below(t: Test) {
   })
   const port = new EdgePort({
     replica,
+    receipts: { of: (changeId) => replica.receipt(changeId) },
     clusterId,
     level: 'certified',
     wallMs: () => harness.now,

@@ -14,6 +14,7 @@ import {
   inventedApprovers,
   swappedGenesis,
 } from './captured-nodes.js'
+import { coverUp } from './cover-up.js'
 import { damagedSnapshot } from './damaged-snapshot.js'
 import { gateStarter, otherArtifact, unapprovedImage } from './deployments.js'
 import { editedRecord } from './edited-record.js'
@@ -55,6 +56,7 @@ const all: readonly Attack[] = [
   loneRollback,
   hiddenPlan,
   falseRollback,
+  coverUp,
   foreignChange,
   reservedId,
   gateStarter,

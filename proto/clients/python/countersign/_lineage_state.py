@@ -49,6 +49,8 @@ class LineageState:
             **{f"/sys/nodes/{each['id']}": each for each in genesis['nodes']},
             '/sys/cluster/featureLevel': genesis['featureLevel'],
         }
+        if genesis.get('readers') == 'members':
+            self._founded['/sys/readers/private'] = {'paths': ['/**'], 'people': [], 'groups': [], 'members': True}
         self._documents = dict(self._founded)
         #: By path: the change that wrote it last, unless that was rolled back.
         self._writers: dict[str, str] = {}

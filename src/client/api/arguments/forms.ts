@@ -149,6 +149,7 @@ export const connect = object(
     watchSilenceMs: number,
     reader: object({}, { unit: string, labels: arrayOf(object({ name: string, value: string })) }),
     readAs,
+    readAsIfPrivate: callable,
     tracing: object({ began: callable }),
     clusterAhead: callable,
   },

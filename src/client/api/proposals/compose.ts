@@ -171,7 +171,11 @@ async function assertsOf(
   request: ProposalRequest,
 ): Promise<{ readonly path: string; readonly modRevision: number }[]> {
   const written = new Set(request.ops.map((op) => op.path))
-  const twice = request.asserts.find(({ path }) => written.has(path))
+  const deleted = new Set(request.ops.flatMap((op) => (op.action === 'delete' ? op.path : [])))
+  // A deletion is written again by asserting that its path is missing.
+  const twice = request.asserts.find(
+    ({ path, modRevision }) => written.has(path) && !(deleted.has(path) && modRevision === 0),
+  )
   if (twice !== undefined) {
     throw failure(
       'INPUT_INVALID',

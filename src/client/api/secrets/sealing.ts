@@ -11,10 +11,12 @@ import {
   isSealedJson,
   jsonMark,
   limits,
+  listServices,
   placeStanza,
   readAgeHeader,
   readSealedFor,
   sealedPlace,
+  servicesStanza,
   writeSealedFor,
   type Id,
   type Path,
@@ -22,9 +24,12 @@ import {
 import { CountersignError } from '../../../base/errors.js'
 import { canonicalText, fromBase64, toBase64, type Json } from '../../../core/signing/index.js'
 import { badInput, failure } from '../../../base/failures.js'
+import { firstFew } from '../../../base/wording.js'
 import { entriesAt } from '../current-entries.js'
 import { claimOf, type ClaimedDiff, type ShownDiff } from '../../../domain/wording/review/index.js'
 import type { CountersignClient } from '../types.js'
+
+const namesShownMax = 20
 
 export interface SealedContent {
   /** An age file, in base64. */
@@ -129,11 +134,11 @@ export async function sealWithKey(
   return { ...sealed, fileKey }
 }
 
-/** A sealed value names each of its services with the beginning of its key, and the nodes limit the length of that list. */
-export function fitsOneSecret(names: readonly Id[]): boolean {
+/** Reports whether the key reference can name these services. A longer list needs feature level 18. */
+export function fitsKeyReference(names: readonly Id[]): boolean {
   const recipient = 'age1'.padEnd(62, 'q')
-  const reference = writeSealedFor(names.map((name) => ({ name, recipient })))
-  return reference.length <= limits.keyReferenceBytesMax
+  const list = listServices(names.map((name) => ({ name, recipient })))
+  return list.length <= limits.keyReferenceBytesMax
 }
 
 async function seal(
@@ -142,24 +147,27 @@ async function seal(
   services: readonly SealTarget[],
   keyCopy?: Uint8Array,
 ): Promise<SealedContent> {
-  if (!fitsOneSecret(services.map(({ name }) => name))) {
+  if (services.length > limits.sealedServicesMax) {
     throw failure(
       'BODY_INVALID',
-      `${path} cannot be sealed for ${services.length} services: their list is longer than ${limits.keyReferenceBytesMax} bytes, which is enough for about a dozen.`,
+      `${path} cannot be sealed for ${services.length} services: the limit is ${limits.sealedServicesMax}.`,
       'Divide the services among several prefixes, and seal the secret under each. One change can write them all.',
     )
   }
+  const [list, keyReference] = [listServices(services), writeSealedFor(services)]
   const age = await import('age-encryption')
   const encrypter = new age.Encrypter()
   encrypter.addRecipient({
     wrapFileKey(fileKey) {
       keyCopy?.set(fileKey)
-      return [new age.Stanza([placeStanza, path], new TextEncoder().encode(mark))]
+      const place = new age.Stanza([placeStanza, path], new TextEncoder().encode(mark))
+      if (list === keyReference) return [place]
+      return [place, new age.Stanza([servicesStanza], new TextEncoder().encode(list))]
     },
   })
   for (const { recipient } of services) encrypter.addRecipient(recipient)
   const ciphertext = toBase64(await encrypter.encrypt(secret))
-  return { ciphertext, keyReference: writeSealedFor(services) }
+  return { ciphertext, keyReference }
 }
 
 /**
@@ -172,7 +180,7 @@ export async function openSealed(
   identities: string,
 ): Promise<Uint8Array> {
   const { ciphertext, keyReference } = sealed
-  const services = readSealedFor(keyReference)
+  const services = readSealedFor(sealed)
   const file = fromBase64(ciphertext)
   const stanzas = file && readAgeHeader(file)
   if (services === null || file === null || stanzas === null) {
@@ -187,7 +195,7 @@ export async function openSealed(
     for (const key of keys) decrypter.addIdentity(key)
     secret = await decrypter.decrypt(file)
   } catch {
-    const names = services.map(({ service }) => service).join(', ')
+    const names = firstFew(services, namesShownMax, ({ service }) => service)
     throw cannotOpen(path, `it is sealed for ${names}, and no identity in the file matches`)
   }
   // The header is authenticated only by a successful decryption, so the path is checked afterwards.

@@ -78,9 +78,9 @@ export class SecretOpener {
   }
 
   /** False if the value is clearly meant for others, or names this reader's key and still does not open. */
-  async #mayLackIdentity({ keyReference }: SealedContent, opensSome: boolean): Promise<boolean> {
+  async #mayLackIdentity(sealed: SealedContent, opensSome: boolean): Promise<boolean> {
     const { identity = '', service } = this.#options
-    const sealedFor = readSealedFor(keyReference) ?? []
+    const sealedFor = readSealedFor(sealed) ?? []
     const marks = (await recipientsIn(identity)).map(recipientMark)
     if (sealedFor.some(({ mark }) => marks.includes(mark))) return false
     return sealedFor.some((one) => (service === undefined ? !opensSome : one.service === service))

@@ -1,8 +1,10 @@
 /** Finds the services that get a secret, and their keys. No single node may choose them, so a majority is asked. */
-import type { ServiceRecord } from '../../../core/approval/index.js'
+import { features, hasFeature, limits, type ServiceRecord } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
+import { failure } from '../../../base/failures.js'
 import {
   chooseRecipients,
+  fitsKeyReference,
   recordsAmong,
   verifiedDocuments,
   verifyRecipients,
@@ -53,9 +55,17 @@ export async function readRecipients(access: ClusterAccess, warn: Warn): Promise
     if (!said.has(text)) warn(escapeLine(text))
     said.add(text)
   }
+  const fitting = async (targets: readonly SealTarget[]): Promise<readonly SealTarget[]> => {
+    const next = await whatMakesRoom(
+      access,
+      targets.map(({ name }) => name),
+    )
+    if (next === null) return targets
+    throw failure('BODY_INVALID', `One secret has no room for ${targets.length} services.`, next)
+  }
   return {
     records,
-    named: (names) => recipientsOf(documents, [...new Set(names)]),
+    named: (names) => recipientsOf(documents, [...new Set(names)]).then(fitting),
     at(place, { had = [], only } = {}) {
       const eligible = records.filter(
         ({ name }) => had.includes(name) || (only?.includes(name) ?? true),
@@ -64,9 +74,23 @@ export async function readRecipients(access: ClusterAccess, warn: Warn): Promise
       for (const record of choice.leftOut) warnOnce(leftOutText(record))
       if (had.length > 0 && choice.added.length > 0)
         warnOnce(`${place} is now sealed for these readers too: ${choice.added.join(', ')}.`)
-      return verifyRecipients(documents, choice)
+      return verifyRecipients(documents, choice).then(fitting)
     },
   }
+}
+
+/** Returns null if one secret can be sealed for all these services. */
+export async function whatMakesRoom(
+  access: Pick<ClusterAccess, 'client'>,
+  names: readonly string[],
+): Promise<string | null> {
+  if (fitsKeyReference(names)) return null
+  if (names.length > limits.sealedServicesMax)
+    return `The limit is ${limits.sealedServicesMax}. Divide the services among several prefixes, each with a secret of its own.`
+  const { featureLevel } = await (await access.client()).status()
+  return hasFeature(featureLevel, 'manyRecipients')
+    ? null
+    : `Raise the feature level to ${features.manyRecipients}, or divide the services among several prefixes.`
 }
 
 function oncePerPath(get: Get): Get {

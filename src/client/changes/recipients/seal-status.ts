@@ -25,11 +25,11 @@ export interface SealedValue extends SealStatus {
 
 export function sealStatusOf(
   path: string,
-  keyReference: string,
+  sealed: SealedContent,
   records: readonly ServiceRecord[],
   asked: string | undefined,
 ): SealStatus {
-  const sealedFor = readSealedFor(keyReference)
+  const sealedFor = readSealedFor(sealed)
   if (sealedFor === null) return { state: 'unknown', services: [], changed: [], missing: [] }
   const services = sealedFor.map(({ service }) => service)
   const changed = sealedFor.filter(({ service, mark }) => {

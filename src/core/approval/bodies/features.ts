@@ -17,7 +17,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 /** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
-export const featureLevelMax = 17
+export const featureLevelMax = 18
 
 /** The last level that brought a new kind of message or proof. A reader that knows it can follow all later levels. */
 export const readersLevel = 16
@@ -158,6 +158,12 @@ export const features = {
   choicesInIncidents: 17,
   /** The rollback of another change leaves a later choice in place. */
   sparedChoices: 17,
+  /** A restriction can name all members, and genesis can make a cluster private from its start. */
+  privateClusters: 18,
+  /** A restriction can withhold a past change, once no reader needs it. A deletion can be written again for that. */
+  redactions: 18,
+  /** A sealed value can list its services in its header, where there is more room than in its key reference. */
+  manyRecipients: 18,
 } as const
 
 export type Feature = keyof typeof features

@@ -1,24 +1,52 @@
 /** Read restrictions on paths, at `/sys/readers/<name>` (docs/operating/read-access.md). */
-import { features } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { glob, globCovers, parsedGlobs } from '../forms/path.js'
-import { id, itself, object, required, uniqueListOf } from '../forms/shape.js'
+import {
+  id,
+  invalid,
+  itself,
+  object,
+  optional,
+  required,
+  uniqueListOf,
+  within,
+  type Check,
+} from '../forms/shape.js'
 import { limits } from '../limits.js'
+import { isChangePath, isRedaction } from '../redaction.js'
 import type { Readers } from './types.js'
 import { followsAny, type DocumentKind } from './document-kind.js'
 
 const names = uniqueListOf(id, itself, { max: limits.namesMax })
 
-const readers = object<Readers>({
+const fields = {
   paths: required(uniqueListOf(glob, itself, { min: 1, max: limits.freezeGlobsMax })),
   people: required(names),
   groups: required(names),
-})
+}
+
+/** The shape before the feature level that adds private clusters and redactions. */
+const plainReaders = object<Omit<Readers, 'members'>>(fields)
+
+const onlyTrue: Check = (value, at) => (value === true ? null : invalid(at, 'must be true'))
+
+const readers = object<Readers>({ ...fields, members: optional(onlyTrue) }, (one, at) =>
+  isRedaction(one) || !one.paths.some(isChangePath)
+    ? null
+    : invalid(within(at, 'paths'), 'must name either values or changes'),
+)
+
+/** The document with which `init --private` and `propose --private` make a cluster private. */
+export const privacy = {
+  path: '/sys/readers/private',
+  document: { paths: ['/**'], people: [], groups: [], members: true },
+} as const
 
 export const readersRow: DocumentKind<Readers | 'deleted'> = {
   path: '/sys/readers/',
   change: 'policy',
   level: features.readers,
-  check: () => readers,
+  check: (level) => (hasFeature(level, 'privateClusters') ? readers : plainReaders),
   mayDelete: true,
   mayFollow: followsAny,
   weakens: (after, name, context) => {
@@ -33,6 +61,7 @@ function isAsClosed(old: Readers, after: Readers): boolean {
   return (
     parsedGlobs(old.paths).every((inner) => outer.some((each) => globCovers(each, inner))) &&
     after.people.every((person) => old.people.includes(person)) &&
-    after.groups.every((group) => old.groups.includes(group))
+    after.groups.every((group) => old.groups.includes(group)) &&
+    (old.members === true || after.members === undefined)
   )
 }

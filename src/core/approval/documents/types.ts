@@ -306,9 +306,12 @@ export interface Signal {
 
 /** Restricts its paths to the listed readers. If several documents match a path, each must list the reader. */
 export interface Readers {
+  /** Values, or else changes in the form `/sys/changes/<id>`. The document is then a redaction. */
   readonly paths: readonly Glob[]
   readonly people: readonly Id[]
   readonly groups: readonly Id[]
+  /** Lists every member of the cluster, which is everybody who is registered, apart from services with a scope. */
+  readonly members?: true
 }
 
 export interface GenesisNode {
@@ -348,6 +351,8 @@ export interface Genesis {
   readonly agreementWindow: Duration
   readonly defaults: { readonly open: Duration; readonly use: Duration }
   readonly lifeMax: Duration
+  /** Makes the cluster private from its start. Older programs refuse this field, so no older edge serves its values to everybody. */
+  readonly readers?: 'members'
   readonly limits: {
     readonly openChanges: number
     readonly openChangesPerPerson: number

@@ -1,6 +1,7 @@
 /** A *rewrite* writes the current values again, so that readers no longer need the change that first approved them. */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
+import { atPath } from '../../approval/forms/path-list.js'
 import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
 import { namesOfPlace, parseLayout, type Layout } from '../../approval/layouts/layout.js'
 import { pathOfName } from '../../approval/layouts/names.js'
@@ -32,13 +33,30 @@ export function isRewrite(state: State, body: ProposeBody, partsOf?: () => Parts
   if (ops.some(({ path }) => isRestrictedBy(hidden, path))) return false
   loadValues(state, ops)
   return inOwnSlice(state, `rewrite ${changeId} ${partsOf === undefined}`, ops, () =>
-    ops.every((op) => isTrimmed(op) || signedText(op) === contentText(settledAt(state, op.path))),
+    ops.every(
+      (op) =>
+        isTrimmed(op) ||
+        isRepeatedDeletion(state, body, op) ||
+        signedText(op) === contentText(settledAt(state, op.path)),
+    ),
   )
 }
 
+/** An author who asserts that the path is missing knows that it was deleted, and makes no mistake. */
+export function isRepeatedDeletion(state: State, { asserts = [] }: ProposeBody, op: Op): boolean {
+  if (op.action !== 'delete' || !hasFeature(state.governance, 'redactions')) return false
+  if (atPath(asserts, op.path)?.modRevision !== 0) return false
+  const revision = state.writeIndex.lastRevision(op.path) ?? 0
+  return settledAt(state, op.path, revision)?.kind === 'deleted'
+}
+
 /** Returns the path's value, unless it has not reached all readers or still needs ratification. */
-export function settledAt(state: State, path: Path): WrittenPath['content'] | undefined {
-  const write = state.writes.get(writeRowId(path, state.modRevision(path)))
+export function settledAt(
+  state: State,
+  path: Path,
+  revision = state.modRevision(path),
+): WrittenPath['content'] | undefined {
+  const write = state.writes.get(writeRowId(path, revision))
   if (write === undefined || findUnratified(state, write) !== undefined) return undefined
   const writer = state.changes.get(write.changeId)
   const isPartial = isUnfinished(writer) && writer.rollout.moves[0]?.index === write.modRevision

@@ -6,11 +6,13 @@
 import { hasFeature } from '../../approval/bodies/features.js'
 import { asDocument } from '../../approval/documents/stored.js'
 import {
+  documentsAgainst,
   isRestrictedBy,
   overlapsSome,
   restrictionsAgainst,
   type Restriction,
 } from '../../approval/read-rights.js'
+import { changesRedactedBy } from '../../approval/redaction.js'
 import type { Hex16, Id, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { shortId } from '../../../base/short-id.js'
@@ -24,6 +26,7 @@ import { writesSchemas } from '../check-values.js'
 import { pathsOfAll } from '../paths-of-all.js'
 import type { Parts } from '../state/config-tree.js'
 import { inOwnSlice } from '../state/large-change.js'
+import { areAllRedacted, writersOf } from './redactions.js'
 import { pathsShownBy } from './same-readers.js'
 
 export interface Unreadable {
@@ -68,9 +71,22 @@ export function findHiddenInput(
   const { changeId } = body.target
   // An earlier layout at an open path can have restricted names. Below this level, layouts are served whole.
   const named = hasFeature(governance, 'effects') ? pathsShownBy(body, () => parts) : []
-  if (findHiddenChange(context, person, changeId) === null && !hidesSome(restrictions, named))
-    return null
+  const isHidden =
+    findHiddenChange(context, person, changeId) !== null ||
+    hidesSome(restrictions, named) ||
+    hasReplacedRedacted(context, person, changeId)
+  if (!isHidden) return null
   return { what: `the values from before change ${shortId(changeId)}`, details: { changeId } }
+}
+
+function hasReplacedRedacted({ state }: ReadContext, person: Id | null, changeId: Hex16): boolean {
+  if (!hasFeature(state.governance, 'redactions')) return false
+  const redacted = new Set(documentsAgainst(state.governance, person).flatMap(changesRedactedBy))
+  const { written = [] } =
+    (redacted.size > 0 && state.activationOf(state.changes.get(changeId))) || {}
+  return written.some(({ path, previousModRevision }) =>
+    areAllRedacted(writersOf(state, path, previousModRevision), redacted),
+  )
 }
 
 /** A schema is checked against the values again at its activation, and its author may have lost the right by then. */

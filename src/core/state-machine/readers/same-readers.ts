@@ -6,9 +6,11 @@ import { hasFeature } from '../../approval/bodies/features.js'
 import { decodeDocuments } from '../../approval/documents/registry.js'
 import { overlay } from '../../approval/documents/transition.js'
 import { globCovers, globsOverlap, isSystemPath, parsedGlobs } from '../../approval/forms/path.js'
+import { isOpen } from '../../approval/change-state.js'
 import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
 import { limits } from '../../approval/limits.js'
 import { pathsNamedBy, Readership } from '../../approval/readership.js'
+import { isRedaction } from '../../approval/redaction.js'
 import { isFolderGlob } from '../../approval/service-scope.js'
 import type { Glob, Op, Path, ProposeBody } from '../../approval/types.js'
 import { caches } from '../../../base/caches.js'
@@ -21,6 +23,7 @@ import { isRollingOut, isUnderReview } from '../state/change-index.js'
 import type { Parts } from '../state/config-tree.js'
 import type { ChangeRow, RevisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
+import { checkNothingNeeded, checkRedactable, checkRestoresNoRedacted } from './redactions.js'
 import { findSplits, isSplitByUndoing, layoutsIn, type Split, isUnderChoices } from './splits.js'
 
 /** Runs at proposal and before activation. `digest` is that of the revision. */
@@ -32,7 +35,13 @@ export function checkReaders(
 ): Refusal | null {
   const { governance, changes } = context.state
   if (!hasFeature(governance, 'sameReaders')) return null
-  if (body.ops.every(({ path }) => isSystemPath(path))) return checkSplitsNothing(context, body.ops)
+  if (body.ops.every(({ path }) => isSystemPath(path))) {
+    // The rewrites that it needs may be proposed with it. It cannot take effect before them, and is checked then.
+    const mayWait =
+      hasFeature(governance, 'redactions') &&
+      (body.dependsOn ?? []).flatMap((id) => changes.get(id) ?? []).some(isOpen)
+    return mayWait ? checkRedactable(context, body.ops) : checkSplitsNothing(context, body.ops)
+  }
   // A mixed change from an earlier level must still be able to end.
   const target = body.target && changes.get(body.target.changeId)
   if (target !== undefined && (isUnderReview(target) || isRollingOut(target))) return null
@@ -104,15 +113,18 @@ export function readershipOf({ governance }: State, ops: readonly Op[] = []): Re
     if (document.value === 'deleted') readers.delete(document.name)
     else readers.set(document.name, document.value)
   }
-  return new Readership(readers.values(), overlay(governance, documents).people())
+  const ofValues = [...readers.values()].filter((one) => !isRedaction(one))
+  return new Readership(ofValues, overlay(governance, documents).people())
 }
 
 export const mayAlterReaders = ({ path }: Op): boolean => /^\/sys\/(readers|people)\//.test(path)
 
-/** Refuses a restriction or a scope that newly splits a change which readers still need. */
+/** Refuses a restriction, a scope or a redaction that newly splits a change which readers still need. */
 export function checkSplitsNothing(context: ReadContext, ops: readonly Op[]): Refusal | null {
   const { state } = context
   if (!hasFeature(state.governance, 'sameReaders') || !ops.some(mayAlterReaders)) return null
+  const premature = checkRedactable(context, ops) ?? checkNothingNeeded(context, ops)
+  if (premature !== null) return premature
   const [before, after] = [readershipOf(state), readershipOf(state, ops)]
   if (before.digest === after.digest) return null
   const splits = findSplits(context, before, after)
@@ -130,7 +142,8 @@ export function checkSplitsNothing(context: ReadContext, ops: readonly Op[]): Re
 export function checkRewriteUndoable(context: ReadContext, change: ChangeRow): Refusal | null {
   const { governance } = context.state
   if (!hasFeature(governance, 'sameReaders') || governance.readers.size === 0) return null
-  if (!isSplitByUndoing(context, change, readershipOf(context.state))) return null
+  if (!isSplitByUndoing(context, change, readershipOf(context.state)))
+    return checkRestoresNoRedacted(context, change)
   const what = isUnderChoices(context.state, change) ? 'is overwritten' : 'altered no value'
   const message = `The change ${what}, and its rollback would show paths that some of its readers may not read.`
   return refusal('NO_GRANT', message, { changeId: change.changeId })
@@ -139,12 +152,19 @@ export function checkRewriteUndoable(context: ReadContext, change: ChangeRow): R
 const foldersNamedMax = 8
 
 /** Returns the command that writes the needed values again, apart from those that are about to get other readers. */
-export function cureOf(
+export function cureOf(...given: Parameters<typeof placesToRewrite>): string {
+  const options = placesToRewrite(...given).map(
+    (place) => `--rewrite ${place.includes('*') ? `"${place}"` : place}`,
+  )
+  return `countersign propose ${options.join(' ')}`
+}
+
+export function placesToRewrite(
   { entries }: State,
   splits: readonly Split[],
   before: Readership,
   after: Readership,
-): string {
+): readonly string[] {
   // A whole file is named, because naming a part of it would take that part out of its layout.
   const own = splits
     .flatMap(({ paths }) => paths)
@@ -163,16 +183,13 @@ export function cureOf(
   const parting = [...globsOnlyIn(before, after), ...globsOnlyIn(after, before)]
     .filter((glob) => folders.some((folder) => dividesFolder(glob, folder)))
     .map((glob) => (isFolderGlob(glob) ? glob.slice(0, -2) : glob))
-  const options = [...new Set([...folders, ...parting])]
-    .sort(compareCodeUnits)
-    .map((place) => `--rewrite ${place.includes('*') ? `"${place}"` : place}`)
-  return `countersign propose ${options.join(' ')}`
+  return [...new Set([...folders, ...parting])].sort(compareCodeUnits)
 }
 
 function globsOnlyIn(one: Readership, other: Readership): readonly Glob[] {
   const grantsOf = ({ documents, scopes }: Readership): readonly (readonly [Glob, string])[] => [
-    ...documents.flatMap(({ paths, people, groups }) =>
-      paths.map((glob) => [glob, JSON.stringify([people, groups])] as const),
+    ...documents.flatMap(({ paths, people, groups, members }) =>
+      paths.map((glob) => [glob, JSON.stringify([people, groups, members])] as const),
     ),
     ...scopes.map(([service, prefix]) => [`${prefix}**`, service] as const),
   ]

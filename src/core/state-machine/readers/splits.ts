@@ -7,6 +7,7 @@ import { isSystemPath } from '../../approval/forms/path.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
 import { overlapsSome } from '../../approval/read-rights.js'
+import { isChangePath, pathOfChange } from '../../approval/redaction.js'
 import { areAmong, pathsNamedBy, Readership, type PathReaders } from '../../approval/readership.js'
 import type { Hex16, Path, ProposeBody, Revision } from '../../approval/types.js'
 import { caches, type Cache } from '../../../base/caches.js'
@@ -88,9 +89,11 @@ export function findSplits(
   const outside = new Set(
     stagedWrites(state).map((write) => writeRowId(write.path, revisionOutside(state, write))),
   )
-  const isNeeded = ({ path, modRevision }: Written): boolean =>
+  // A new edge replays all changes. Without the proof of a redacted deletion, it would keep the deleted value.
+  const isNeeded = ({ path, modRevision, hidden }: Harm['writes'][number]): boolean =>
     outside.has(writeRowId(path, modRevision)) ||
-    (state.writeIndex.lastRevision(path) === modRevision && state.entries.has(path))
+    (state.writeIndex.lastRevision(path) === modRevision &&
+      (state.entries.has(path) || isChangePath(hidden)))
   return [...harms]
     .sort(([a], [b]) => compareCodeUnits(a, b))
     .flatMap(([changeId, { now, ifUndone }]) => {
@@ -112,6 +115,15 @@ export function isSplitByUndoing(
 ): boolean {
   if (!isFinishedRewrite(context.state, change) && !isUnderChoices(context.state, change))
     return false
+  return isRollbackSplit(context, change, readership)
+}
+
+/** Reports whether some readers could not verify the rollback of this change. */
+export function isRollbackSplit(
+  context: ReadContext,
+  change: ChangeRow,
+  readership: Readership,
+): boolean {
   const finder = new HarmFinder(context, new Readership([], []), readership)
   return atOnce(finder.harmsOf(change)).ifUndone.writes.length > 0
 }
@@ -323,6 +335,7 @@ class HarmFinder {
       const readers = readership.of(path)
       if (!shown.has(readers.key)) shown.set(readers.key, [path, readers])
     }
+    if (readership.of(pathOfChange(changeId)).lists.length > 0) show(pathOfChange(changeId))
     yield* mapInSteps(written, ({ path }) => show(path))
     const change = written.some(({ path }) => isLayoutPath(path)) && state.changes.get(changeId)
     if (!change) return shown

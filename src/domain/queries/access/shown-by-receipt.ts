@@ -5,6 +5,7 @@ import type { JsonObject } from '../../../core/signing/index.js'
 import { decodeParts } from '../../../core/state-machine/apply-context.js'
 import type { WrittenPath } from '../../../core/state-machine/events.js'
 import { valueIn } from '../../../core/state-machine/state/config-tree.js'
+import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import type { Shown } from './read-filter.js'
 import { shownByOps } from './state-filters.js'
 
@@ -19,9 +20,20 @@ interface Showing {
   readonly records?: JsonObject
   readonly revision?: Signed
   readonly parts?: readonly string[]
-  readonly state?: { readonly records: JsonObject }
+  readonly state?: { readonly records: JsonObject; readonly leaf?: Leaf }
   readonly lineage?: { readonly before: readonly { readonly revision?: Signed }[] }
 }
+
+interface Leaf {
+  readonly body: { readonly changeId?: string }
+}
+
+/** A receipt ends with what was the log's last leaf, which may have the signed bytes of any change. */
+export const lastChangeIn = caches.memoize(
+  (bytes: Uint8Array): string | undefined => parse(bytes).state?.leaf?.body.changeId,
+)
+
+const parse = (bytes: Uint8Array): Showing => tryParseJson(new TextDecoder().decode(bytes)) ?? {}
 
 interface Signed {
   readonly payload: string
@@ -29,26 +41,24 @@ interface Signed {
 
 /** The strict decoder is much slower, and a receipt can have megabytes. */
 function decodeShown(bytes: Uint8Array): readonly Shown[] {
-  const {
-    records,
-    revision,
-    parts = [],
-    state,
-    lineage,
-  } = (tryParseJson(new TextDecoder().decode(bytes)) ?? {}) as Showing
+  const { records, revision, parts = [], state, lineage } = parse(bytes)
   if (records !== undefined) return [shownByRecords(records)]
   if (revision === undefined || state === undefined) return []
   const earlier = (lineage?.before ?? []).flatMap((step) =>
     step.revision ? shownByRevision(step.revision, []) : [],
   )
-  return [shownByRevision(revision, parts), shownByRecords(state.records), ...earlier]
+  const last = { paths: [], layouts: [], changeIds: [state.leaf?.body.changeId ?? ''] }
+  return [shownByRevision(revision, parts), shownByRecords(state.records), ...earlier, last]
 }
 
 function shownByRevision({ payload }: Signed, encoded: readonly string[]): Shown {
-  const { ops, rollback } = JSON.parse(Buffer.from(payload, 'base64').toString()) as ProposeBody
+  const { changeId, ops, rollback } = JSON.parse(
+    Buffer.from(payload, 'base64').toString(),
+  ) as ProposeBody
   const parts = encoded.map((part) => Buffer.from(part, 'base64'))
   const hasLayout = ops.some(({ path }) => isLayoutPath(path))
-  return shownByOps([...ops, ...(rollback?.ops ?? [])], decodeParts(hasLayout ? parts : []))
+  const all = [...ops, ...(rollback?.ops ?? [])]
+  return { ...shownByOps(all, decodeParts(hasLayout ? parts : [])), changeIds: [changeId] }
 }
 
 function shownByRecords(records: JsonObject): Shown {
@@ -59,8 +69,16 @@ function shownByRecords(records: JsonObject): Shown {
     .filter(({ path, content }) => isLayoutPath(path) && content.kind !== 'deleted')
     .map(({ path, content }) => [path, valueIn(content)] as const)
   // The record of a change has its title and all its paths, also those that were written again since.
-  const listed = Object.entries(records)
+  const changes = Object.entries(records)
     .filter(([key]) => key.startsWith('change/'))
-    .flatMap(([, record]) => (record as unknown as Pick<Shown, 'paths'>).paths)
-  return { paths: [...writes.map(({ path }) => path), ...listed], layouts }
+    .map(([, record]) => record as unknown as Pick<ChangeRow, 'changeId' | 'paths'>)
+  return {
+    paths: [...writes.map(({ path }) => path), ...changes.flatMap(({ paths }) => paths)],
+    layouts,
+    changeIds: changes.map(({ changeId }) => changeId),
+    // Only the names are kept, because this is cached with the receipt.
+    writes: writes
+      .filter(({ content }) => content.kind !== 'deleted')
+      .map(({ path, modRevision }) => ({ path, modRevision })),
+  }
 }

@@ -1,6 +1,10 @@
 /** Makes read filters from the state of a node. */
 import {
   decodeBody,
+  documentsAgainst,
+  everyMember,
+  isPrivacy,
+  isRedaction,
   hasFeature,
   isLayoutPath,
   isOpen,
@@ -24,7 +28,9 @@ import { pathsOfAll } from '../../../core/state-machine/paths-of-all.js'
 import { contentAfter, valueIn, type Parts } from '../../../core/state-machine/state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../../../core/state-machine/state/records.js'
 import type { State } from '../../../core/state-machine/state/state.js'
-import { ReadFilter, type FilteredState, type Shown } from './read-filter.js'
+import { writersOf } from '../../../core/state-machine/readers/redactions.js'
+import { describeRedacted } from './describe-redacted.js'
+import { filterOf, ReadFilter, type FilteredState, type Shown } from './read-filter.js'
 import {
   findHiddenInput,
   type Unreadable,
@@ -33,7 +39,7 @@ import { levelAt } from '../../../core/state-machine/readers/splits.js'
 
 /** Null is an anonymous reader. `current` is called at each use, because a snapshot may replace the state. */
 export function filterFor(current: () => ReadContext, person: Id | null): ReadFilter {
-  return new ReadFilter(restrictionsAgainst(current().state.governance, person), stateIn(current))
+  return filterOf(current().state.governance, person, stateIn(current))
 }
 
 export function openFilter(current: () => ReadContext): ReadFilter {
@@ -97,12 +103,16 @@ function findHiddenFile(state: State, caller: Id | null, ops: readonly Op[]): Un
   return { what: `all the values that ${path} would check`, details: { path } }
 }
 
-/** Returns the filter for what goes to every reader of a change: they need be named only where the change is hidden. */
+/**
+ * Returns the filter for what goes to every reader of a change: they need be named only where the change is hidden. In a
+ * private cluster, it is made for the members, and services do not get it.
+ */
 export function filterForReadersOf(context: ReadContext, shown: Shown): ReadFilter {
   const state = stateIn(() => context)
   const unwritten = { ...state, revision: () => -1, writtenFrom: () => [] }
   const values = shown.paths.filter((path) => !isLayoutPath(path))
-  const others = restrictionsAgainst(context.state.governance, null).filter((readers) => {
+  const others = documentsAgainst(context.state.governance, everyMember).filter((readers) => {
+    if (isRedaction(readers)) return true
     if (values.some((path) => isRestrictedBy([readers], path))) return false
     // A name in a layout stays hidden only in a wholly restricted folder. Elsewhere a later value may open it.
     const folders = { ...readers, paths: readers.paths.filter((glob) => glob.endsWith('/**')) }
@@ -116,6 +126,7 @@ export function filterForReadersOf(context: ReadContext, shown: Shown): ReadFilt
       return scope !== undefined && shown.paths.some((path) => isWithin(scope, path))
     })
     .map(({ id }) => restrictionsAgainst(governance, id))
+    .filter((own) => !own.some(({ members }) => members))
     .filter((own) => new ReadFilter(own, state).seesWhole(shown))
   return new ReadFilter([...others, ...ofServices.flat()], state)
 }
@@ -147,6 +158,14 @@ function stateIn(current: () => ReadContext): FilteredState {
         yield { revision, read: () => valueIn(writes.get(writeRowId(path, revision))?.content) }
       }
     },
+    writersOf: ({ path, modRevision }) => writersOf(current().state, path, modRevision),
+    madePrivateBy() {
+      const { governance, entries } = current().state
+      const [name] = [...governance.readers].find(([, one]) => isPrivacy(one)) ?? []
+      const entry = name === undefined ? undefined : entries.get(`/sys/readers/${name}`)
+      return entry?.createRevision === entry?.modRevision ? entry : undefined
+    },
+    describeRedacted: (changeId) => describeRedacted(current().state, changeId),
     shownBy(changeId) {
       const context = current()
       const change = context.state.changes.get(changeId)

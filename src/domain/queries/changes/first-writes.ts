@@ -21,6 +21,8 @@ export interface FirstWrite {
   readonly path: Path
   /** Absent if the path had no value. */
   readonly before?: EntryContent | Unread
+  /** The revision of `before`. */
+  readonly replaced?: Revision
   /** Absent for a deletion. */
   readonly after?: EntryContent | Unread
 }
@@ -49,7 +51,7 @@ export function firstWrites({ state, reader }: ReadContext, change: ChangeRow): 
     if ('detached' in op && isTooLarge(path, op.detached))
       return unread(path, op.detached, replaced)
     const after = contentAfter(op, 'detached' in op ? (parts ??= reader.parts(change)) : new Map())
-    return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }
+    return withBefore(state, path, replaced, after)
   }
   return { writes: firstOf(ops).map(writeOf), count }
 }
@@ -81,7 +83,17 @@ function readWrite(state: State, change: ChangeRow, written: Written): FirstWrit
   const replaced = replacedBy(state, change, written)
   const after = contentAt(state, path, modRevision)
   if (after?.kind === 'detached' && isTooLarge(path, after)) return unread(path, after, replaced)
-  return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }
+  return withBefore(state, path, replaced, after)
+}
+
+function withBefore(
+  state: State,
+  path: Path,
+  replaced: Revision,
+  after: FirstWrite['after'],
+): FirstWrite {
+  const before = contentAt(state, path, replaced)
+  return { path, ...(before && { before, replaced }), ...definedFields({ after }) }
 }
 
 const isTooLarge = (path: Path, { size }: { readonly size: number }): boolean =>

@@ -1,3 +1,4 @@
+import { withRewrites } from '../access/needed-rewrites.js'
 import {
   decodeBody,
   isStandingPath,
@@ -61,7 +62,14 @@ export function previewOf(
     return {
       result:
         result?.kind === 'refused'
-          ? { kind: 'refused', refusal: explainRefusal(context, command, result.refusal) }
+          ? {
+              kind: 'refused',
+              refusal: withRewrites(
+                context,
+                subject.ops,
+                explainRefusal(context, command, result.refusal),
+              ),
+            }
           : { kind: 'accepted' },
       diff,
       rules: binding?.rules ?? [],

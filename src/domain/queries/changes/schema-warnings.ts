@@ -1,5 +1,6 @@
 /** Warns signers of a schema that checks nothing, and of what a higher feature level does to the existing ones. */
 import {
+  everyMember,
   asDocument,
   featureLevelPath,
   fileGlobsOf,
@@ -22,7 +23,7 @@ export function warnOfSchemas(state: State, { ops, person }: ProposeBody): reado
     if (op.path === featureLevelPath) return warnOfRaise(state, Number(op.value))
     if (!op.path.startsWith(schemasFolder)) return []
     const document = asDocument('schema', op.value)
-    const restrictions = restrictionsAgainst(governance, null)
+    const restrictions = restrictionsAgainst(governance, everyMember)
     const hidden = restrictionsAgainst(governance, person)
     // Below the level at which such an author is refused, the warning would tell them which paths exist.
     const paths = document.paths.filter((glob) => !overlapsSome(hidden, glob))

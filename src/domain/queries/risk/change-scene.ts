@@ -1,5 +1,6 @@
 /** The values and the rights of readers before and after a proposal, for the review of what services will get. */
 import {
+  everyMember,
   decodeBody,
   decodeDocuments,
   effectiveRules,
@@ -152,7 +153,7 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
     choices: choices && { ...choices, name: body.ops[0]?.path.slice(standingPrefix.length) ?? '' },
     checkFiles(ops) {
       // Everybody may read the result, which would tell of the other values in a restricted file.
-      const { sees } = filterFor(current, null)
+      const { sees } = filterFor(current, everyMember)
       if (!ops.every(({ path }) => sees(path))) return null
       const id = `${digest} choice ${choices?.tried.indexOf(ops) ?? 0}`
       return checkFiles(current().state, { ...body, kind: 'config', ops }, id, () => parts)

@@ -132,9 +132,9 @@ function sealsFirstValues(
   if (rollback !== undefined || countsTier(rules)) return false
   const sealed = ops.filter((op) => 'sealed' in op)
   const isForOwner = sealed.every(
-    ({ path, sealed: { keyReference } }) =>
-      readSealedFor(keyReference)?.every(({ service }) =>
-        isWithin(findService(state, service)?.prefixes, path),
+    (op) =>
+      readSealedFor(op.sealed)?.every(({ service }) =>
+        isWithin(findService(state, service)?.prefixes, op.path),
       ) === true,
   )
   return (
@@ -222,7 +222,8 @@ function* subjectOf(
   )
   const paths = choices ? new Set(chosen.map(({ path }) => path)) : footprint.paths
   const history: PastChange[] = []
-  for (const past of yield* pastChanges(state, paths)) {
+  for (const whole of yield* pastChanges(state, paths)) {
+    const past = withoutRedacted(state, whole, filter)
     const seen = withOpenEdits(choices ? yield* unlessSwitchedBack(state, past) : past, filter)
     if (seen.edits.length > 0) history.push(seen)
     if (!filter.seesAll) yield 0
@@ -247,12 +248,25 @@ function* subjectOf(
   }
 }
 
+/** Leaves out the edits that wrote or replaced a redacted value. */
+function withoutRedacted(state: State, past: PastChange, filter: ReadFilter): PastChange {
+  if (filter.redacted.size === 0) return past
+  const { written = [] } = state.activationOf(state.changes.get(past.changeId)) ?? {}
+  const edits = past.edits.filter(({ path }) => {
+    const { modRevision = 0, previousModRevision = 0 } = atPath(written, path) ?? {}
+    return [modRevision, previousModRevision].every((one) =>
+      filter.seesWrite({ path, modRevision: one }),
+    )
+  })
+  return edits.length === past.edits.length ? past : { ...past, edits }
+}
+
 /** Returns the same object if nothing is hidden, because the analysis thread is sent each past change only once. */
 function withOpenEdits<Change extends Pick<Plan, 'edits'>>(
   change: Change,
   filter: ReadFilter,
 ): Change {
-  if (filter.seesAll) return change
+  if (filter.seesAllPaths) return change
   const edits = change.edits.flatMap((edit) => openPartOf(edit, filter) ?? [])
   return change.edits.every((edit, at) => edit === edits[at]) ? change : { ...change, edits }
 }

@@ -1,10 +1,17 @@
 /** Tells those who renew a suspended standing approval what has happened. */
-import { isRestrictedBy, sharesPath, type Id } from '../../../core/approval/index.js'
+import {
+  restrictionsAgainst,
+  everyMember,
+  isRestrictedBy,
+  sharesPath,
+  type Id,
+} from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { timeText } from '../../../base/time-text.js'
 import { firstFew, truncate } from '../../../base/wording.js'
 import { suspensionText } from '../../wording/documents/index.js'
 import { canonicalText } from '../../../core/signing/index.js'
+import { filterFor } from '../access/state-filters.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import { findStanding, type Standing } from '../../../core/state-machine/standing/in-force.js'
 
@@ -21,14 +28,12 @@ export function* warnOfSuspension(context: ReadContext, name: Id): Iterable<stri
 }
 
 /** Everybody can read a renewal, so restricted paths are left out. */
-function writesText(
-  { state, reader }: ReadContext,
-  { document }: Standing,
-  changeId: string,
-): string {
+function writesText(context: ReadContext, { document }: Standing, changeId: string): string {
+  const { state, reader } = context
   const change = state.changes.get(changeId)
-  const restrictions = [...state.governance.readers.values()]
-  const ops = (change === undefined ? [] : reader.body(change).ops).filter(
+  const restrictions = restrictionsAgainst(state.governance, everyMember)
+  const isRedacted = filterFor(() => context, everyMember).redacted.has(changeId)
+  const ops = (change === undefined || isRedacted ? [] : reader.body(change).ops).filter(
     ({ path }) => sharesPath(document, [path]) && !isRestrictedBy(restrictions, path),
   )
   if (ops.length === 0) return ''

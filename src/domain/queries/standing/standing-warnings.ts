@@ -2,6 +2,8 @@
 import { decodeDocuments } from '../../../core/approval/documents/registry.js'
 import { overlay } from '../../../core/approval/documents/transition.js'
 import {
+  restrictionsAgainst,
+  everyMember,
   effectiveRules,
   isRestrictedBy,
   mayUse,
@@ -94,7 +96,7 @@ function* warnOfTerms(
   approval: StandingApproval,
   rules: readonly EffectiveRule[],
 ): Iterable<string> {
-  const restrictions = [...governance.readers.values()]
+  const restrictions = restrictionsAgainst(governance, everyMember)
   const restricted = pathsOfStanding(approval).filter((path) => isRestrictedBy(restrictions, path))
   if (restricted.length > 0) {
     yield `Everybody can read a standing approval, so it makes public what it allows at these restricted paths: ${names(restricted)}.`

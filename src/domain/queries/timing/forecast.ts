@@ -2,7 +2,13 @@
  * Works out when an open change can become active and when it expires. It assumes that rules and freezes stay as they
  * are, and that risk reports and checks arrive before the last approval.
  */
-import { durationMs, isOpen, later, nextOpening } from '../../../core/approval/index.js'
+import {
+  everyMember,
+  durationMs,
+  isOpen,
+  later,
+  nextOpening,
+} from '../../../core/approval/index.js'
 import type { ChangeKind, Hex16, Ms, Stage } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
@@ -139,7 +145,7 @@ function fullyActiveAt(context: ReadContext, id: Hex16, search: Search): Ms {
   const known = ends.get(id)
   if (known !== undefined) return known
   // The times of a restricted change are part of its content, and anybody can depend on it.
-  if (ends.size > visitedMax || !filterFor(() => context, null).seesChange(id)) return now
+  if (ends.size > visitedMax || !filterFor(() => context, everyMember).seesChange(id)) return now
   if (!isOpen(other)) return lastStageAt(context, other, now)
   ends.set(id, Infinity)
   const table = timetableOf(context, other, search)

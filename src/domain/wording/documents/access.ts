@@ -1,5 +1,8 @@
 /** The wording of the access that a change gives. No single document shows it, since it follows from several. */
 import type { ReadWidening, Widening } from '../../../core/approval/access.js'
+import { everyMember } from '../../../core/approval/read-rights.js'
+import { isRedaction } from '../../../core/approval/redaction.js'
+import { hiddenText } from './restrictions.js'
 import { listed } from './sentence.js'
 
 /** Returns one sentence for each restriction and set of paths, and one for each service's secrets. */
@@ -18,7 +21,7 @@ export function describeWidenings(widenings: readonly Widening[]): readonly stri
     }
     const key = [one.restriction, one.isByKey, one.who === null, ...one.globs].join()
     const entry = alike.get(key) ?? [one, []]
-    if (one.who !== null) entry[1].push(one.who)
+    if (one.who !== null) entry[1].push(one.who === everyMember ? 'all members' : one.who)
     alike.set(key, entry)
   }
   return [...[...alike.values()].map(([one, people]) => readersText(one, people)), ...secrets]
@@ -29,7 +32,9 @@ function readersText(
   people: readonly string[],
 ): string {
   const path = `/sys/readers/${restriction}`
-  if (people.length === 0) return `${path} will no longer restrict all of ${listed(globs)}.`
+  if (people.length === 0) return `${path} will no longer restrict all of ${hiddenText(globs)}.`
   const who = isByKey ? `the holder of the new key of ${listed(people, 'or')}` : listed(people)
+  if (isRedaction({ paths: globs }))
+    return `This lets ${who} read the redacted ${hiddenText(globs)}.`
   return `This lets ${who} read what ${path} restricts under ${listed(globs)}.`
 }

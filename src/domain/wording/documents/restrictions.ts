@@ -1,4 +1,7 @@
 /** The wording of freezes and of read restrictions. A new one only restricts, so it weakens nothing. */
+import { shortId } from '../../../base/short-id.js'
+import { isPrivacy } from '../../../core/approval/read-rights.js'
+import { changesRedactedBy, isRedaction } from '../../../core/approval/redaction.js'
 import type { Freeze } from '../../../core/approval/documents/freeze.js'
 import type { Readers, RuleKind } from '../../../core/approval/documents/types.js'
 import type { Glob, Ms } from '../../../core/approval/types.js'
@@ -85,7 +88,11 @@ export function describeReaders(
   globs: Globs,
 ): readonly Clause[] {
   if (after === undefined) {
-    return [clause(`is deleted, so it no longer hides ${listed(before?.paths ?? [])}`, 'access')]
+    const what =
+      before && isPrivacy(before)
+        ? 'the cluster is no longer private'
+        : `it no longer hides ${hiddenText(before?.paths ?? [])}`
+    return [clause(`is deleted, so ${what}`, 'access')]
   }
   const readers = (prefix: string): FieldWording<readonly string[]> =>
     names(
@@ -96,7 +103,30 @@ export function describeReaders(
     paths: covered('hides', 'access', globs),
     people: readers(''),
     groups: readers('members of '),
+    members: (_old, now) => [
+      now
+        ? clause('all members of the cluster can read, and services their scope', 'access')
+        : clause('no longer lets all members of the cluster read'),
+    ],
   }
-  const clauses = compareFields(wording, before, after)
-  return before === undefined ? [clause('is new'), ...clauses.map(unmarked)] : clauses
+  if (before !== undefined) return compareFields(wording, before, after)
+  if (!isRedaction(after)) {
+    const first = isPrivacy(after) ? privacyText : 'is new'
+    return [clause(first), ...compareFields(wording, before, after).map(unmarked)]
+  }
+  return [
+    clause(`redacts ${hiddenText(after.paths)}`),
+    ...compareFields({ ...wording, paths: () => [] }, before, after).map(unmarked),
+    clause('nobody else can then read the entries of the audit log, as backups and monitors must'),
+    clause("the bytes stay on the nodes' disks and in backups"),
+  ]
+}
+
+const privacyText =
+  'makes the cluster private. Nobody without a key can then read values, changes, people or the audit log'
+
+/** Names the paths of a restriction, or the changes of a redaction. */
+export function hiddenText(paths: readonly Glob[]): string {
+  const changes = changesRedactedBy({ paths })
+  return changes.length === 0 ? listed(paths) : listed(changes.map((id) => `change ${shortId(id)}`))
 }

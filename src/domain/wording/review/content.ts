@@ -1,3 +1,4 @@
+import { isRedactedContent, redactedText } from '../../../base/redacted.js'
 import {
   readSealedFor,
   type Hex32,
@@ -80,7 +81,8 @@ export function contentLine(content: WrittenContent): string {
     case 'detached':
       return escapeJson(canonicalText(content.value))
     case 'sealed':
-      return `(sealed for ${sealedReaders(content.keyReference)})`
+      if (isRedactedContent(content)) return redactedText
+      return `(sealed for ${sealedReaders(content)})`
     case 'missing':
       return `(value not available: ${shortId(content.digest)})`
     case 'deleted':
@@ -90,7 +92,7 @@ export function contentLine(content: WrittenContent): string {
 
 /** Like `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */
 export function exactLine(content: WrittenContent): string {
-  if (content.kind !== 'sealed') return contentLine(content)
+  if (content.kind !== 'sealed' || isRedactedContent(content)) return contentLine(content)
   const fingerprint = sha256OfText(meaningOf(content))
   return `${contentLine(content)} #${fingerprint.slice(0, 16)}`
 }
@@ -172,7 +174,7 @@ function layOut(
 }
 
 /** Names the services that can open a sealed value. Any other kind of key reference is shown as it is. */
-export function sealedReaders(keyReference: string): string {
-  const services = readSealedFor(keyReference)?.map(({ service }) => service)
-  return escapeLine(services?.join(', ') ?? `holders of the key ${keyReference}`)
+export function sealedReaders(sealed: Parameters<typeof readSealedFor>[0]): string {
+  const services = readSealedFor(sealed)?.map(({ service }) => service)
+  return escapeLine(services?.join(', ') ?? `holders of the key ${sealed.keyReference}`)
 }

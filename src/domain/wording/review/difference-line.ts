@@ -2,6 +2,7 @@
  * Says in one line what a change does, for lists and notices. The line is cut short, so nobody signs by it: the review
  * shows every value in full.
  */
+import { isRedactedContent, redactedText } from '../../../base/redacted.js'
 import { isSystemPath, type Path } from '../../../core/approval/index.js'
 import {
   compareFields,
@@ -76,7 +77,10 @@ function partsOf(write: LineWrite, name: string): readonly Part[] {
   if (is === undefined) return [() => `${sign}${name} (large value)`]
   if (before === undefined) return [() => `+ ${name} ${shortValue(is)}`]
   if (was === undefined) {
-    return [() => `${name} ${before.kind === 'sealed' ? '(sealed) ' : ''}-> ${shortValue(is)}`]
+    return [
+      () =>
+        `${name} ${before.kind === 'sealed' ? `${isRedactedContent(before) ? redactedText : '(sealed)'} ` : ''}-> ${shortValue(is)}`,
+    ]
   }
   if (!isObject(was) || !isObject(is)) return [() => `${name} ${fromTo(was, is)}`]
   const fields = compareFields(was, is)

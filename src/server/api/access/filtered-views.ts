@@ -2,7 +2,16 @@
  * Filters what an open change tells about other paths and changes. A signed attachment cannot be cut, so it is left
  * out. Clients then show the signed outcome without it.
  */
-import { featureLevelPath, pathsOfStanding, type Id } from '../../../core/approval/index.js'
+import {
+  changesRedactedBy,
+  documentsIn,
+  isAtOrBelow,
+  type Path,
+  type Revision,
+  featureLevelPath,
+  pathsOfStanding,
+  type Id,
+} from '../../../core/approval/index.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
@@ -96,7 +105,13 @@ export function filteredChange(
     ...check,
     results: check.results
       .filter((result) => result.person === person || result.reads.every(filter.mayWatch))
-      .map((result) => withPartsIf(result.reads.every(filter.seesAllBelow), result)),
+      .map((result) => {
+        const isRead = (path: Path): boolean => result.reads.some((one) => isAtOrBelow(path, one))
+        const isOpen =
+          result.reads.every(filter.seesAllBelow) &&
+          !mayQuoteRedacted(reads, filter, result.index, isRead)
+        return withPartsIf(isOpen, result)
+      }),
   })
   return {
     ...filteredOutline(change, reads, filter),
@@ -116,7 +131,9 @@ export function filteredOutline<View extends ChangeOutline | ChangeView>(
   const paused = rollout?.paused
   return {
     ...filteredObstacles(filteredEnd(change, filter), filter),
-    reports: change.reports.map((one) => withPartsIf(isReportOpen(one, reads, filter), one)),
+    reports: change.reports.map((one) =>
+      withPartsIf(isReportOpen(one, change, reads, filter), one),
+    ),
     ...(closed?.reason && { closed: { ...closed, reason: filter.refusal(closed.reason) } }),
     ...(paused?.emergency !== undefined && {
       rollout: { ...rollout, paused: withoutHiddenUse(paused, paused.emergency, filter) },
@@ -125,11 +142,18 @@ export function filteredOutline<View extends ChangeOutline | ChangeView>(
   }
 }
 
-export function filteredIncident(incident: IncidentView, filter: ReadFilter): IncidentView {
+export function filteredIncident(
+  incident: IncidentView,
+  filter: ReadFilter,
+  reads: ConfigReads,
+): IncidentView {
+  const isBeside = isNear(() => reads.pathsOf(incident.changeId))
+  const isOpen = (one: DetectionView): boolean =>
+    isEvidenceOpen(one, filter) && !mayQuoteRedacted(reads, filter, one.index, isBeside)
   return {
     ...incident,
     obstacle: filter.reason(incident.obstacle),
-    detections: incident.detections.map((one) => withPartsIf(isEvidenceOpen(one, filter), one)),
+    detections: incident.detections.map((one) => withPartsIf(isOpen(one), one)),
   }
 }
 
@@ -147,17 +171,53 @@ const changeInText = /\b([0-9a-f]{8}) (\([^)]*\))/g
  * The input of a report is filtered. So only one from before the restrictions, or from a build before this feature
  * level, is searched. Otherwise an author could hide a report from approvers with a value that looks like a path.
  */
-function isReportOpen(report: RiskReportView, reads: ConfigReads, filter: ReadFilter): boolean {
+function isReportOpen(
+  report: RiskReportView,
+  { paths }: Pick<ChangeOutline, 'paths'>,
+  reads: ConfigReads,
+  filter: ReadFilter,
+): boolean {
+  // It compares the change with all that the members may read.
+  if (!filter.isMember) return false
   const documents = ['/sys/readers/', featureLevelPath].flatMap((prefix) =>
     reads.list(prefix, { limit: Number.MAX_SAFE_INTEGER }, 'tree'),
   )
   if (documents.every(({ modRevision }) => modRevision < report.index)) return true
   const text = new TextDecoder().decode(report.detached[0])
+  const isBeside = isNear(() => paths)
+  if (
+    mayQuoteRedacted(reads, filter, report.index, (path) => isBeside(path) || text.includes(path))
+  )
+    return false
   const named = [...text.matchAll(changeInText)].flatMap(([, idPrefix = '', title = '']) =>
     // eslint-disable-next-line local/no-sentence-matching -- A stored report has only this mark in place of a hidden title.
     title.includes(restrictedText) ? [] : reads.changes({ idPrefix, limit: 8 }),
   )
   return !filter.isHiddenNamedIn(text) && named.every(({ changeId }) => filter.seesChange(changeId))
+}
+
+/** Reports whether a text from this index was made while a change that is redacted now could be read, and concerns its paths. */
+function mayQuoteRedacted(
+  reads: ConfigReads,
+  filter: ReadFilter,
+  index: Revision,
+  concerns: (path: Path) => boolean,
+): boolean {
+  if (filter.redacted.size === 0) return false
+  const later = reads
+    .list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
+    .filter(({ modRevision }) => modRevision > index)
+  return documentsIn('readers', later)
+    .flatMap(changesRedactedBy)
+    .filter((id) => filter.redacted.has(id) && (reads.outline(id)?.openedIndex ?? 0) < index)
+    .some((id) => reads.pathsOf(id).some(concerns))
+}
+
+/** Returns a test for the paths that share a folder with one of these. */
+function isNear(paths: () => readonly Path[]): (path: Path) => boolean {
+  const folderOf = (path: Path): string => path.slice(0, path.lastIndexOf('/'))
+  let folders: ReadonlySet<string> | undefined
+  return (path) => (folders ??= new Set(paths().map(folderOf))).has(folderOf(path))
 }
 
 /** Evidence has the titles of other suspects, and reasons of units, which may quote any value that they read. */

@@ -15,6 +15,7 @@ export {
   configFor,
   isActivePerson,
   nodeFor,
+  servesLogToAll,
   publicReads,
   type NodeReads,
   type ReaderPort,

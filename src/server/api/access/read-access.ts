@@ -2,6 +2,7 @@
 import {
   decodeBody,
   documentIn,
+  everyMember,
   featureLevelMax,
   isLayoutPath,
   type Id,
@@ -9,6 +10,9 @@ import {
   type SignedBody,
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { failure } from '../../../base/failures.js'
+import { isRedactedContent } from '../../../base/redacted.js'
 import { pushAll } from '../../../base/lists.js'
 import { prefixesIn } from '../../../base/prefixes.js'
 import { shortId } from '../../../base/short-id.js'
@@ -31,13 +35,7 @@ import {
 } from '../../../domain/queries/index.js'
 import type { Command } from '../../../core/state-machine/index.js'
 import { readWhenDue, recentReceipt } from '../reading/index.js'
-import {
-  everybody,
-  refusedBecause,
-  type Documents,
-  type NotCounted,
-  type ReaderIdentity,
-} from './callers.js'
+import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
 import {
   filteredChange,
   filteredEnd,
@@ -59,7 +57,9 @@ export interface ReaderPort extends ConfigPort {
   seesReceipts(shown: ReadonlyMap<string, readonly Shown[]>): boolean
   /** Like `receipt`, but it may show a slightly earlier state, in which the change stood as it does now. */
   readonly recentReceipt: ConfigPort['receipt']
-  /** `ended` is called if the reader's key or person is deactivated during the watch. No more batches follow. */
+  /** Returns why an open watch must end now. Ask every few seconds, because no batch may come that would end it. */
+  whyWatchEnds(request: WatchRequest): CountersignError | null
+  /** `ended` is called if the reader loses the right to read during the watch. No more batches follow. */
   watch(
     request: WatchRequest,
     next: (batch: WatchBatch) => void,
@@ -72,8 +72,19 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
   const admitReceipt = (changeId: string, receipt: Uint8Array): void => {
     permissions().admitChange(changeId, receipt)
   }
+  const whyWatchEnds: ReaderPort['whyWatchEnds'] = (request) => {
+    // If the watch continued anonymously, the restricted paths would appear to have stopped changing.
+    const problem = reader.person === null ? null : reader.notCounted()
+    if (problem !== null) return refusedBecause(problem)
+    const { filter, denied } = permissions()
+    if (filter.seesAllPaths || (filter.isOutsider && request.everyStage === true)) return null
+    // A restriction of the whole prefix gives the error that a new watch would get.
+    const hidden = prefixesIn(request).find((prefix) => !filter.mayWatch(prefix))
+    return hidden === undefined ? null : denied(rootOf(hidden), { path: rootOf(hidden) })
+  }
   return {
     person: reader.person,
+    whyWatchEnds,
     present: port.present,
     versions: port.versions && versionsFor(port.versions, permissions),
     get audit() {
@@ -85,30 +96,16 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
         query(entriesFor(reads, permissions())),
       ),
     watch(request, next, ended = () => undefined) {
-      const roots = prefixesIn(request).flatMap(rootOf)
-      permissions().admit(roots)
+      const { filter, admitPrefix } = permissions()
+      if (!hasMissedPrivacy(filter, request)) prefixesIn(request).forEach(admitPrefix)
       return port.watch(request, (batch) => {
-        // End the watch. If it continued anonymously, the restricted paths would appear to have stopped changing.
-        const problem = reader.person === null ? null : reader.notCounted()
-        if (problem !== null) {
-          ended(refusedBecause(problem))
+        const error = whyWatchEnds(request)
+        if (error !== null) {
+          ended(error)
           return
         }
-        const { seesAll, sees, entry } = permissions().filter
-        if (seesAll) {
-          next(batch)
-          return
-        }
-        // So does a restriction of the whole prefix, with the error that a new watch would get.
-        const [hidden] = roots.filter((path) => !sees(path))
-        if (hidden !== undefined) {
-          ended(permissions().denied(hidden, { path: hidden }))
-          return
-        }
-        const written = batch.written.filter(({ path }) => sees(path)).map(entry)
-        // Pass on the same object if possible, because a shared batch is encoded once for all watchers.
-        if (batch.written.every((write, at) => write === written[at])) next(batch)
-        else if (written.length > 0) next({ ...batch, written })
+        const visible = visiblePartOf(batch, permissions().filter, request)
+        if (visible !== undefined) next(visible)
       })
     },
     async receipt(changeId, options) {
@@ -129,6 +126,33 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
   }
 }
 
+/** True for an edge that followed the cluster while it was open, and has yet to learn that it is private. */
+function hasMissedPrivacy(
+  { lastOpenChange }: ReadFilter,
+  { everyStage, afterRevision = 0 }: WatchRequest,
+): boolean {
+  const isBehind = afterRevision > 1 && afterRevision < (lastOpenChange?.modRevision ?? 0)
+  return everyStage === true && isBehind
+}
+
+function visiblePartOf(
+  batch: WatchBatch,
+  filter: ReadFilter,
+  { isProven = false }: WatchRequest,
+): WatchBatch | undefined {
+  if (filter.seesAll) return batch
+  if (filter.isOutsider && isProven)
+    return batch.changeId === filter.lastOpenChange?.changeId ? batch : undefined
+  const written = batch.written
+    .filter(({ path }) => filter.sees(path))
+    .map(filter.past)
+    // A redacted value has been replaced since. A verifying reader must still be told that it skips a change.
+    .filter(({ content }) => isProven || !isRedactedContent(content))
+  // Pass on the same object if possible, because a shared batch is encoded once for all watchers.
+  if (batch.written.every((write, at) => write === written[at])) return batch
+  return written.length > 0 ? { ...batch, written } : undefined
+}
+
 /**
  * Readers share a version only if they are the same person, or if nothing is hidden from either. What a person may read
  * is written under /sys/, where each write changes all versions.
@@ -141,7 +165,7 @@ function versionsFor(versions: AnswerVersions, permissions: () => ReadPermission
   return {
     ofList(prefix, viewer) {
       // The open part of a layout depends on the values beside it, which are not under this prefix.
-      const version = rootOf(prefix).some(isLayoutPath) ? null : versions.ofList(prefix, viewer)
+      const version = isLayoutPath(rootOf(prefix)) ? null : versions.ofList(prefix, viewer)
       return version && withRights(version)
     },
     ofReceipts: (changeIds) => withRights(versions.ofReceipts(changeIds)),
@@ -150,6 +174,7 @@ function versionsFor(versions: AnswerVersions, permissions: () => ReadPermission
 
 /** A receipt has only the last revision, so a replaced one cannot hide it. */
 function seesReceipt(filter: ReadFilter, changeId: string, shown: readonly Shown[]): boolean {
+  if (filter.isOutsider) return changeId === filter.lastOpenChange?.changeId
   return shown.length === 0
     ? filter.seesChange(changeId)
     : shown.every((part) => filter.seesWhole(part))
@@ -160,8 +185,10 @@ export interface NodeReads extends Omit<
   NodePort,
   'versions' | 'submit' | 'refuseClients' | 'removal' | 'onApplied' | 'onLatency'
 > {
-  /** Returns a test for the prefixes and paths of a watch under which this reader may read every value. */
-  seesAllOf(): (prefix: string) => boolean
+  /** Returns what this reader may read now. */
+  filter(): ReadFilter
+  /** Throws TOKEN_NEEDED if the cluster is private and this reader is anonymous. */
+  refuseOutsider(): void
   /** Reports whether this reader may read all that the person may whom the message names as its signer. */
   seesAsSignerOf(command: Command): boolean
 }
@@ -183,40 +210,47 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
     leaderSilent: (clientAddress) => node.leaderSilent(clientAddress),
     read: (consistency, query) =>
       readWhenDue(node, consistency, (reads: ConfigReads) => query(readsFor(reads, permissions()))),
-    seesAllOf: () => permissions().filter.seesAllOf,
+    filter: () => permissions().filter,
+    refuseOutsider: () => permissions().admitPrefix('/'),
     seesAsSignerOf(command) {
       const { filter, person } = permissions()
-      if (filter.seesAll) return true
+      if (filter.seesAllPaths) return true
       const body = bodyOf(command)
       return body !== undefined && 'person' in body && body.person === person
     },
     // A risk report quotes values at other paths, so only unrestricted readers get one.
     previewRisk: (command) =>
-      permissions().filter.seesAll ? node.previewRisk(command) : Promise.resolve(null),
+      permissions().filter.seesAllPaths ? node.previewRisk(command) : Promise.resolve(null),
   }
 }
 
-/** Throws TOKEN_NEEDED or NOT_A_READER unless this reader may read every path. */
+/** Throws TOKEN_NEEDED or NOT_A_READER if anything is hidden from this reader. */
 export function admitEverything(node: NodePort, reader: ReaderIdentity, what: string): void {
   const { filter, denied } = permissionsOf(node.present, reader)
   if (!filter.seesAll) throw denied(what, {})
 }
 
-/** Returns the state as a reader without a token sees it. */
+/** A node's setting can open the audit log in spite of restrictions, but not in a private cluster or after a redaction. */
+export function servesLogToAll(state: Pick<ConfigReads, 'filterFor'>, isLogOpen: boolean): boolean {
+  const { seesAll, isOutsider, redacted } = state.filterFor(null)
+  return seesAll || (isLogOpen && !isOutsider && redacted.size === 0)
+}
+
+/** Returns what is public within the cluster, which all members may read. What a node sends out by itself, such as notifications, is made from that. */
 export const publicReads = (reads: ConfigReads): ConfigReads =>
-  readsFor(reads, permissionsOf(reads, everybody))
+  readsFor(reads, permissionsOf(reads, { person: everyMember, notCounted: () => null }))
 
 function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads {
   const { filter: access } = permissions
   if (access.seesAll) return reads
   return {
     get(path, viewer) {
-      permissions.admit([path])
+      if (!access.mayLookUp(path)) permissions.admit([path])
       const entry = reads.get(path, viewer)
       return entry && access.entry(entry)
     },
     paths(prefix, page, viewer) {
-      permissions.admit(rootOf(prefix))
+      permissions.admitPrefix(prefix)
       // `next` may name a restricted path. That is safe: it is an internal cursor and never part of a response.
       const { paths, next } = reads.paths(prefix, page, viewer)
       return { paths: paths.filter(access.sees), next }
@@ -232,7 +266,7 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
       permissions.admit([path])
       return reads
         .history(path, page)
-        .map(access.entry)
+        .map(access.past)
         .map(access.titled)
         .map((row) => withoutHiddenUse(row, row.changeId, access))
     },
@@ -244,13 +278,35 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
  * omitted from lists. A change is visible entirely or not at all, because its signed bytes cannot be redacted.
  */
 function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads {
-  const { filter: access, admitChange } = permissions
+  const { filter: access } = permissions
   if (access.seesAll) return reads
+  const visible = visibleReads(reads, permissions)
+  if (!access.isOutsider) return visible
+  // All else is refused, so that a new kind of read cannot be open by mistake.
+  const refuse = (): void => permissions.admitPrefix('/')
+  const closed = Object.fromEntries(Object.keys(visible).map((name) => [name, refuse]))
+  const open = definedFields(visible, readsOfOutsiders)
+  return { ...closed, ...open } as ConfigReads
+}
+
+const readsOfOutsiders = [
+  'get',
+  'list',
+  'paths',
+  'touched',
+  'filterFor',
+  'healing',
+  'status',
+] as const
+
+function visibleReads(reads: ConfigReads, permissions: ReadPermissions): ConfigReads {
+  const { filter: access, admitChange } = permissions
   const isChangeVisible = access.seesChange
   return {
     ...entriesFor(reads, permissions),
+    seesWrite: access.seesWrite,
     list(prefix, { limit, after }, viewer) {
-      permissions.admit(rootOf(prefix))
+      permissions.admitPrefix(prefix)
       return fullPage(limit, after, {
         page: (from, count) =>
           reads.list(prefix, { limit: count, ...(from !== undefined && { after: from }) }, viewer),
@@ -275,9 +331,9 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       admitChange(changeId)
       const { writes, count } = reads.firstWrites(changeId)
       const open = writes.map((write) => {
-        const { path, before: content } = write
+        const { path, before: content, replaced: modRevision = 0 } = write
         if (content === undefined || content.kind === 'missing') return write
-        return { ...write, before: access.entry({ path, content }).content }
+        return { ...write, before: access.past({ path, modRevision, content }).content }
       })
       return { writes: open, count }
     },
@@ -290,7 +346,15 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       }).map((row) => filteredEnd(row, access))
     },
     isShortIdTaken: (changeId) => reads.isShortIdTaken(changeId),
-    scanChanges: (filter) => reads.scanChanges({ ...filter, access }),
+    scanChanges(filter) {
+      const scanned = reads.scanChanges({ ...filter, access })
+      // Somebody who asks for a redacted change by its id is told so, and not that there is none.
+      const { idPrefix = '' } = filter
+      const isAskedFor = (id: string): boolean => idPrefix !== '' && id.startsWith(idPrefix)
+      if (scanned.found.length === 0)
+        [...access.redacted].filter(isAskedFor).forEach((id) => admitChange(id))
+      return scanned
+    },
     search: (query) => reads.search({ ...query, access }),
     waiting: (query) => reads.waiting({ ...query, access }),
     steerable: () => reads.steerable().filter(isChangeVisible),
@@ -338,7 +402,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     incident(changeId) {
       admitChange(changeId)
       const incident = reads.incident(changeId)
-      return incident && filteredIncident(incident, access)
+      return incident && filteredIncident(incident, access, reads)
     },
     healing: () => reads.healing(),
     hiddenInPreview: (command, caller) => reads.hiddenInPreview(command, caller),
@@ -391,9 +455,7 @@ function changesNamedIn(command: Command): readonly string[] {
 }
 
 /** Returns the prefix as a path without its trailing slash, because `/prod/**` also restricts `/prod`. */
-function rootOf(prefix: string): readonly string[] {
-  return prefix === '/' ? [] : [prefix.endsWith('/') ? prefix.slice(0, -1) : prefix]
-}
+const rootOf = (prefix: string): string => prefix.replace(/(?<=.)\/$/, '')
 
 /** The minimum number of items to scan at once. If most are restricted, small batches would need many scans. */
 const scanBatchMin = 256
@@ -434,6 +496,8 @@ interface ReadPermissions {
   readonly denied: (what: string, details: Readonly<Record<string, string>>) => CountersignError
   /** Throws TOKEN_NEEDED or NOT_A_READER for a restricted path, whether or not the path exists. */
   readonly admit: (paths: readonly Path[]) => void
+  /** Like `admit`, for a list or a watch, which may leave out paths below its prefix. */
+  readonly admitPrefix: (prefix: string) => void
   /** Like `admit`, for a change and its receipt. The error does not reveal which path is restricted. */
   readonly admitChange: (changeId: string, receipt?: Uint8Array) => void
 }
@@ -446,7 +510,7 @@ function permissionsOf(
   const person = problem === null ? reader.person : null
   const filter = state.filterFor(person)
   const denied: ReadPermissions['denied'] = (what, details) =>
-    accessDenied(what, { person, problem }, details)
+    filter.isOutsider ? clusterIsPrivate(problem) : accessDenied(what, { person, problem }, details)
   return {
     person,
     filter,
@@ -455,13 +519,27 @@ function permissionsOf(
       const hidden = paths.find((path) => !filter.sees(path))
       if (hidden !== undefined) throw denied(hidden, { path: hidden })
     },
+    admitPrefix(prefix) {
+      if (!filter.mayWatch(prefix)) throw denied(rootOf(prefix), { path: rootOf(prefix) })
+    },
     admitChange(changeId, receipt) {
       if (filter.seesAll) return
       const shown = receipt === undefined ? [] : shownByReceipt(receipt)
       if (seesReceipt(filter, changeId, shown)) return
-      throw denied(`change ${shortId(changeId)}`, { changeId })
+      const why = filter.whyRedacted(changeId)
+      if (why === undefined) throw denied(`change ${shortId(changeId)}`, { changeId })
+      const message = `Change ${shortId(changeId)} is redacted. ${why}`
+      const next = 'Only auditors can read its content (docs/operating/redaction.md).'
+      throw failure('NOT_A_READER', message, next, { changeId, isRedacted: true })
     },
   }
+}
+
+function clusterIsPrivate(problem: NotCounted | null): CountersignError {
+  const message = `This cluster is private, so only its members can read it.${problem === null ? '' : ` ${problem.why}.`}`
+  const next =
+    problem?.next ?? 'Read with your key, as with --as NAME, or ask a member for an invitation.'
+  return failure('TOKEN_NEEDED', message, next, { ...problem, isPrivate: true })
 }
 
 function accessDenied(

@@ -22,7 +22,11 @@ export function addAdoptionRoute(
       const { changeId } = request.params
       const { node } = readers.of(request)
       const { value } = await readFewAtOnce(node, readFor(reply), (now: () => ConfigReads) =>
-        adoptionsOf(now, units, { changeIds: [changeId], paths: [], seesAllOf: node.seesAllOf() }),
+        adoptionsOf(now, units, {
+          changeIds: [changeId],
+          paths: [],
+          seesAllOf: node.filter().seesAllOf,
+        }),
       )
       const counts = { units: 0, reached: 0, applied: 0, failed: 0, states: {}, stragglers: [] }
       return value[0] ?? { changeId, of: 'change', ...counts, isComplete: false }

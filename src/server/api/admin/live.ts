@@ -181,7 +181,7 @@ const latestChanges = 30
 const latestIncidents = 5
 
 export interface LiveUpdatesParts {
-  readonly node: Omit<NodeReads, 'seesAllOf' | 'seesAsSignerOf'>
+  readonly node: Omit<NodeReads, 'filter' | 'refuseOutsider' | 'seesAsSignerOf'>
   readonly signals: SignalsPort | undefined
   readonly maintenance?: Maintenance | undefined
   readonly units?: Fleet | undefined
@@ -207,6 +207,8 @@ export class LiveUpdates {
       node,
       readForAll,
       function* (now: () => ConfigReads) {
+        if (now().filterFor(null).isOutsider)
+          return { latest: needsSnapshot ? [] : null, changes: [], incidents: [], mayOmit: true }
         const newest = needsSnapshot ? yield* searchInSteps(now, { limit: latestChanges }) : null
         return {
           latest: newest && (yield* changeRows(now, newest.changeIds)),

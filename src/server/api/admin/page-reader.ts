@@ -10,6 +10,7 @@ import {
   admitEverything,
   everybody,
   nodeFor,
+  servesLogToAll,
   type Callers,
   type NodeReads,
 } from '../access/index.js'
@@ -44,9 +45,13 @@ export function hidingValues(node: NodeReads): NodeReads {
 }
 
 /** Entries, parts and snapshots hold every value. Programs send their token in `authorization`. */
-export function auditLogGuard(node: NodePort, callers: Callers): (request: FastifyRequest) => void {
+export function auditLogGuard(
+  node: NodePort,
+  callers: Callers,
+  isLogOpen: boolean,
+): (request: FastifyRequest) => void {
   return ({ headers }) => {
-    if (node.present.filterFor(null).seesAll) return
+    if (servesLogToAll(node.present, isLogOpen)) return
     const { [tokenHeader]: token, authorization = '' } = headers
     const bearer = typeof token === 'string' ? `Bearer ${token}` : authorization
     // A backup makes thousands of requests, which must not use up its owner's reads.

@@ -8,7 +8,7 @@ import type {
   ResponsePort,
   SignalsPort,
 } from '../../node/ports/index.js'
-import type { NodeReads } from '../access/index.js'
+import { servesLogToAll, type NodeReads } from '../access/index.js'
 import { answerError, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
 import type { Maintenance } from '../maintenance/index.js'
 import { incidentsPage, readInSlices, type ViewClock } from '../reading/index.js'
@@ -82,14 +82,14 @@ function addResources(
   base: string,
   readLarge: ReadResource,
 ): void {
-  const { node, admitToLog } = parts
+  const { node, admitToLog, isLogOpen } = parts
   const { audit } = node
   server.get(`${base}*`, async (request, reply) => {
     // Use the raw URL, so that percent-encoding cannot give a resource a second name.
     const path = request.url.slice(base.length)
     const isHashes = parsePath(path)?.kind === 'hashes'
-    const isGuarded = admitToLog !== undefined && !isHashes
-    if (isGuarded) admitToLog(request)
+    if (!isHashes) admitToLog(request)
+    const isGuarded = !isHashes && !(isLogOpen && servesLogToAll(node.present, isLogOpen))
     // A snapshot may have to be written first, and nobody else should wait for that.
     const isSnapshot = path.startsWith('snapshot/')
     const bytes = await (isHashes || isSnapshot ? audit.resource(path) : readLarge(path))
@@ -121,8 +121,10 @@ interface RouteParts {
   /** The node, restricted to what an anonymous reader may see. */
   readonly node: NodeReads
   readonly readerOf: ReaderOf
-  /** Throws unless the caller may read the content of the audit log. Absent if everybody may. */
-  readonly admitToLog: ((request: FastifyRequest) => void) | undefined
+  /** Throws unless the caller may read the content of the audit log. */
+  readonly admitToLog: (request: FastifyRequest) => void
+  /** The node's setting, by which caches may keep the entries. */
+  readonly isLogOpen: boolean
   readonly signals: SignalsPort | undefined
   readonly maintenance?: Maintenance | undefined
   readonly units?: Fleet | undefined

@@ -170,8 +170,8 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addJoinRoutes(server, options.join, options.messages)
-  const admitToLog = options.isLogOpen === true ? undefined : auditLogGuard(options.node, callers)
-  const access = { readerOf: readers.of, admitToLog }
+  const admitToLog = auditLogGuard(options.node, callers, options.isLogOpen === true)
+  const access = { readerOf: readers.of, admitToLog, isLogOpen: options.isLogOpen === true }
   addRoutes(server, {
     node,
     ...access,
@@ -213,10 +213,11 @@ function refuseOnRemovedNode(node: NodePort, { routeOptions, params }: FastifyRe
 function addServiceRoutes(server: FastifyInstance, options: StatusOptions, access: Callers) {
   const { node: source, config: callers = 'loopback' } = options
   const reports = options.units?.intake
+  const guests = options.units?.sightings.guests
   const refuse: NodePort['refuseClients'] = (read) => source.refuseClients(read)
   const shared = { access, callers, refuse, removal: source.removal }
   if (reports !== undefined) addReportRoute(server, { ...shared, reports })
-  return addConfigRoutes(server, { ...shared, source, reports, limits: nodeConfigLimits })
+  return addConfigRoutes(server, { ...shared, source, reports, guests, limits: nodeConfigLimits })
 }
 
 function httpLimits(timeoutMs: number) {

@@ -27,7 +27,7 @@ export function addServiceViewRoutes(
       node,
       readFor(reply),
       (now: () => ConfigReads) => {
-        const asked = { nowMs: clock().nowMs, seesAll: node.seesAllOf()('/') }
+        const asked = { nowMs: clock().nowMs, seesAll: node.filter().seesAllOf('/') }
         return listServices(now, units, asked, (row) => Buffer.from(JSON.stringify(row)))
       },
     )

@@ -121,7 +121,7 @@ export function addChangeRoute(
             units,
             changeId,
             { asker: request.query.asker, nowMs: wallMs() },
-            readerOf(request).node.seesAllOf(),
+            readerOf(request).node.filter().seesAllOf,
           ),
       )
       const change = await withServiceWarnings(units, value.change, value.change.changeId)

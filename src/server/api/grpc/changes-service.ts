@@ -108,7 +108,8 @@ export function changesService(
       const warned = await readInSlices(
         reads,
         { consistency: 'local', caller },
-        (now: () => ConfigReads) => warnedChange(now, context.units, value, reads.seesAllOf()),
+        (now: () => ConfigReads) =>
+          warnedChange(now, context.units, value, reads.filter().seesAllOf),
       )
       return { change: await withServiceWarnings(context.units, warned.value, id), revision }
     }),

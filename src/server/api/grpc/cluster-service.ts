@@ -21,7 +21,8 @@ export function clusterService(
     status: unary(context, clusterMethods.status, async ({ silentLeader }) => {
       if (silentLeader !== undefined) await node.leaderSilent(silentLeader)
       const status = reportStatus(node.status(), { ...context, nowMs: Date.now() }, context)
-      return { ...status, olderReadersAt: context.units.olderReadersAt() }
+      const ongoingIncidents = context.units.incidents.ongoingFor(node.filter())
+      return { ...status, ongoingIncidents, olderReadersAt: context.units.olderReadersAt() }
     }),
     reportBackup: unary(context, clusterMethods.reportBackup, async ({ token, ...report }) => {
       if (context.maintenance === undefined) {

@@ -4,7 +4,8 @@ import { CountersignError } from '../../../base/errors.js'
 import { prefixesIn } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
 import type { EntryReads } from '../../node/ports/index.js'
-import { configMethods } from '../../../wire/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { configMethods, readVerifiedLevel } from '../../../wire/index.js'
 import { readInSlices, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
 import { joined, serverStream, unary } from './handlers.js'
@@ -24,10 +25,21 @@ export function configService(
   node: ReaderPort,
   watches: Watches,
 ): UntypedServiceImplementation {
+  const noteRead = (
+    peer: string,
+    prefixes: readonly string[],
+    more = {},
+  ): (() => void) | undefined =>
+    context.sightings?.guests.reading(
+      node.present,
+      { ...callerOf(context, peer), ...more },
+      prefixes,
+    )
   return {
     get: unary(context, configMethods.get, async (request, caller) => {
       const path = fields.path(request.path)
       const viewer = fields.viewer(request.reader)
+      noteRead(caller.peer, [path])?.()
       const how = { consistency: fields.consistency(request), caller }
       const { value, firstRevision: revision } = await readInSlices(node, how, (now: Now) =>
         valueAt(now, path, viewer),
@@ -48,6 +60,7 @@ export function configService(
         viewer: fields.viewer(request.reader),
         bytesMax: context.pageBytesMax,
       }
+      noteRead(caller.peer, prefixesIn(query))?.()
       const level = fields.watchReceipts(request.receipts)
       if (level !== null)
         noteIfOlder(context, caller, () => ({
@@ -84,11 +97,17 @@ export function configService(
         query,
         level && { level, lineage, observer: observeWatch(context, call, query) },
       )
-      const ends =
-        reader &&
-        prefixesIn(query).map((one) => context.reports?.reading(reader, one, context.reader))
+      const prefixes = prefixesIn(query)
+      const isEdge = query.everyStage === true || undefined
+      const known = isEdge && readVerifiedLevel(call.metadata.get('user-agent')[0])
+      const ends = [
+        noteRead(call.getPeer(), prefixes, definedFields({ name: consumer, isEdge, level: known })),
+        ...(reader
+          ? prefixes.map((one) => context.reports?.reading(reader, one, context.reader))
+          : []),
+      ]
       // grpc-js reports every finished call as cancelled.
-      if (ends !== undefined) call.once('cancelled', () => ends.forEach((end) => end?.()))
+      call.once('cancelled', () => ends.forEach((end) => end?.()))
     }),
     history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)

@@ -51,7 +51,7 @@ export function reportHandlers(
       }
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readFewAtOnce(source.node, how, (now: () => ConfigReads) =>
-        adoptionsOf(now, source.units, { ...query, seesAllOf: source.node.seesAllOf() }),
+        adoptionsOf(now, source.units, { ...query, seesAllOf: source.node.filter().seesAllOf }),
       )
       return { adoptions: value, revision }
     }),

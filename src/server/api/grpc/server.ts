@@ -180,8 +180,9 @@ export function startApi(options: ApiOptions): Promise<Api> {
       addService(invitationsMethods, () => service)
     }
     if (signals !== undefined) {
-      const service = signalsService(context, node, signals, response)
-      addService(signalsMethods, () => service)
+      addService(signalsMethods, (reader) =>
+        signalsService(context, nodeFor(node, reader), signals, response),
+      )
     }
   })
 }

@@ -19,7 +19,7 @@ export function servicesService(
     list: unary(context, servicesMethods.list, async (request, caller) => {
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readFewAtOnce(node, how, (now: () => ConfigReads) => {
-        const asked = { nowMs: wallMs(), seesAll: node.seesAllOf()('/') }
+        const asked = { nowMs: wallMs(), seesAll: node.filter().seesAllOf('/') }
         return listServices(now, units, asked, (row) => encode({ ...emptyList, services: [row] }))
       })
       return joined([...value.services, encode({ ...value, services: [], revision })])

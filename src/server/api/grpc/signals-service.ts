@@ -1,19 +1,21 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
-import type { NodePort, ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type { ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type { NodeReads } from '../access/index.js'
 import { signalsMethods } from '../../../wire/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
 export function signalsService(
   context: ServiceContext,
-  node: Pick<NodePort, 'status'>,
+  node: Pick<NodeReads, 'status' | 'refuseOutsider'>,
   signals: SignalsPort,
   response: ResponsePort | undefined,
 ): UntypedServiceImplementation {
   const { gate } = context
   return {
     list: unary(context, signalsMethods.list, ({ name, samples }) => {
+      node.refuseOutsider()
       const matching = signals.list().filter((one) => name === '' || one.name === name)
       if (name !== '' && matching.length === 0) {
         throw new CountersignError('UNKNOWN_SIGNAL', `There is no metric ${name}.`)

@@ -266,7 +266,13 @@ export class WatchReceipts {
     const name = `${level} ${lineage} ${changeId} ${revision}`
     while (isWanted()) {
       const made = this.#cache.get(name)
-      if (made !== undefined) return this.#admitted(changeId, made)
+      try {
+        if (made !== undefined) return this.#admitted(changeId, made)
+      } catch {
+        // It may end with the leaf of a change that was redacted since, which a new one does not.
+        this.#cache.delete(name)
+        this.#bytes -= made?.length ?? 0
+      }
       // Thousands of watches may wait for the same receipt, so they share one request.
       const pending = this.#pending.get(name) ?? { wantedBy: new Set(), receipt: null }
       this.#pending.set(name, pending)

@@ -286,6 +286,11 @@ class WatchStream {
       this.fail(notReady)
       return
     }
+    const refusal = this.#node.whyWatchEnds(this.#request)
+    if (refusal !== null) {
+      this.fail(refusal)
+      return
+    }
     if (this.#outbox.isWriting) {
       if (this.#outbox.unreadMs >= this.#limits.watchStallMs) this.#disconnect()
       return

@@ -17,7 +17,7 @@ import { CountersignError } from '../../../base/errors.js'
 import type { ConfigPort, EntryReads, LocalRead } from '../../node/ports/index.js'
 import { isIdentityRequired, readerHeader, writeNotCounted } from '../../../wire/index.js'
 import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
-import type { ReportIntake } from '../reports/index.js'
+import type { Guests, ReportIntake } from '../reports/index.js'
 import { answerError, securityHeaders } from './server.js'
 import { Encoded, sendJson } from './send-json.js'
 import { admit, readFor } from './requests.js'
@@ -108,6 +108,7 @@ export function addConfigRoutes(
     readonly removal?: AbortSignal
     /** Is told of named readers. */
     readonly reports?: ReportIntake | undefined
+    readonly guests?: Guests | undefined
   },
 ): ConfigRoutes {
   const { callers, access, limits, refuse = () => undefined } = options
@@ -144,11 +145,12 @@ export function addConfigRoutes(
     const reader = access.reader(request.headers.authorization, isRequired)
     const problem = reader.notCounted()
     if (problem !== null) void reply.header(readerHeader, writeNotCounted(problem))
-    return {
-      ...parseRequest(request),
-      source: configFor(options.source, reader),
-      identity: reader,
-    }
+    const selection = parseRequest(request)
+    const caller = { host: request.ip, ...(reader.person !== null && { person: reader.person }) }
+    const end = options.guests?.reading(options.source.present, caller, [selection.prefix])
+    if (waits && end !== undefined && !reply.raw.destroyed) reply.raw.once('close', end)
+    else end?.()
+    return { ...selection, source: configFor(options.source, reader), identity: reader }
   }
 
   function noteReader(

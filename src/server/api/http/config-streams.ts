@@ -208,6 +208,10 @@ export class ConfigStreams {
         if (nowMs - stuckSinceMs > this.#limits.stuckAfterMs) response.destroy()
         continue
       }
+      if (reader.wanted.source.whyWatchEnds(requestOf(reader.wanted)) !== null) {
+        response.end()
+        continue
+      }
       const delivered = watch?.delivered() ?? 0
       if (delivered >= reader.at.revision) reader.at = { revision: delivered, taken: Infinity }
       write(reader, positionEvent(reader.at))

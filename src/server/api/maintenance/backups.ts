@@ -6,7 +6,7 @@ import { mergeBackups } from '../../../domain/wording/review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { backupAgeMsMax, backupAudienceOf, type BackupReport } from '../../../wire/index.js'
 import type { BackupRecord } from '../../../domain/queries/index.js'
-import { Callers, isActivePerson, RateLimit } from '../access/index.js'
+import { servesLogToAll, Callers, isActivePerson, RateLimit } from '../access/index.js'
 
 export interface BackupsOptions {
   readonly present: PresentState
@@ -109,7 +109,7 @@ export class Backups {
   /** A schedule that has lost its read access has failed, even if nothing was new. It can still be ended. */
   #withinRights(report: BackupReport, person: string): BackupReport {
     const { present, isLogOpen } = this.#options
-    if (isLogOpen || present.filterFor(person).seesAll) return report
+    if (servesLogToAll(present, isLogOpen) || present.filterFor(person).seesAll) return report
     const hasSchedule = this.#records.some((one) => one.person === person && one.maxAgeMs > 0)
     if (hasSchedule && report.outcome !== 'copied')
       return { ...report, outcome: 'failed', failure: 'NOT_A_READER' }

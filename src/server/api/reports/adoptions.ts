@@ -59,6 +59,8 @@ export interface Fleet extends UnitsPort {
   readonly findings?: (() => Findings | undefined) | undefined
   /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
+  /** Returns the recent readers that a private cluster would not serve, and the edges that are too old for one. */
+  readonly guests?: () => readonly ReaderFinding[]
   /** Returns a recent verifying reader from before feature level 16, whichever node it used. */
   readerBeforeStanding(): ReaderFinding | undefined
   /** Returns the readers that cannot follow or are old, whichever node they use. */

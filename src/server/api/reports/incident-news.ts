@@ -1,10 +1,12 @@
 /** What a node knows about incidents beyond its log. */
 import type { Hex16 } from '../../../core/approval/index.js'
-import type { IncidentSummary, OngoingIncident } from '../../../domain/queries/index.js'
+import type { IncidentSummary, OngoingIncident, ReadFilter } from '../../../domain/queries/index.js'
 
 export interface IncidentNews {
   /** Everybody sees this list, so it names no unit, and no title of a restricted change. */
   readonly ongoing: readonly OngoingIncident[]
+  /** The same list, with the titles that this reader may see. */
+  ongoingFor(filter: Pick<ReadFilter, 'titled'>): readonly OngoingIncident[]
   /** Returns for how long this node has seen units of the change fail or stay silent, or 0 if none does now. */
   unwellForMs(changeId: Hex16): number
   /** Corrects an incident from the log by what its units report. */
@@ -13,6 +15,7 @@ export interface IncidentNews {
 
 export const noIncidentNews: IncidentNews = {
   ongoing: [],
+  ongoingFor: () => [],
   unwellForMs: () => 0,
   current: (incident) => incident,
 }

@@ -7,6 +7,7 @@ import { HarmRecord } from '../../../domain/incidents/index.js'
 import { Reach, type History, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
+  type ReadFilter,
   nameEnding,
   timesFrom,
   type IncidentSummary,
@@ -46,6 +47,7 @@ type Recovery = Pick<IncidentSummary, 'endedBy' | 'endedByChange'> & { readonly 
 
 export class IncidentSurvey implements IncidentNews {
   ongoing: readonly OngoingIncident[] = []
+  #titled: readonly OngoingIncident[] = []
   readonly #fleet: Pick<
     Fleet,
     'units' | 'isComplete' | 'deliveries' | 'signalProblems' | 'findings'
@@ -104,7 +106,12 @@ export class IncidentSurvey implements IncidentNews {
     this.#note(changes, yield* countByChange(unwell, changes, this.#reads), nowMs)
     this.#forgetRecovered(incidents)
     yield* this.#followActive(incidents, changes, units)
-    this.ongoing = yield* paced(() => this.#list(incidents))
+    this.#titled = yield* paced(() => this.#list(incidents))
+    this.ongoing = yield* paced(() => this.ongoingFor(this.#reads.filterFor(null)))
+  }
+
+  ongoingFor({ titled }: Pick<ReadFilter, 'titled'>): readonly OngoingIncident[] {
+    return this.#titled.map(titled)
   }
 
   /** A change with unwell units is kept when it is no longer among the latest. */
@@ -232,7 +239,6 @@ export class IncidentSurvey implements IncidentNews {
     return [...listed.values()]
       .sort((a, b) => isOnlySilent(a) - isOnlySilent(b) || b.since - a.since)
       .slice(0, ongoingIncidentsMax)
-      .map(this.#reads.filterFor(null).titled)
   }
 
   /** True if detectors have blamed the change, and nothing shows yet that the harm is over. */

@@ -42,3 +42,7 @@ export const olderReadersMax = 1000
 export const olderReadersPerSourceMax = 250
 /** Enough for every watch of a server to fail at once. */
 export const attemptsKeptMax = 20_000
+/** A review names the readers that have read within this time. */
+export const guestMs = 10 * 60_000
+/** Readers with a key, and hosts without one, that a server remembers for that. */
+export const guestsMax = 100

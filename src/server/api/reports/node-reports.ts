@@ -149,6 +149,10 @@ export class NodeReports implements Fleet {
     return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
   }
 
+  guests(): readonly ReaderFinding[] {
+    return this.#survey.guests
+  }
+
   readerBeforeStanding(): ReaderFinding | undefined {
     return this.#survey.readerBeforeStanding
   }

@@ -7,6 +7,7 @@ import { selectFindings } from '../../../domain/wording/review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
+import { isGuest } from './guests.js'
 import { olderReadersMax } from './limits.js'
 import { isOlder, Sightings } from './sightings.js'
 import { StoppedUnits } from './stopped-units.js'
@@ -29,9 +30,10 @@ export class ReaderSurvey {
   /** What this node has seen in calls. Every node has the reports of units, so those need not be passed on. */
   own: readonly ReaderFinding[] = []
   all: readonly ReaderFinding[] = []
-  /** The older readers with their prefixes. The verdict has no paths, and only a few readers. */
+  /** The older readers and the guests, with their prefixes. The verdict has no paths, and only a few readers. */
   ownOlder: readonly ReaderFinding[] = []
   olderReaders: readonly ReaderFinding[] = []
+  guests: readonly ReaderFinding[] = []
   readonly #fleet: Fleet
   readonly #present: PresentState
   readonly #nowMs: () => number
@@ -80,7 +82,7 @@ export class ReaderSurvey {
   ): void {
     this.#ofPeers.set(peer, {
       list: list.slice(0, peerListMax),
-      older: older.slice(0, olderReadersMax).filter(isOlder),
+      older: older.slice(0, olderReadersMax).filter((one) => isOlder(one) || isGuest(one)),
       atMs: this.#nowMs(),
     })
   }
@@ -91,11 +93,10 @@ export class ReaderSurvey {
     for (const [peer, { atMs }] of this.#ofPeers)
       if (nowMs - atMs > peerListMs) this.#ofPeers.delete(peer)
     this.own = this.sightings.current()
-    this.ownOlder = this.sightings.older()
-    this.olderReaders = [
-      ...this.ownOlder,
-      ...[...this.#ofPeers.values()].flatMap(({ older }) => older),
-    ]
+    this.ownOlder = [...this.sightings.older(), ...this.sightings.guests.current()]
+    const placed = [...this.ownOlder, ...[...this.#ofPeers.values()].flatMap(({ older }) => older)]
+    this.olderReaders = placed.filter((one) => !isGuest(one))
+    this.guests = placed.filter(isGuest)
     const ofPeers = [...this.#ofPeers.values()].flatMap(({ list }) => list)
     this.all = selectFindings([...ofPeers, ...this.own, ...ofUnits])
     if (this.all.some(isOlderEdge)) this.#olderEdgeAtMs = nowMs

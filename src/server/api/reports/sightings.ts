@@ -4,8 +4,10 @@ import { isId, isPath, readersLevel } from '../../../core/approval/index.js'
 import { selectFindings } from '../../../domain/wording/review/index.js'
 import { sha256OfText } from '../../../core/signing/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
+import { Guests, isGuest } from './guests.js'
 import {
   attemptsKeptMax,
+  guestsMax,
   olderReadersMax,
   olderReadersPerSourceMax,
   sightingMs,
@@ -34,6 +36,7 @@ const kindsAtEdges: readonly string[] = [
   'restricted',
   'skipping',
   'locked-out',
+  'guest',
 ]
 /** An edge repeats what it sees every five seconds. */
 const passedOnMs = 12_000
@@ -41,6 +44,7 @@ const passedOnMs = 12_000
 export const isOlder = ({ level = readersLevel }: ReaderFinding): boolean => level < readersLevel
 
 export class Sightings {
+  readonly guests: Guests
   readonly #nowMs: () => number
   readonly #anonymous: Room = { bySource: new Map(), attempts: new Map() }
   readonly #identified: Room = { bySource: new Map(), attempts: new Map() }
@@ -49,6 +53,7 @@ export class Sightings {
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs
+    this.guests = new Guests(nowMs)
   }
 
   note(finding: ReaderFinding): void {
@@ -58,8 +63,11 @@ export class Sightings {
   /** Takes an edge's word for itself and its readers. That word is worth no more than the edge's own identity. */
   passedOn(edge: Caller, findings: readonly ReaderFinding[]): void {
     const taken = [
-      ...findings.filter(({ kind }) => kind !== 'older').slice(0, sightingsPerSourceMax),
+      ...findings
+        .filter((one) => one.kind !== 'older' && !isGuest(one))
+        .slice(0, sightingsPerSourceMax),
       ...findings.filter(({ kind }) => kind === 'older').slice(0, olderReadersPerSourceMax),
+      ...findings.filter(isGuest).slice(0, guestsMax),
     ]
     for (const one of taken) {
       const { kind, person, name, host = '', disk, prefix = '/' } = one
@@ -78,7 +86,9 @@ export class Sightings {
       if (!kindsAtEdges.includes(kind) || !areIds || isIP(host) === 0 || host.includes('%'))
         continue
       const isFault = one.isFault === true && person !== undefined && edge.person !== undefined
-      this.#keep(edge, { ...one, isFault, through: edge.person ?? edge.host ?? '' }, passedOnMs)
+      const finding = { ...one, isFault, through: edge.person ?? edge.host ?? '' }
+      if (isGuest(one)) this.guests.note(finding, passedOnMs)()
+      else this.#keep(edge, finding, passedOnMs)
     }
   }
 

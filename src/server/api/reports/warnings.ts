@@ -33,6 +33,7 @@ import type { Envelope } from '../../../core/signing/index.js'
 import type { Command } from '../../../core/state-machine/index.js'
 import type { Fleet } from './adoptions.js'
 import { decodeProposal } from './decode-proposal.js'
+import { warnOfGuests } from './guest-warnings.js'
 import { warnOfLevel } from './level-warnings.js'
 import { warnOfPart } from './part-warnings.js'
 import { arrivalAt } from './arrival.js'
@@ -62,6 +63,7 @@ export function* warnedChange(
     ...(ahead ? yield* warnOfOlderReaders(now, port, ahead.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
     ...(yield* warnOfLevel(now, systemOps)),
+    ...warnOfGuests(systemOps, port.guests?.() ?? [], now().filterFor(null).mayWatch),
     ...warnOfOwnVeto(now(), systemOps, rules),
   ]
   const tried = open && port.trials ? yield* port.trials.withRunners(change) : change
@@ -85,6 +87,7 @@ export function* warnedPreview(
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
     ...(yield* warnOfOlderReaders(now, port, envelope, rules)),
     ...(yield* warnOfLevel(now, ops)),
+    ...warnOfGuests(ops, port.guests?.() ?? [], now().filterFor(null).mayWatch),
     ...warnOfOwnVeto(now(), ops, rules),
     ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
   ]

@@ -1,5 +1,5 @@
 /** What every notice says about its change: the difference, the risk, and who is still needed. */
-import type { Id } from '../../../core/approval/index.js'
+import { everyMember, type Id } from '../../../core/approval/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import {
   channelsOf,
@@ -85,7 +85,7 @@ export function factsOf(
 ): Subject | undefined {
   const view = reads.change(changeId, undefined, 'latest')
   if (view === undefined) return undefined
-  const isRestricted = !reads.filterFor(null).seesChange(changeId)
+  const isRestricted = !reads.filterFor(everyMember).seesChange(changeId)
   const { risk, hasSecret } = riskOf(view)
   const paths = isRestricted ? [] : view.paths
   const facts: ChangeFacts = {
@@ -127,7 +127,7 @@ function riskOf({ reports, revision }: ChangeView): {
 }
 
 function trialsOf(reads: ConfigReads, { trials = [] }: ChangeView): readonly TrialFacts[] {
-  const { seesAllBelow } = reads.filterFor(null)
+  const { seesAllBelow } = reads.filterFor(everyMember)
   return trials
     .filter(({ state }) => state !== 'missing')
     .map(({ service, state, required, results, isInterim = false }) => {

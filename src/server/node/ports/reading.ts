@@ -1,7 +1,12 @@
 import type { Reader } from '../../../core/approval/index.js'
 import type { Range } from '../../../base/prefixes.js'
 import type { NodeId } from '../../../core/raft/index.js'
-import type { MachineReads, MachineStatus, Viewer } from '../../../domain/queries/index.js'
+import {
+  type ReadFilter,
+  type MachineReads,
+  type MachineStatus,
+  type Viewer,
+} from '../../../domain/queries/index.js'
 import type { WrittenPath } from '../../../core/state-machine/index.js'
 
 export interface WatchBatch {
@@ -90,6 +95,8 @@ export interface ConfigReads extends Pick<
 > {
   /** Set for a caller who may list changes but not read values. Rows then have no line of difference. */
   readonly hidesValues?: true
+  /** Set for a caller from whom past values may be withheld. */
+  readonly seesWrite?: ReadFilter['seesWrite']
   status(): MachineStatus
 }
 

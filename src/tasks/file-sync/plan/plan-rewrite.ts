@@ -7,6 +7,7 @@ import {
   isSystemPath,
   layoutPathsOver,
   layoutValue,
+  limits,
   parseGlob,
   parseLayout,
   pathsNamedBy,
@@ -19,7 +20,7 @@ import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import { falseAlarmsIn } from '../../../domain/risk/index.js'
 import { compareCodeUnits, detachedDigest } from '../../../core/signing/index.js'
 import { readLevel, type CountersignClient, type ProposedOp } from '../../../client/api/index.js'
-import { Reasons } from '../../../client/api/internal.js'
+import { entriesAt, Reasons } from '../../../client/api/internal.js'
 import {
   readReadership,
   readTemporaryValues,
@@ -54,7 +55,34 @@ export async function planRewrite(
   places: readonly string[],
 ): Promise<RewritePlan> {
   const globs = places.map(globOf)
-  const entries = await readSelected(client, places)
+  return planEntries(client, clusterId, await readSelected(client, places), globs)
+}
+
+/** Plans exactly these paths, in as few changes as their readers allow. One that has no value is deleted again. */
+export async function planRewriteOfPaths(
+  client: CountersignClient,
+  clusterId: string,
+  paths: readonly Path[],
+): Promise<RewritePlan> {
+  const entries = await entriesAt(client, paths)
+  const plan = await planEntries(client, clusterId, entries, [])
+  const readership = await readReadership(client)
+  const missing = paths.filter((path) => !entries.has(path))
+  // Each deletion needs an assert, and a restored cluster one more.
+  const keyOf = (path: Path): string =>
+    `${Math.floor(missing.indexOf(path) / (limits.assertsMax - 1))} ${readership.of(path).key}`
+  const deletions = [...groupedBy(missing, keyOf).values()]
+    .map((group) => group.map((path) => ({ action: 'delete', path }) as const))
+    .map((ops): Rewrite => ({ ops, notSecret: [], takesNames: false, losesNames: false }))
+  return { ...plan, rewrites: [...plan.rewrites, ...deletions] }
+}
+
+async function planEntries(
+  client: CountersignClient,
+  clusterId: string,
+  entries: ReadonlyMap<Path, EntryView>,
+  globs: readonly string[],
+): Promise<RewritePlan> {
   const [temporary] = await readTemporaryValues(client, (path) => entries.has(path))
   if (temporary !== undefined) {
     const [path, { change }] = temporary

@@ -41,7 +41,7 @@ export function sealTargetsOf(
     async sealedFor(path) {
       try {
         const { content } = (await verified.get(path)).value
-        const services = content.kind === 'sealed' ? readSealedFor(content.keyReference) : null
+        const services = content.kind === 'sealed' ? readSealedFor(content) : null
         if (services === null) return []
         const had = services.map(({ service }) => service)
         return await (await readOnce()).at(path, { had, only: named })

@@ -71,9 +71,9 @@ export class WaitingSecrets {
   }
 
   /** Returns false if a service has got another identity since the value was sealed. */
-  async hasCurrentKeys({ keyReference }: SealedContent): Promise<boolean> {
+  async hasCurrentKeys(sealed: SealedContent): Promise<boolean> {
     const services = (this.#services ??= (await this.#client.list('/sys/services/')).value)
-    return (readSealedFor(keyReference) ?? []).every(({ service, mark }) => {
+    return (readSealedFor(sealed) ?? []).every(({ service, mark }) => {
       const entry = services.find(({ path }) => path === `/sys/services/${service}`)
       const { recipient } = membersOf(plainOf(entry?.content))
       return typeof recipient === 'string' && recipientMark(recipient) === mark

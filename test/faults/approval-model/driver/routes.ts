@@ -102,7 +102,10 @@ function fleetOf(reads: ConfigReads, { machine, index }: Cluster): FleetInput {
 }
 
 /** These describe the filter itself, and give no data. */
-type Method = Exclude<keyof ConfigReads, 'filterFor' | 'hidesValues' | 'hiddenInPreview'>
+type Method = Exclude<
+  keyof ConfigReads,
+  'filterFor' | 'hidesValues' | 'seesWrite' | 'hiddenInPreview'
+>
 
 /** The type demands a row for each method. */
 const routes: Readonly<Record<Method | 'notices', Route>> = {

@@ -10,11 +10,18 @@ export function readersEdit(dice: Dice, { government }: Ledger): Edit {
   const name = dice.pick(['a', 'a', 'b'])
   const old = government.one('readers', name)
   if (old && dice.chance(0.15)) return edit('policy', `readers/${name}`, null)
-  return edit('policy', `readers/${name}`, {
+  const document = {
     paths: old && dice.chance(0.6) ? old.paths : dice.chance(0.3) ? ['/prod/**'] : dice.globs(),
     people: dice.sample(humans, dice.int(0, 2)).sort(),
     groups: [dice.pick(['leads', 'leads', 'oncall'])],
-  })
+  }
+  // This takes no throw of the dice, so that the seeds give the same histories at the levels before.
+  const isForMembers = government.level >= 18 && name === 'b' && document.people.length === 0
+  return edit(
+    'policy',
+    `readers/${name}`,
+    isForMembers ? { ...document, paths: ['/**'], members: true } : document,
+  )
 }
 
 const spare = keyDocument('mallory', 'spare')

@@ -23,7 +23,7 @@ interface Documents {
   groups: { members: string[] }
   policies: { rules: Rule[] }
   freezes: { paths: string[]; from: number; until: number; stops?: RuleKind[] }
-  readers: { paths: string[]; people: string[]; groups: string[] }
+  readers: { paths: string[]; people: string[]; groups: string[]; members?: true }
   services: { name: string; reads: string[]; oneWay?: string[]; recipient?: string }
   schemas: { paths: string[]; schema: { type: string[] } }
   standing: Standing
@@ -144,9 +144,9 @@ export class Government {
   listsAgainst(person: string | null, path: string): readonly string[] {
     const { id = '', kind, scope, status } = this.one('people', person ?? '') ?? {}
     const own = kind === 'service' ? scope : undefined
-    const admits = ({ people, groups }: Documents['readers']): boolean =>
+    const admits = ({ people, groups, members }: Documents['readers']): boolean =>
       status === 'active' &&
-      (people.includes(id) || (own ? matches(own, path) : this.isIn(id, groups)))
+      (people.includes(id) || (own ? matches(own, path) : (members ?? this.isIn(id, groups))))
     return this.all('readers')
       .filter((list) => !isSystem(path) && matches(list.paths, path) && !admits(list))
       .map((list) => this.#paths.get(list) ?? '')

@@ -7,8 +7,8 @@ export const secrecyMutants: readonly Mutant[] = [
     breaks: 'a value that names no service properly passes every check',
     source: 'secrecy',
     file: 'src/core/approval/sealing.ts',
-    find: 'if (!isForServices(keyReference)) return null\n  const services',
-    replace: 'if (readSealedFor(keyReference) === null) return null\n  const services',
+    find: 'if (!isForServices(keyReference)) return null\n  const listed',
+    replace: 'if (readSealedFor(sealed) === null) return null\n  const listed',
   },
   {
     name: 'sealed for an old key',

@@ -146,7 +146,8 @@ await t.test('evidence with a restricted title or reason is left out', async (t)
   ] as const) {
     const detached = [encodeDetached(evidence, '0'.repeat(32)).bytes]
     const detections = incident?.detections.map((one) => ({ ...one, detached })) ?? []
-    const seen = incident && filteredIncident({ ...incident, detections }, reads.filterFor(null))
+    const seen =
+      incident && filteredIncident({ ...incident, detections }, reads.filterFor(null), reads)
     t.equal(seen?.detections[0]?.detached.length, parts)
   }
 })

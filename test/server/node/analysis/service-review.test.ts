@@ -236,6 +236,24 @@ await t.test('a secret must be for the service, and text unless it is a file', a
   })
 })
 
+await t.test('a file agent that is too old for a secret of many services is named', async (t) => {
+  const others = Array.from({ length: 30 }, (_, n) => ({ ...shop, name: `app-${n}` }))
+  const path = '/prod/shop/KEY'
+  const ops: Op[] = [{ action: 'put', path, sealed: await sealValue(path, 'x', [shop, ...others]) }]
+  const agent = files(path, 'text-or-text')
+  const saidOf = (mode: ReadMode): Promise<string> => {
+    const { carry, said } = cluster(mode, {}, 18)
+    const documents = others.map(
+      (one) => [`/sys/services/${one.name}`, { ...one, reads: [], calls: [] }] as const,
+    )
+    carry({ kind: 'policy', set: Object.fromEntries(documents) })
+    return said({ ops })
+  }
+  t.match(await saidOf(agent), 'a file agent of version 0.5 or older opens no such')
+  t.equal(await saidOf({ ...agent, readsLongLists: true }), '')
+  t.equal(await saidOf(exec), '')
+})
+
 await t.test('a retirement is a risk only while units run', async (t) => {
   const { said, rated, clock } = cluster(exec, {}, 16)
   const removal = scoped('/prod/shop/**', 'removed')

@@ -149,7 +149,7 @@ function* sealedFor(
   for (const prefix of prefixes.length > 0 ? prefixes : ['/']) {
     for (const [path, content] of (yield* stored.at(prefix)) ?? []) {
       if (content.kind !== 'sealed' || isLayoutPath(path)) continue
-      const targets = readSealedFor(content.keyReference) ?? []
+      const targets = readSealedFor(content) ?? []
       if (targets.some((one) => one.service === name && one.mark === mark)) paths.push(path)
       yield 0
     }

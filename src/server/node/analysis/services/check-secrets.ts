@@ -1,6 +1,7 @@
 /** What can be told of a sealed value without opening it: for whom it is sealed, and whether it is text. */
 import {
   isSealedBinary,
+  listedInHeader,
   readSealedFor,
   recipientMark,
   type FileInput,
@@ -39,12 +40,12 @@ export function checkSecret(
 
 /** A secret names its services, so it reaches even one that has no scope and of which no unit is known. */
 export function checkUnplacedSecret(
-  [path, { keyReference, ciphertext }]: readonly [Path, Sealed],
+  [path, sealed]: readonly [Path, Sealed],
   readers: readonly KnownReader[],
   scene: ChangeScene,
 ): readonly Fault[] {
-  if (!isSealedBinary(ciphertext)) return []
-  return (readSealedFor(keyReference) ?? [])
+  if (!isSealedBinary(sealed.ciphertext)) return []
+  return (readSealedFor(sealed) ?? [])
     .filter(({ service }) => scene.after.services.get(service)?.status === 'described')
     .filter(
       ({ service }) =>
@@ -65,7 +66,7 @@ const binaryCause = (path: Path): Cause => ({
 function whyClosed(
   { person, mode }: KnownReader,
   path: Path,
-  { keyReference }: Sealed,
+  sealed: Sealed,
   { services }: ReaderRights,
   isStored = false,
 ): Cause | undefined {
@@ -74,11 +75,15 @@ function whyClosed(
       'First start them with the identity file of the service, or use a path that they do not read.'
     return { path, why: `${path} is sealed, and its replicas have no identity to open it.`, advice }
   }
-  const targets = readSealedFor(keyReference)
+  const targets = readSealedFor(sealed)
   if (targets === null) {
     // A service with a key of its own, as in a KMS, takes the ciphertext from the library or from a template.
     if (mode?.kind !== 'environment') return undefined
     return { path, why: `${path} is sealed with an external key.`, advice: 'Seal it with --seal.' }
+  }
+  if (mode?.kind === 'files' && mode.readsLongLists !== true && listedInHeader(sealed) !== null) {
+    const why = `${path} is sealed for ${targets.length} services, and a file agent of version 0.5 or older opens no such secret.`
+    return { path, why, advice: 'First upgrade its file agents.' }
   }
   const own = [person, mode?.service].flatMap((name) => services.get(name ?? '') ?? [])
   // The name does not matter: the old and the new name of a service share one identity.

@@ -1,0 +1,34 @@
+/** `propose --private` (docs/operating/read-access.md#make-a-cluster-private). */
+import { isPrivacy, privacy } from '../../core/approval/index.js'
+import { badInput, usage } from '../../base/failures.js'
+import { readRestrictions, type ChangeRequest } from '../../client/changes/index.js'
+import { planRewrite } from '../../tasks/file-sync/index.js'
+import type { Session } from '../session.js'
+import { requireFeature } from './require-feature.js'
+import { proposeAfterRewrites } from './propose-several.js'
+import type { Awaited } from './wait.js'
+
+export async function proposePrivate(
+  session: Session,
+  request: ChangeRequest,
+): Promise<readonly Awaited[]> {
+  if (request.ops.length > 0)
+    throw usage('--private alters no value.', 'Propose the values as a change of their own.')
+  const client = await session.client()
+  await requireFeature(client, 'privateClusters', 'A private cluster')
+  if ((await readRestrictions(client)).some(isPrivacy))
+    throw badInput('This cluster is private already.', 'See: countersign list /sys/readers/')
+  // A restriction of that name would be lost.
+  const isTaken = (await client.list(privacy.path)).value.length > 0
+  const path = isTaken ? `${privacy.path}-cluster` : privacy.path
+  const { clusterId } = await session.cluster()
+  return proposeAfterRewrites(
+    session,
+    {
+      ...request,
+      title: request.title ?? 'Make the cluster private',
+      ops: [{ action: 'put', path, value: privacy.document }],
+    },
+    (places) => planRewrite(client, clusterId, places),
+  )
+}

@@ -1,0 +1,20 @@
+/** Tells the author of a restriction or a redaction what must be written again before it can take effect. */
+import type { Op } from '../../../core/approval/index.js'
+import type { Refusal } from '../../../base/errors.js'
+import type { ReadContext } from '../../../core/state-machine/apply-context.js'
+import { findStillNeeded } from '../../../core/state-machine/readers/redactions.js'
+import { placesToRewrite, readershipOf } from '../../../core/state-machine/readers/same-readers.js'
+import { findSplits } from '../../../core/state-machine/readers/splits.js'
+
+/** Adds `rewrite` to the details of SPLITS_CHANGE: exact paths for a redaction, and otherwise the places of `--rewrite`. */
+export function withRewrites(context: ReadContext, ops: readonly Op[], refusal: Refusal): Refusal {
+  if (refusal.code !== 'SPLITS_CHANGE') return refusal
+  const { state } = context
+  const needed = findStillNeeded(context, ops).flatMap(({ paths }) => paths)
+  const [before, after] = [readershipOf(state), readershipOf(state, ops)]
+  const rewrite =
+    needed.length > 0
+      ? [...new Set(needed)]
+      : placesToRewrite(state, findSplits(context, before, after), before, after)
+  return { ...refusal, details: { ...refusal.details, rewrite } }
+}
