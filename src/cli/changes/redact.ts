@@ -9,7 +9,7 @@ import { findChangeId, type ChangeRequest } from '../../client/changes/index.js'
 import { planRewriteOfPaths, type RewritePlan } from '../../tasks/file-sync/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { Session } from '../session.js'
-import { ticketOption, type TextOptions } from '../shared-options.js'
+import { notSecretTextOption, ticketOption, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { proposeAfterRewrites } from './propose-several.js'
 import { requireFeature } from './require-feature.js'
@@ -25,6 +25,7 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<change>', 'change id or a prefix of it')
     .requiredOption('--reason <text>', 'why it is redacted; everybody can read that')
     .option(...ticketOption)
+    .option(...notSecretTextOption)
     .option(...waitOption())
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
