@@ -64,6 +64,8 @@ export interface Session {
    * named or they have no key here.
    */
   readonly readAs: () => Promise<{ readonly readAs?: ReadAs<AsyncSigner> }>
+  /** Like `readAs`, for a service of this folder that the session does not act as yet. */
+  readonly readAsService: (id: string) => Promise<ReadAs<AsyncSigner> | undefined>
   /** Timeout per node when several are asked at once, so that a silent one does not delay the others' answers. */
   readonly eachNodeMs: number
   /** True if `--timeout` was given explicitly. */
@@ -192,6 +194,16 @@ export function createSession(
       await actAsMember()
       if (session.person() === undefined) return {}
       return readAs((await session.cluster()).clusterId, { isRequired: true })
+    },
+    async readAsService(person) {
+      const { OwnKey } = await import('./people/own-key.js')
+      const { clusterId } = await session.cluster()
+      const { audience } = options
+      const own =
+        session.person() === person
+          ? await ownKey()
+          : new OwnKey({ ...session, person: () => person }, dial)
+      return own.readAs({ clusterId, person, ...(audience !== undefined && { audience }) })
     },
     async confirm(question) {
       if (options.yes === true) return

@@ -39,6 +39,7 @@ export async function readApprovedScope(
     ...place,
     trust,
     local: true,
+    readAsIfPrivate: () => session.readAsService(id),
     deadlineMs: session.timeoutMs(),
   })
   const signal = AbortSignal.timeout(

@@ -59,7 +59,7 @@ export function requireJoinedForTrials(joined: JoinedService | undefined): Joine
   )
 }
 
-/** Opens none of the service's keys. */
+/** Opens none of the service's keys, unless a private cluster asks for one. */
 export async function findService(session: Session, wanted: Wanted): Promise<Acting> {
   const beganAtMs = performance.now()
   const ids = (await listJoinedServices(session.directory)).filter(

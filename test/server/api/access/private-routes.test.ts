@@ -6,10 +6,12 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { composeReadToken, connect } from '../../../../src/client/api/index.js'
+import { run } from '../../../cli/terminal.js'
 import { askEverything, leakIn, testThatNoneIsForgotten } from './every-route.js'
 import { serveCluster } from './served-cluster.js'
 
-const cluster = await serveCluster(t.testdir())
+const workingDirectory = t.testdir()
+const cluster = await serveCluster(workingDirectory)
 const { place: node, client, tried, countersign, propose, carry, ca } = cluster
 
 async function until<T>(ask: () => Promise<T>, holds: (answer: T) => boolean): Promise<T> {
@@ -115,6 +117,14 @@ await t.test(
     t.equal((await tried('status', '--check')).exit, 0, 'a monitor needs no key')
   },
 )
+
+await t.test('a service that starts gets its scope confirmed', async (t) => {
+  const { exit, stderr } = await run(['exec', '--dir=shop', '--once', '--', 'true'], {
+    workingDirectory,
+  })
+  t.equal(exit, 0)
+  t.notMatch(stderr, 'no node has confirmed')
+})
 
 await t.test(
   'the watches of a removed person end, although nothing is written there',
