@@ -1,6 +1,7 @@
 /** Says which readers a proposal would keep from verifying their values, at any feature level. */
 import {
   hasFeature,
+  isOpen,
   isSystemPath,
   isWithin,
   serviceScopeOf,
@@ -60,6 +61,9 @@ const changesNamedMax = 3
 
 function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReaders | null {
   const { state } = context
+  // It waits for its rewrites, and the nodes activate it only if it splits nothing then. A report would outlast the wait.
+  const awaited = (body.dependsOn ?? []).flatMap((id) => state.changes.get(id) ?? [])
+  if (hasFeature(state.governance, 'redactions') && awaited.some(isOpen)) return null
   const [before, after] = [readershipOf(state), readershipOf(state, body.ops)]
   const unrestricted = new Readership([], [])
   const splitNow = findSplits(context, unrestricted, before)

@@ -88,6 +88,11 @@ await t.test('the review names who would stop, and a service with its key goes o
     async () => (await client.getChange(ids.at(-1) ?? '')).value.warnings?.join('\n') ?? '',
     (warnings) => expected.every((one) => one.test(warnings)),
   )
+  const { reports } = await until(
+    async () => (await client.getChange(ids.at(-1) ?? '')).value,
+    (change) => change.reports.length > 0,
+  )
+  t.notMatch(JSON.stringify(reports), '--rewrite', 'it asks for no rewrites that it waits for')
   for (const id of ids.toReversed())
     for (const who of ['bob', 'carol']) await countersign('approve', id, `--as=${who}`)
 
