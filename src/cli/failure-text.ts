@@ -106,6 +106,8 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'missingOption',
   'unsupportedCall',
   'texts',
+  'isPrivate',
+  'isRedacted',
 ])
 
 /** Lists up to eight short details that the message does not already contain. */

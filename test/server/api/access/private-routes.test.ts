@@ -131,6 +131,12 @@ await t.test('a service that starts gets its scope confirmed', async (t) => {
   t.notMatch(stderr, 'no node has confirmed')
 })
 
+await t.test('a refusal shows no detail that is meant for programs', async (t) => {
+  const { stderr } = await run(['get', '/prod/bank/limit'], { workingDirectory })
+  t.match(stderr, 'This cluster is private')
+  t.notMatch(stderr, 'isPrivate')
+})
+
 await t.test(
   'the watches of a removed person end, although nothing is written there',
   async (t) => {
