@@ -1,5 +1,6 @@
 /** Names the secrets that somebody who leaves has seen, and says what they can still read. */
 import {
+  isPrivacy,
   readSealedFor,
   restrictionsAgainst,
   serviceRecordsOf,
@@ -10,7 +11,7 @@ import {
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shellWord } from '../../base/shell-word.js'
-import type { AuthorAccess } from '../../client/changes/index.js'
+import { readRestrictions, type AuthorAccess } from '../../client/changes/index.js'
 import { chooseRecipients } from '../../client/api/in-browser.js'
 import type { SealedContent } from '../../client/api/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
@@ -58,6 +59,7 @@ export async function findLeaverSecrets(
   leaver: Leaver,
 ): Promise<LeaverSecrets> {
   const { name } = leaver
+  const asked = isPrivate(access)
   const { secrets, gaps } = await search(access, leaver).catch((thrown: unknown) => ({
     secrets: [],
     gaps: [
@@ -84,8 +86,18 @@ export async function findLeaverSecrets(
         `    ${command ?? 'Replace or revoke it in the system that checks it. Others may use the same secret.'}`,
       ]),
       ...gaps,
-      `Without a key, ${name} can still read every unrestricted value and its history from a node or edge within reach. That includes old ciphertexts, so a copy of a service's identity opens all that was ever sealed for it there.`,
+      (await asked)
+        ? `The cluster is private, so ${name} can read nothing more once they are removed. They keep what they have copied.`
+        : `Without a key, ${name} can still read every unrestricted value and its history from a node or edge within reach. That includes old ciphertexts, so a copy of a service's identity opens all that was ever sealed for it there.`,
     ],
+  }
+}
+
+async function isPrivate(access: LeaverAccess): Promise<boolean> {
+  try {
+    return (await readRestrictions(await access.client())).some(isPrivacy)
+  } catch {
+    return false
   }
 }
 
