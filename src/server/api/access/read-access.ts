@@ -348,11 +348,13 @@ function visibleReads(reads: ConfigReads, permissions: ReadPermissions): ConfigR
     isShortIdTaken: (changeId) => reads.isShortIdTaken(changeId),
     scanChanges(filter) {
       const scanned = reads.scanChanges({ ...filter, access })
-      // Somebody who asks for a redacted change by its id is told so, and not that there is none.
+      // Somebody who names a redacted change by a short id is told so, and not that there is none.
+      // Programs look summaries up by the whole id, and go on without one.
       const { idPrefix = '' } = filter
-      const isAskedFor = (id: string): boolean => idPrefix !== '' && id.startsWith(idPrefix)
-      if (scanned.found.length === 0)
-        [...access.redacted].filter(isAskedFor).forEach((id) => admitChange(id))
+      const ids = scanned.found.map(({ changeId }) => changeId)
+      const isShort = idPrefix !== '' && !ids.includes(idPrefix)
+      if (isShort && ids.every((id) => access.redacted.has(id)))
+        for (const id of ids) if (access.whyRedacted(id) !== undefined) admitChange(id)
       return scanned
     },
     search: (query) => reads.search({ ...query, access }),

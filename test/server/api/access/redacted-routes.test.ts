@@ -130,3 +130,7 @@ await t.test('no rollback brings the value back', async (t) => {
   for (const how of [[], ['--propose']])
     t.not((await tried('rollback', replacing, ...how, '--as=alice')).exit, 0)
 })
+
+await t.test('a lookup by the whole id finds nothing, and does not fail', async (t) => {
+  t.same((await client.listChanges({ idPrefix: pasted })).value, [])
+})
