@@ -5,6 +5,7 @@
  */
 import t from 'tap'
 import { composeReadToken, connect } from '../../../../src/client/api/index.js'
+import { run } from '../../../cli/terminal.js'
 import { askEverything, leakIn, testThatNoneIsForgotten } from './every-route.js'
 import { serveCluster } from './served-cluster.js'
 
@@ -133,4 +134,16 @@ await t.test('no rollback brings the value back', async (t) => {
 
 await t.test('a lookup by the whole id finds nothing, and does not fail', async (t) => {
   t.same((await client.listChanges({ idPrefix: pasted })).value, [])
+})
+
+await t.test('the command names the changes that wrote the same value', async (t) => {
+  const write = (value: string) => carry('propose', '--title=Mail', `--set=/prod/mail/to=${value}`)
+  const first = await write('private')
+  const again = await carry('propose', '--rewrite=/prod/mail/')
+  await write('desk')
+  const redact = async (id: string): Promise<string> =>
+    (await run(['redact', id, '--reason=Pasted', '--as=alice', '--yes'], { workingDirectory }))
+      .stderr
+  t.match(await redact(first), `change ${again.slice(0, 8)} wrote the same value at /prod/mail/to`)
+  t.match(await redact(again), `change ${first.slice(0, 8)} wrote the same value at /prod/mail/to`)
 })
