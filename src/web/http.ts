@@ -2,6 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { CountersignError } from '../base/errors.js'
 import { addressOf } from './addresses.js'
+import { createState } from './state.js'
 
 export interface Failure {
   /** A code from docs/reference/errors.md, `UNREACHABLE`, or a proxy's status such as `HTTP_401`. */
@@ -12,6 +13,8 @@ export interface Failure {
   readonly secretPaths?: readonly string[]
   /** Set if the page has found a secret in a text. It takes the author's word that this is none. */
   readonly overrule?: (isFalseAlarm: boolean) => void
+  /** `why` says why the key that was used does not count. */
+  readonly details?: { readonly isPrivate?: boolean; readonly why?: string }
 }
 
 export type Answer<T> =
@@ -32,6 +35,11 @@ export function failureOf(thrown: unknown): Failure {
   const secretPaths = details['paths'] as readonly string[]
   return { code, message, retryable: false, ...(code === 'SECRET_NOT_SEALED' && { secretPaths }) }
 }
+
+const privacy = createState(false)
+
+/** Reports whether the node has refused a request because the cluster is private. */
+export const useIsPrivate = (): boolean => privacy.use((isPrivate) => isPrivate)
 
 let readToken = (): Promise<string | null> => Promise.resolve(null)
 
@@ -69,6 +77,7 @@ async function failureIn(response: Response): Promise<Failure> {
   const body = (await response.json().catch(() => null)) as { readonly error?: Failure } | null
   if (typeof body?.error?.code === 'string') {
     const { error } = body
+    if (error.details?.isPrivate === true) privacy.set(true)
     return error.code === 'TOKEN_REFUSED' ? { ...error, message: foreignToken } : error
   }
   const { status } = response

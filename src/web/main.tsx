@@ -5,10 +5,10 @@
 import { options, render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
 import { findExamplePeople } from './example/example-people.js'
-import { readWith } from './http.js'
+import { readWith, useIsPrivate } from './http.js'
 import { trackScrollPositions } from './scroll-position.js'
 import { readToken } from './keys/read-token.js'
-import { recallSigner } from './keys/signer.js'
+import { recallSigner, useSigner } from './keys/signer.js'
 import { Empty } from './parts/answered.js'
 import { onDemand } from './parts/on-demand.js'
 import { useRoute, type Route } from './routes.js'
@@ -17,6 +17,7 @@ import { listen } from './store.js'
 import { Changes } from './views/changes.js'
 import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
+import { PrivateCluster } from './views/private-cluster.js'
 import { Overview } from './overview/overview.js'
 
 // These views are loaded on first use, so that the first paint waits only for the lists.
@@ -40,13 +41,22 @@ const Deployments = onDemand(async () => (await import('./views/deployments.js')
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
 const Add = onDemand(async () => (await import('./join/propose-request.js')).ProposeRequest)
 
+/** These work without a key in a private cluster. The audit log shows its checkpoints. */
+const openViews: readonly Route['view'][] = [
+  'key',
+  'join',
+  'verify',
+  'nodes',
+  'node',
+  'audit',
+  'unknown',
+]
+
 function Page() {
   const route = useRoute()
-  return (
-    <Shell route={route}>
-      <View route={route} />
-    </Shell>
-  )
+  const [isPrivate, signer] = [useIsPrivate(), useSigner()]
+  const isRefused = isPrivate && signer === null && !openViews.includes(route.view)
+  return <Shell route={route}>{isRefused ? <PrivateCluster /> : <View route={route} />}</Shell>
 }
 
 function View({ route }: { readonly route: Route }) {

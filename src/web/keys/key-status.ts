@@ -71,19 +71,26 @@ async function fetchKeyStatus(keyId: string, person: string): Promise<KeyStatus>
     fetchJson<CurrentAnswer>(`/values/current?path=/sys/people/${person}`),
   ])
   if (ofKey.kind === 'failed') return { kind: 'unreadable', failure: ofKey.failure }
-  if (ofPerson.kind === 'failed') return { kind: 'unreadable', failure: ofPerson.failure }
   const key = documentIn(ofKey.value) as PersonKey | undefined
   const standing = ofKey.value.entry?.key
   if (key === undefined || standing === undefined) {
     const changeId = await registrationOf(keyId)
     return { kind: 'unregistered', ...(changeId !== undefined && { changeId }) }
   }
+  if (ofPerson.kind === 'failed' && !isExpected(ofPerson.failure, standing))
+    return { kind: 'unreadable', failure: ofPerson.failure }
   return {
     kind: 'registered',
     key,
     standing,
-    person: documentIn(ofPerson.value) as Person | undefined,
+    person:
+      ofPerson.kind === 'ready' ? (documentIn(ofPerson.value) as Person | undefined) : undefined,
   }
+}
+
+/** A private cluster shows a key to everybody, but not its owner. A pending key cannot read yet, nor a passkey before a touch. */
+function isExpected({ details }: Failure, { state }: KeyStanding): boolean {
+  return details?.isPrivate === true && (state === 'pending' || details.why === undefined)
 }
 
 /** Returns the id of an open change that writes the key's document. */
