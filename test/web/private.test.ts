@@ -79,7 +79,11 @@ for (const [person, address, key] of [
     if (key === 'passkey') await button(page, 'Acknowledge new key').click()
     await page.getByText('You have joined.').waitFor()
     if (key === 'passkey') {
+      // Another browser has nothing but the authenticator.
       await page.goto(`${address}#/key`)
+      await button(page, 'Remove from this browser').click()
+      await page.getByLabel('Your id', { exact: true }).fill(person)
+      await button(page, 'Use my passkey').click()
       await button(page, 'Show restricted values').click()
       await page.getByText('Restricted values are shown until').waitFor()
     }

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks'
-import { features, hasFeature, type PersonKey } from '../../core/approval/index.js'
+import { features, hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { copyKeyDescription } from '../../core/signing/index.js'
 import { fetchJson } from '../http.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
@@ -104,10 +103,13 @@ function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusVi
 
 /** Finds the person's passkey for this origin. It asks for a touch only if there are several. */
 async function registeredPasskey(person: string): Promise<Passkey> {
-  const own = (await allKeys()).filter((key) => key.person === person && key.status === 'active')
-  const originsOf = ({ authenticator }: PersonKey) => authenticator?.origins ?? []
-  const fitting = own.filter((key) => originsOf(key).includes(location.origin))
-  const passkeys = fitting.map((key) => copyKeyDescription(key) as Passkey)
+  const answer = await fetchJson<{ readonly passkeys: readonly Passkey[] }>(
+    `/passkeys?person=${person}`,
+  )
+  if (answer.kind === 'failed') throw new CountersignError('UNKNOWN_KEY', answer.failure.message)
+  const own = answer.value.passkeys
+  const originsOf = ({ authenticator }: Passkey) => authenticator.origins ?? []
+  const passkeys = own.filter((key) => originsOf(key).includes(location.origin))
   const [first] = passkeys
   if (first !== undefined) return passkeys.length === 1 ? first : pickPasskey(passkeys)
   const elsewhere = [...new Set(own.flatMap(originsOf))]
@@ -117,16 +119,4 @@ async function registeredPasskey(person: string): Promise<Passkey> {
       ? `No passkey of ${person} is registered. Create one.`
       : `The passkeys of ${person} sign only on ${elsewhere.join(', ')}. Go there, or create another.`,
   )
-}
-
-interface KeysPage {
-  readonly entries: readonly { readonly value: PersonKey }[]
-  readonly next: string | null
-}
-
-async function allKeys(after = ''): Promise<readonly PersonKey[]> {
-  const answer = await fetchJson<KeysPage>(`/config/sys/keys/${after && `?after=${after}`}`)
-  if (answer.kind === 'failed') throw new CountersignError('UNKNOWN_KEY', answer.failure.message)
-  const { entries, next } = answer.value
-  return [...entries.map(({ value }) => value), ...(next === null ? [] : await allKeys(next))]
 }

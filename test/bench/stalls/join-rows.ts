@@ -15,6 +15,7 @@ export const joinRows: readonly Row[] = [
       'Invitations.ListRequests',
       'GET /join-requests',
       'POST /join-requests',
+      'GET /passkeys',
     ],
     async run(driver) {
       const { client, leader, nodes, people } = driver
@@ -36,6 +37,7 @@ export const joinRows: readonly Row[] = [
       await driver.get('/join-requests', { method: 'POST', headers, body: JSON.stringify(request) })
       await client.mailbox.list(leader.client, { person: 'bob' })
       await driver.get('/join-requests?person=bob')
+      await driver.get('/passkeys?person=bob')
     },
   },
 ]

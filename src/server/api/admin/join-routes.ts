@@ -1,8 +1,15 @@
-/** The mailbox of requests to join, for the page. */
+/** What the page needs to let somebody in: the mailbox of requests to join, and a person's passkeys. */
 import type { FastifyInstance } from 'fastify'
 import type { SignedRequest } from '../../../client/api/invitations/index.js'
+import { copyKeyDescription } from '../../../core/signing/index.js'
 import { withQuery, type RouteRow } from '../http/index.js'
-import { requestTextMax, type Mailbox, type RequestsQuery } from '../invitations/index.js'
+import {
+  governedIn,
+  requestTextMax,
+  type Mailbox,
+  type RequestsQuery,
+} from '../invitations/index.js'
+import type { ReaderOf } from './page-reader.js'
 import { senderChecks, type MessagesPort } from './signing-routes.js'
 
 export interface JoinPort {
@@ -16,7 +23,12 @@ export const joinRoutes: readonly RouteRow[] = [
     path: '/join-requests',
     what: 'requests to join that nobody has proposed yet; query: person, id. POST: hand one in',
   },
+  { path: '/passkeys', what: 'the passkeys of one person; query: person' },
 ]
+
+export interface PasskeysAnswer {
+  readonly passkeys: readonly ReturnType<typeof copyKeyDescription>[]
+}
 
 const id = { type: 'string', pattern: '^[a-z0-9][a-z0-9-]{0,62}$' } as const
 const parameters = { person: id, id } as const
@@ -26,11 +38,29 @@ export function addJoinRoutes(
   server: FastifyInstance,
   port: JoinPort | undefined,
   messages: MessagesPort | undefined,
+  readerOf: ReaderOf,
 ): void {
+  // A browser can sign only with a passkey whose id it is told, so this is open even in a private cluster.
+  server.get<{ Querystring: { readonly person: string } }>(
+    '/passkeys',
+    withQuery({ person: id }, ['person']),
+    (request): PasskeysAnswer => {
+      const keys = [...governedIn(readerOf(request).node.present).keys()].filter(
+        ({ person, status, authenticator }) =>
+          person === request.query.person &&
+          status === 'active' &&
+          authenticator?.origins !== undefined,
+      )
+      return { passkeys: keys.map((key) => copyKeyDescription(key)) }
+    },
+  )
   server.get<{ Querystring: RequestsQuery }>(
     '/join-requests',
     withQuery(parameters),
-    async ({ query }) => ({ requests: (await port?.mailbox.list(query)) ?? [] }),
+    async (request) => {
+      readerOf(request).node.refuseOutsider()
+      return { requests: (await port?.mailbox.list(request.query)) ?? [] }
+    },
   )
   if (port === undefined || messages === undefined) return
   server.post<{ Body: SignedRequest }>(

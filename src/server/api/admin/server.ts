@@ -169,7 +169,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addTimelineRoutes(server, { readers, signals, clock })
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
-  addJoinRoutes(server, options.join, options.messages)
+  addJoinRoutes(server, options.join, options.messages, readers.of)
   const admitToLog = auditLogGuard(options.node, callers, options.isLogOpen === true)
   const access = { readerOf: readers.of, admitToLog, isLogOpen: options.isLogOpen === true }
   addRoutes(server, {

@@ -1,6 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
 import { invitationsMethods as methods } from '../../../wire/index.js'
+import type { NodeReads } from '../access/index.js'
 import { requestTextMax, type Mailbox } from '../invitations/index.js'
 import { unary, type ServiceContext } from './handlers.js'
 
@@ -19,6 +20,7 @@ export interface InvitationsPort {
 export function invitationsService(
   context: ServiceContext,
   { mailbox, files, addresses }: InvitationsPort,
+  node: Pick<NodeReads, 'refuseOutsider'>,
 ): UntypedServiceImplementation {
   return {
     getFiles: unary(context, methods.getFiles, ({ onlyAddresses }) =>
@@ -27,20 +29,23 @@ export function invitationsService(
     handIn: unary(context, methods.handIn, ({ json }) =>
       Promise.resolve(mailbox.handIn(parsed(json))),
     ),
-    listRequests: unary(context, methods.listRequests, async (query) => ({
-      requests: (await mailbox.list(query)).map(({ signed, inviter, isContested }) => ({
+    listRequests: unary(context, methods.listRequests, async (query) => {
+      node.refuseOutsider()
+      const requests = (await mailbox.list(query)).map(({ signed, inviter, isContested }) => ({
         json: JSON.stringify(signed),
         inviter,
         isContested,
-      })),
-    })),
+      }))
+      return { requests }
+    }),
     record: unary(context, methods.record, async ({ json }) => {
       await mailbox.record(parsed(json))
       return {}
     }),
-    listRecords: unary(context, methods.listRecords, (query) =>
-      Promise.resolve({ records: mailbox.records(query).map((one) => JSON.stringify(one)) }),
-    ),
+    listRecords: unary(context, methods.listRecords, (query) => {
+      node.refuseOutsider()
+      return Promise.resolve({ records: mailbox.records(query).map((one) => JSON.stringify(one)) })
+    }),
     leaveCertificate: unary(context, methods.leaveCertificate, ({ certificate }) => {
       mailbox.leaveCertificate(certificate)
       return Promise.resolve({})

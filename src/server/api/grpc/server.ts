@@ -175,9 +175,11 @@ export function startApi(options: ApiOptions): Promise<Api> {
     if (trials !== undefined) {
       addService(trialsMethods, (reader) => trialsService(context, trials, reader))
     }
-    if (options.invitations !== undefined) {
-      const service = invitationsService(context, options.invitations)
-      addService(invitationsMethods, () => service)
+    const { invitations } = options
+    if (invitations !== undefined) {
+      addService(invitationsMethods, (reader) =>
+        invitationsService(context, invitations, nodeFor(node, reader)),
+      )
     }
     if (signals !== undefined) {
       addService(signalsMethods, (reader) =>

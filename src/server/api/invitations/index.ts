@@ -2,3 +2,4 @@
 export { Mailbox, requestTextMax, type RequestsQuery } from './mailbox.js'
 export { Register } from './register.js'
 export { repeatWithdrawals } from './repeat-withdrawals.js'
+export { governedIn } from './governed.js'
