@@ -43,11 +43,13 @@ subscribe('fastify.initialization', (message) => {
     if (method !== 'HEAD' && !url.startsWith('/page/')) routesServed.add(`${String(method)} ${url}`)
   })
 })
-const registered = t.capture(
-  Server.prototype,
-  'register',
-  Reflect.get(Server.prototype, 'register'),
-)
+// `t.capture` would add a teardown, after which tap ends during a setup between two tests.
+const methodsServed = new Set<string>()
+const register = Reflect.get(Server.prototype, 'register')
+Server.prototype.register = function (name, ...others): boolean {
+  methodsServed.add(name)
+  return register.call(this, name, ...others)
+}
 
 const protoRoot = path.join(repositoryRoot, 'proto')
 const protoFiles = (await readdir(path.join(protoRoot, 'countersign/v1'))).map(
@@ -97,6 +99,7 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
       'GET /standing': plain,
       'GET /services': plain,
       'GET /service': ['?name=shop'],
+      'GET /passkeys': ['?person=bob'],
       'GET /changes/:changeId/adoption': changeIds,
       ...Object.fromEntries(
         [
@@ -333,12 +336,10 @@ export async function testThatNoneIsForgotten(subjects: Subjects): Promise<void>
   await t.test('every route and method that a server has is called below', async (t) => {
     t.same([...routesServed].sort(), Object.keys({ ...routes.telling, ...routes.others }).sort())
     // Peers need the certificate of a node. Health and reflection know nothing of the state.
-    const served = registered()
-      .map(({ args }) => args[0])
-      .filter((name) => !/^\/grpc\.|\.Peer\//.test(name))
+    const served = [...methodsServed].filter((name) => !/^\/grpc\.|\.Peer\//.test(name))
     const called = Object.keys({ ...methods.telling, ...methods.others }).map(
       (name) => methodOf(name).path,
     )
-    t.same([...new Set(served)].sort(), called.sort())
+    t.same(served.sort(), called.sort())
   })
 }

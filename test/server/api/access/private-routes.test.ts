@@ -51,7 +51,7 @@ const trust = { genesis: cluster.genesis }
 const readerAt = async (address: string, person?: string) => {
   const readAs = person && { readAs: await cluster.readerOf(person, person) }
   const reader = connect({ addresses: [address], ca, local: true, trust, ...readAs })
-  t.teardown(() => reader.close())
+  t.after(() => reader.close())
   return reader
 }
 
@@ -182,6 +182,7 @@ for (const [server, place] of Object.entries({ node, edge, 'edge without a key':
     )
     for await (const [name, answers] of askEverything(subjects, place, undefined))
       t.equal(leakIn(answers, anything), undefined, name)
+    if (place === node) t.equal((await fetch(`${place.url}/join-requests`)).status, 401)
     for (const route of ['healthz', 'readyz', 'status', 'metrics'])
       t.equal((await fetch(`${place.url}/${route}`)).status, 200, route)
   })
@@ -200,3 +201,5 @@ for (const [server, place] of Object.entries({ node, edge })) {
     },
   )
 }
+
+t.end()

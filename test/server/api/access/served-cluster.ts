@@ -23,6 +23,7 @@ import { readKeyFile } from '../../../../src/core/signing/key-file.js'
 import { run, type Ran } from '../../../cli/terminal.js'
 import type { Place } from './every-route.js'
 
+/** The caller must call `t.end()`. With `t.teardown`, tap would end during a setup between two tests. */
 export async function serveCluster(workingDirectory: string, ...initOptions: readonly string[]) {
   const inCluster = (...names: readonly string[]): string =>
     path.join(workingDirectory, '.countersign', ...names)
@@ -48,7 +49,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
     failed: (thrown) => t.error(thrown),
     stop: new AbortController().signal,
   })
-  t.teardown(() => node.stop())
+  t.after(() => node.stop())
   const ca = await readFile(inCluster('ca.pem'))
   const { clusterId } = JSON.parse(await readFile(inCluster('cluster.json'), 'utf8')) as {
     readonly clusterId: string
@@ -69,7 +70,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
     readAs: alice,
     deadlineMs: 120_000,
   })
-  t.teardown(() => client.close())
+  t.after(() => client.close())
 
   const changeIds: string[] = []
   /** The changes of the last command. */
@@ -115,7 +116,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
         reader: (text) => (edgeOutput += text),
       },
     )
-    t.teardown(async () => {
+    t.after(async () => {
       stopEdge.abort()
       await edgeRun
     })
