@@ -2,6 +2,7 @@
  * Finds out why something was written. A reason is taken from the change, so only its readers get it, and only if it
  * has the digest that the signed message names.
  */
+import { redactedText } from '../../../base/redacted.js'
 import { restoreId, type Hex16, type Hex32, type Path } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { shortId } from '../../../base/short-id.js'
@@ -15,7 +16,7 @@ import {
 } from '../../../domain/wording/review/index.js'
 import type { CountersignClient, ReadOptions } from '../types.js'
 
-/** The texts are not escaped. One that cannot be had is `(restricted)` or `(not available)`. */
+/** The texts are not escaped. One that cannot be had is `(restricted)`, `(redacted)` or `(not available)`. */
 interface ChangeReasons {
   readonly reason: string | undefined
   readonly rollbackReason: string | undefined
@@ -68,8 +69,9 @@ export class Reasons {
 }
 
 function unread(thrown: unknown): ChangeReasons {
-  const { code } = CountersignError.from(thrown)
-  const text = code === 'TOKEN_NEEDED' || code === 'NOT_A_READER' ? '(restricted)' : unavailable
+  const { code, details } = CountersignError.from(thrown)
+  const hidden = details['isRedacted'] === true ? redactedText : '(restricted)'
+  const text = code === 'TOKEN_NEEDED' || code === 'NOT_A_READER' ? hidden : unavailable
   return { reason: text, rollbackReason: text }
 }
 

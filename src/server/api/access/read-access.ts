@@ -549,7 +549,7 @@ function accessDenied(
   { person, problem }: { readonly person: Id | null; readonly problem: NotCounted | null },
   details: Readonly<Record<string, string>>,
 ): CountersignError {
-  if (person !== null) {
+  if (person !== null && person !== everyMember) {
     return new CountersignError('NOT_A_READER', `${person} is not allowed to read ${what}.`, {
       details,
     })

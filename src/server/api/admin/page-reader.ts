@@ -56,7 +56,9 @@ export function auditLogGuard(
     const bearer = typeof token === 'string' ? `Bearer ${token}` : authorization
     // A backup makes thousands of requests, which must not use up its owner's reads.
     const reader = /^bearer /i.test(bearer) ? callers.identify(bearer) : everybody
-    admitEverything(node, reader, 'the entries of the audit log, which hold restricted values')
+    const hasRedactions = node.present.filterFor(null).redacted.size > 0
+    const hidden = hasRedactions ? 'changes that only auditors may read' : 'restricted values'
+    admitEverything(node, reader, `the entries of the audit log, which hold ${hidden}`)
   }
 }
 
