@@ -137,7 +137,7 @@ await t.test(
 
           const filter = reads.filterFor('alice')
           const hidden = [...signers].flatMap(([value, all]) =>
-            value !== null && all.every((id) => redacted.has(id)) ? String(value) : [],
+            typeof value === 'string' && all.every((id) => redacted.has(id)) ? value : [],
           )
           const refuteHidden = (text: string): void => {
             const found = hidden.find((word) => text.includes(word))

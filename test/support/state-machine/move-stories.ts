@@ -1,5 +1,7 @@
 /** Stories about retiring and renaming a service. Each has a prefix of its own, so that all can be recorded in one log. */
 import {
+  servicesStanza,
+  listServices,
   partIds,
   placeStanza,
   writeSealedFor,
@@ -13,17 +15,20 @@ import { RoutineScene, twoStages, usualRule } from './routine-scene.js'
 
 type Fields = Partial<ProposeFields>
 
-const recipient = 'age1qhhr3gqn28ckpcpnkg6edf4k8jg8utf8uusycmd5h9gxqhgvs56sfwd4en'
+export const recipient = 'age1qhhr3gqn28ckpcpnkg6edf4k8jg8utf8uusycmd5h9gxqhgvs56sfwd4en'
 
 /** It has the form of an age file, which is all that nodes check. A real one would differ in each recording. */
-function sealedOp(path: string, name: string): Op {
+export function sealedOp(path: string, ...names: readonly string[]): Op {
   const zeros = 'A'.repeat(43)
+  const services = names.map((name) => ({ name, recipient }))
+  const [list, keyReference] = [listServices(services), writeSealedFor(services)]
+  const body = btoa(list).replaceAll('=', '').replace(/.{64}/g, '$&\n')
   const file = [
     'age-encryption.org/v1',
     `-> ${placeStanza} ${path}`,
     '',
-    `-> X25519 ${zeros}`,
-    zeros,
+    ...(list === keyReference ? [] : [`-> ${servicesStanza}`, body]),
+    ...names.flatMap(() => [`-> X25519 ${zeros}`, zeros]),
     `--- ${zeros}`,
     zeros,
   ]
@@ -32,7 +37,7 @@ function sealedOp(path: string, name: string): Op {
     path,
     sealed: {
       ciphertext: btoa(file.join('\n')),
-      keyReference: writeSealedFor([{ name, recipient }]),
+      keyReference,
     },
   }
 }
