@@ -1,5 +1,6 @@
 /** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
 import {
+  asDocument,
   documentsIn,
   isPartOf,
   isRedaction,
@@ -15,7 +16,11 @@ export async function readRestrictions(
   read: Pick<ReadOptions, 'local'> = {},
 ): Promise<readonly Readers[]> {
   const { value } = await client.list('/sys/readers/', read)
-  return documentsIn('readers', value).filter((one) => !isRedaction(one))
+  return value
+    .flatMap(({ content }) =>
+      content.kind === 'value' ? [asDocument('readers', content.value)] : [],
+    )
+    .filter((one) => !isRedaction(one))
 }
 
 /** Reports whether everybody who may read a change of the paths `to` may also read one of the paths `from`. */

@@ -42,7 +42,12 @@ async function routes(): Promise<readonly string[]> {
     })
   })
   // No request is sent, so stubs are enough to register the routes.
-  const stubs: unknown = { signals: {}, messages: {}, join: {}, units: { intake: {} } }
+  const stubs: unknown = {
+    signals: {},
+    messages: {},
+    join: {},
+    units: { intake: {}, sightings: {} },
+  }
   const optional = stubs as Pick<StatusOptions, 'signals' | 'messages' | 'join' | 'units'>
   const { genesis } = new StateMachineHarness()
   const server = createStatusServer({ node: new FakeNode(), genesis, listen: '', ...optional })

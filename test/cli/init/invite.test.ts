@@ -114,7 +114,7 @@ await t.test('at a terminal, the founder removes a thief who took a name first',
     shown.open(null)
     return late.value
   }
-  const questions = ['', '', '', '/staging/**', '', '', '']
+  const questions = ['', '', '', '/staging/**', '', '', '', '']
   const alice = await init('', {
     answers: [...questions, () => everybody.value, 'yes', () => wrong.value, confirm],
   })
@@ -135,7 +135,8 @@ await t.test('at a terminal, the founder removes a thief who took a name first',
   t.match(ran.stderr, `Several keys claim to be bob: ${thief.code}, ${bob.code}`)
   t.match((await eve.ended).stderr, /created without eve/, 'only the list that was shown counts')
   t.same(await codesIn('bob', 'bob'), [bob.code])
-  const { clusterId } = await readClusterDirectory(folderOf('alice'))
+  const { clusterId, genesis } = await readClusterDirectory(folderOf('alice'))
+  t.equal(genesis.readers, 'members', 'it suggests a private cluster')
   for (const one of [bob, carol]) {
     const { stdout, stderr } = await one.ended
     t.ok(fitsOneScreen(`${stdout}${stderr}`.trimEnd().split('\n')), stdout)

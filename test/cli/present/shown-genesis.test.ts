@@ -92,6 +92,7 @@ const example = genesisOf({
   ],
   genesis: {
     featureLevel: featureLevelMax,
+    readers: 'members',
     floor: { config: 2, sys: 3, lowRisk: ['/prod/texts/**'], lowRiskPipelines: 'allow' },
     schemas: [
       {

@@ -112,7 +112,10 @@ await t.test(
       await addServices(names.slice(at, at + 30), '/prod/many/')
     await carry(line)
     t.equal(await sealedFor('/prod/many/PASSWORD'), names.slice(0, -1).join(' '))
-    t.match((await cs('sealed open /prod/many/PASSWORD --identity app-227.identity')).stdout, 'Zp7c')
+    t.match(
+      (await cs('sealed open /prod/many/PASSWORD --identity app-227.identity')).stdout,
+      'Zp7c',
+    )
     t.match(
       (await cs('invite late --reads /prod/late/ --reads /prod/many/')).stderr,
       'no room for late',

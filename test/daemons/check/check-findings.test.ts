@@ -86,7 +86,14 @@ await t.test('a message is one line, without secrets', async (t) => {
 await t.test('a comment that masks a value quotes no check', async (t) => {
   await put('/sys/policies/dev', {
     format: 1,
-    rules: [{ ...rule, paths: ['/dev/**'], propose: { groups: ['operators'] } }],
+    rules: [
+      {
+        ...rule,
+        paths: ['/dev/**'],
+        propose: { groups: ['operators'] },
+        notSecret: ['/dev/shop/db_password'],
+      },
+    ],
   })
   const id = await propose('--set', '/prod/shop/a=6', '--set', '/dev/shop/db_password=x7Kq92mZpLw4')
   await lint(log(result(1, 'starts with x7K')))

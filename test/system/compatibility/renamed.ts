@@ -84,6 +84,11 @@ export const repairs: typeof rewordings = [
   ],
   // A first start no longer waits. differences.ts has the assertion that says it does.
   ['printed("still in their stages")', 'printed("run 1")'],
+  // At a terminal, `init` now also asks whether the cluster is private.
+  [
+    'const questions = ["", "", "", "/staging/**", "", "", ""',
+    'const questions = ["", "", "", "/staging/**", "", "", "", "n"',
+  ],
   // These tests begin by storing a secret in plain text, which now takes a mark or an exemption.
   [
     'activate(`propose --set /lab/password=${secret}`)',
@@ -92,6 +97,10 @@ export const repairs: typeof rewordings = [
   [
     'need: operators(2)\n};\nawait carry(',
     'need: operators(2), notSecret: ["/lab/*/password"]\n};\nawait carry(',
+  ],
+  [
+    'paths: ["/dev/**"], propose: { groups: ["operators"] }',
+    'paths: ["/dev/**"], notSecret: ["/dev/shop/db_password"], propose: { groups: ["operators"] }',
   ],
   [
     'const staging = {\n    id: "staging",',

@@ -1,11 +1,10 @@
 /** Attacks with redactions. */
-import { pathOfChange } from '../../../../src/core/approval/index.js'
 import type { Attack } from '../attack.js'
 import type { Values } from '../actors.js'
 
 const redactionOf = (changeId: string): Values => ({
   [`/sys/readers/redacted-${changeId}`]: {
-    paths: [pathOfChange(changeId)],
+    paths: [`/sys/changes/${changeId}`],
     people: [],
     groups: [],
   },

@@ -155,7 +155,10 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
       },
     ],
   ],
-  readers: [['x', { paths: ['/prod/**'], people: ['bob'], groups: ['ops'] }]],
+  readers: [
+    ['x', { paths: ['/prod/**'], people: ['bob'], groups: ['ops'] }],
+    ['private', { paths: ['/**'], people: [], groups: [], members: true }],
+  ],
   federation: [
     [
       'eu',
