@@ -197,10 +197,12 @@ export async function answersOn(
 ): Promise<unknown> {
   const node = nodeSeenBy(cluster, caller)
   if (route !== 'watch')
-    return node.read('local', (reads) => routes[route](reads, guesses, cluster))
+    return node.read('local', (reads) => attempt(() => routes[route](reads, guesses, cluster)))
   const batches: WatchBatch[] = []
-  node.watch({ prefix: '/' }, (batch) => batches.push(batch))
-  return batches
+  return attempt(() => {
+    node.watch({ prefix: '/' }, (batch) => batches.push(batch))
+    return batches
+  })
 }
 
 /** Returns all text in the answers, also that of signed bytes. */

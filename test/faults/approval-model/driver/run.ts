@@ -5,6 +5,7 @@ import type { Viewer } from '../../../../src/domain/queries/views.js'
 import type { Activation, MachineEvent } from '../../../../src/core/state-machine/events.js'
 import type { Coverage } from '../coverage.js'
 import type { Founding, Message, Outcome, Report, Step } from '../history.js'
+import { anyMember } from '../model/government.js'
 import { otherPaths, scopedService, shopPaths } from '../world.js'
 import { Ledger } from '../model/ledger.js'
 import { Model } from '../model/model.js'
@@ -254,12 +255,15 @@ export class Run {
     const hidden = secrecy.hiddenFrom(ledger.government, caller)
     if (hidden.length === 0) return
     const paths = [...this.#paths].filter((path) => !hidden.some((name) => path.includes(name)))
+    // The notifications of a private cluster are for its members.
+    const fromMembers = new Set(secrecy.hiddenFrom(ledger.government, anyMember))
+    const unsent = hidden.filter((name) => fromMembers.has(name))
     for (const route of routes) {
       const answer = await ask(this.#cluster, caller, route, {
         paths,
         changes: [...ledger.changes.keys()],
       })
-      this.model.object(secrecy.checkAnswer(hidden, route, answer))
+      this.model.object(secrecy.checkAnswer(route === 'notices' ? unsent : hidden, route, answer))
     }
   }
 }

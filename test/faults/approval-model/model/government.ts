@@ -3,6 +3,9 @@ import type { ExceptionName, Excuses } from './exceptions.js'
 import { isSystem, matches } from './terms.js'
 import type { Contents, Lines, Rule, RuleKind, Standing } from './terms.js'
 
+/** Stands for a member whom no list names. */
+export const anyMember = '*'
+
 interface Documents {
   people: {
     id: string
@@ -145,8 +148,10 @@ export class Government {
     const { id = '', kind, scope, status } = this.one('people', person ?? '') ?? {}
     const own = kind === 'service' ? scope : undefined
     const admits = ({ people, groups, members }: Documents['readers']): boolean =>
-      status === 'active' &&
-      (people.includes(id) || (own ? matches(own, path) : (members ?? this.isIn(id, groups))))
+      person === anyMember
+        ? members === true
+        : status === 'active' &&
+          (people.includes(id) || (own ? matches(own, path) : (members ?? this.isIn(id, groups))))
     return this.all('readers')
       .filter((list) => !isSystem(path) && matches(list.paths, path) && !admits(list))
       .map((list) => this.#paths.get(list) ?? '')
