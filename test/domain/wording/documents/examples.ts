@@ -156,8 +156,8 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
     ],
   ],
   readers: [
-    ['x', { paths: ['/prod/**'], people: ['bob'], groups: ['ops'] }],
     ['private', { paths: ['/**'], people: [], groups: [], members: true }],
+    ['x', { paths: ['/prod/**'], people: ['bob'], groups: ['ops'] }],
   ],
   federation: [
     [

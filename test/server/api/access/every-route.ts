@@ -45,10 +45,10 @@ subscribe('fastify.initialization', (message) => {
 })
 // `t.capture` would add a teardown, after which tap ends during a setup between two tests.
 const methodsServed = new Set<string>()
-const register = Reflect.get(Server.prototype, 'register')
-Server.prototype.register = function (name, ...others): boolean {
-  methodsServed.add(name)
-  return register.call(this, name, ...others)
+const register: (...given: readonly never[]) => boolean = Reflect.get(Server.prototype, 'register')
+Server.prototype.register = function (...given): boolean {
+  methodsServed.add(given[0])
+  return Reflect.apply(register, this, given) as boolean
 }
 
 const protoRoot = path.join(repositoryRoot, 'proto')
