@@ -129,5 +129,3 @@ await t.test('the commands that read the log work with a key, and ask for one', 
     t.equal((await tried(...words, '--as=bob')).exit, 0)
   }
 })
-
-t.end()

@@ -1,5 +1,5 @@
 /** Calls every route and method that a node or an edge registers, for the tests that look for leaks. */
-import { subscribe } from 'node:diagnostics_channel'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -36,19 +36,27 @@ type Table<Request> = Readonly<
 >
 
 const routesServed = new Set<string>()
-subscribe('fastify.initialization', (message) => {
-  const { fastify } = message as { readonly fastify: FastifyInstance }
-  fastify.addHook('onRoute', ({ method, url }) => {
-    // The page's files are the same in every cluster.
-    if (method !== 'HEAD' && !url.startsWith('/page/')) routesServed.add(`${String(method)} ${url}`)
-  })
-})
-// `t.capture` would add a teardown, after which tap ends during a setup between two tests.
-const methodsServed = new Set<string>()
-const register: (...given: readonly never[]) => boolean = Reflect.get(Server.prototype, 'register')
-Server.prototype.register = function (...given): boolean {
-  methodsServed.add(given[0])
-  return Reflect.apply(register, this, given) as boolean
+let methodsServed = (): readonly string[] => []
+
+/** Call this before the servers start. Test files can share a process, so it notes only those of the calling file. */
+export function noteWhatIsServed(): void {
+  const noteRoutes = (message: unknown): void => {
+    const { fastify } = message as { readonly fastify: FastifyInstance }
+    fastify.addHook('onRoute', ({ method, url }) => {
+      // The page's files are the same in every cluster.
+      if (method !== 'HEAD' && !url.startsWith('/page/'))
+        routesServed.add(`${String(method)} ${url}`)
+    })
+  }
+  routesServed.clear()
+  subscribe('fastify.initialization', noteRoutes)
+  t.teardown(() => void unsubscribe('fastify.initialization', noteRoutes))
+  const registered = t.capture(
+    Server.prototype,
+    'register',
+    Reflect.get(Server.prototype, 'register'),
+  )
+  methodsServed = () => registered().map(({ args }) => args[0])
 }
 
 const protoRoot = path.join(repositoryRoot, 'proto')
@@ -336,10 +344,10 @@ export async function testThatNoneIsForgotten(subjects: Subjects): Promise<void>
   await t.test('every route and method that a server has is called below', async (t) => {
     t.same([...routesServed].sort(), Object.keys({ ...routes.telling, ...routes.others }).sort())
     // Peers need the certificate of a node. Health and reflection know nothing of the state.
-    const served = [...methodsServed].filter((name) => !/^\/grpc\.|\.Peer\//.test(name))
+    const served = methodsServed().filter((name) => !/^\/grpc\.|\.Peer\//.test(name))
     const called = Object.keys({ ...methods.telling, ...methods.others }).map(
       (name) => methodOf(name).path,
     )
-    t.same(served.sort(), called.sort())
+    t.same([...new Set(served)].sort(), called.sort())
   })
 }

@@ -51,7 +51,7 @@ const trust = { genesis: cluster.genesis }
 const readerAt = async (address: string, person?: string) => {
   const readAs = person && { readAs: await cluster.readerOf(person, person) }
   const reader = connect({ addresses: [address], ca, local: true, trust, ...readAs })
-  t.after(() => reader.close())
+  t.teardown(() => reader.close())
   return reader
 }
 
@@ -201,5 +201,3 @@ for (const [server, place] of Object.entries({ node, edge })) {
     },
   )
 }
-
-t.end()

@@ -147,5 +147,3 @@ await t.test('the command names the changes that wrote the same value', async (t
   t.match(await redact(first), `change ${again.slice(0, 8)} wrote the same value at /prod/mail/to`)
   t.match(await redact(again), `change ${first.slice(0, 8)} wrote the same value at /prod/mail/to`)
 })
-
-t.end()

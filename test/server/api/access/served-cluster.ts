@@ -21,9 +21,8 @@ import { loadNodeConfig } from '../../../../src/server/node/config/index.js'
 import { composeNode } from '../../../../src/server/start/compose.js'
 import { readKeyFile } from '../../../../src/core/signing/key-file.js'
 import { run, type Ran } from '../../../cli/terminal.js'
-import type { Place } from './every-route.js'
+import { noteWhatIsServed, type Place } from './every-route.js'
 
-/** The caller must call `t.end()`. With `t.teardown`, tap would end during a setup between two tests. */
 export async function serveCluster(workingDirectory: string, ...initOptions: readonly string[]) {
   const inCluster = (...names: readonly string[]): string =>
     path.join(workingDirectory, '.countersign', ...names)
@@ -36,6 +35,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
     return ran.json.result
   }
 
+  noteWhatIsServed()
   const [host = ''] = loopbackHosts(1)
   await countersign('init', '--example', ...initOptions, `--node=node-1=${host}`)
   const config = await loadNodeConfig({
@@ -49,7 +49,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
     failed: (thrown) => t.error(thrown),
     stop: new AbortController().signal,
   })
-  t.after(() => node.stop())
+  t.teardown(() => node.stop())
   const ca = await readFile(inCluster('ca.pem'))
   const { clusterId } = JSON.parse(await readFile(inCluster('cluster.json'), 'utf8')) as {
     readonly clusterId: string
@@ -70,7 +70,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
     readAs: alice,
     deadlineMs: 120_000,
   })
-  t.after(() => client.close())
+  t.teardown(() => client.close())
 
   const changeIds: string[] = []
   /** The changes of the last command. */
@@ -116,7 +116,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
         reader: (text) => (edgeOutput += text),
       },
     )
-    t.after(async () => {
+    t.teardown(async () => {
       stopEdge.abort()
       await edgeRun
     })
