@@ -23,7 +23,7 @@ export const joinRoutes: readonly RouteRow[] = [
     path: '/join-requests',
     what: 'requests to join that nobody has proposed yet; query: person, id. POST: hand one in',
   },
-  { path: '/passkeys', what: 'the passkeys of one person; query: person' },
+  { path: '/passkeys?person=<id>', what: 'the passkeys of one person' },
 ]
 
 export interface PasskeysAnswer {

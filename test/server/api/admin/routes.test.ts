@@ -297,6 +297,7 @@ await t.test('every route of the list answers', async (t) => {
     if (['/events', '/v1/metrics', '/messages', '/previews', '/reports'].includes(path)) continue
     const url = path
       .replace('<changeId>', changeId)
+      .replace('<id>', 'alice')
       .replace('<path>', '')
       .replace('<valuePath>', '/prod/a')
     const { statusCode, body } = await server.inject(url)
