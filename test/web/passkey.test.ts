@@ -20,7 +20,8 @@ async function withAuthenticator(t: Test, featureLevel: number, options: object 
   const here = await pageHarnessOf(t, harness, '/key')
   const { page, node } = here
   // The node looks a person's passkeys up in its present state.
-  Object.assign(node.present, { list: harness.machine.reads.list })
+  const { reads } = harness.machine
+  Object.assign(node.present, { list: reads.list.bind(reads) })
   await page.getByText('Passkeys do not work at an IP address.').waitFor()
   await page.getByRole('link', { name: /^at localhost:\d+$/ }).click()
   await page.getByLabel('Your id', { exact: true }).fill('carol')
