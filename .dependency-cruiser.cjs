@@ -36,6 +36,7 @@ const allowed = {
   'client/api': { types: engine, npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption'], node: 'any' },
   'client/replica': { types: engine, node: ['crypto', 'timers'] },
   'client/library': { types: engine, npm: ['@openfeature/server-sdk'], node: 'any' },
+  'client/login': { npm: ['jose', 'openid-client'] },
   'client/changes': { node: 'any' },
 
   'server/storage': { types: engine, npm: ['level', 'crc-32'], node: ['fs', 'os', 'path'] },
@@ -73,7 +74,7 @@ const inner = Object.entries({
   domain: ['kubernetes/comparison'],
   'client/api': ['follow', 'invitations'],
   'server/node': ['config', 'transport', 'tracing'],
-  'server/api': ['access', 'admin', 'grpc', 'http', 'reading', 'invitations', 'maintenance', 'reports', 'trials'],
+  'server/api': ['access', 'admin', 'grpc', 'http', 'reading', 'invitations', 'login', 'maintenance', 'reports', 'trials'],
   tasks: ['pull-requests/forge', 'provisioning/launcher'],
   daemons: ['edge', 'file-agent', 'kubernetes/admission', 'kubernetes/apply', 'made-up', 'mcp', 'witness', 'exec', 'trial',
     'check', 'runner', 'sandbox'],

@@ -9,7 +9,7 @@ const wings = {
   domain: ['kubernetes', 'deployments', 'wording/documents', 'risk', 'rollouts', 'incidents', 'queries', 'formats',
     'wording/review'],
   wire: [],
-  client: ['api', 'replica', 'library', 'changes'],
+  client: ['api', 'replica', 'library', 'login', 'changes'],
   server: ['storage', 'node', 'api', 'start'],
   tasks: ['evidence', 'verify-log', 'file-sync', 'pipeline-gate', 'secret-exposure', 'service-lifecycle', 'people',
     'federation', 'pull-requests', 'provisioning', 'backups'],

@@ -474,6 +474,12 @@ const rows = {
   MALFORMED_REQUEST: wrongInput(
     'The request cannot be decoded. Check the client against proto/countersign/v1.',
   ),
+  LOGIN_REFUSED: forbidden(
+    'The login was not accepted. The message says why (docs/operating/login.md#if-a-login-fails).',
+  ),
+  PROVIDER_UNAVAILABLE: unavailable(
+    'The login provider did not answer. Try again later, or work with your key.',
+  ),
   CALLER_REFUSED: forbidden(
     'This port does not accept requests from this caller. Call from the same machine without a proxy, or have the operator set `http.config` or `http.messages` (docs/reference/configuration.md).',
   ),

@@ -77,3 +77,16 @@ export function withoutFailedValue(message: string): string {
   const at = message.lastIndexOf(setBeforeMark)
   return at < 0 ? message : `the value${message.slice(at)}`
 }
+
+/** The last line of the reason of a change that adds somebody who has logged in. */
+export const withIdToken = (reason: string, idToken: string): string =>
+  `${reason}\n\nID token: ${idToken}`
+
+export function splitIdToken(reason: string): {
+  readonly reason: string
+  readonly idToken?: string
+} {
+  const found = /\n\nID token: ([\w-]+\.[\w-]+\.[\w-]+)$/.exec(reason)
+  if (found?.[1] === undefined) return { reason }
+  return { reason: reason.slice(0, found.index), idToken: found[1] }
+}

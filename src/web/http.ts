@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { CountersignError } from '../base/errors.js'
 import { addressOf } from './addresses.js'
 import { createState } from './state.js'
+import { currentRevision } from './store.js'
 
 export interface Failure {
   /** A code from docs/reference/errors.md, `UNREACHABLE`, or a proxy's status such as `HTTP_401`. */
@@ -36,10 +37,10 @@ export function failureOf(thrown: unknown): Failure {
   return { code, message, retryable: false, ...(code === 'SECRET_NOT_SEALED' && { secretPaths }) }
 }
 
-const privacy = createState(false)
+const refusals = createState(0)
 
-/** Reports whether the node has refused a request because the cluster is private. */
-export const useIsPrivate = (): boolean => privacy.use((isPrivate) => isPrivate)
+/** Counts the requests that were refused because the cluster is private. */
+export const usePrivateRefusals = (): number => refusals.use((count) => count)
 
 let readToken = (): Promise<string | null> => Promise.resolve(null)
 
@@ -64,6 +65,8 @@ async function request<T>(
   try {
     const [headers, token] = [new Headers(init.headers), await readToken()]
     if (token !== null) headers.set('countersign-token', token)
+    // Behind a shared address, the node that answers may not be the one that announced the latest change.
+    headers.set('countersign-index', String(currentRevision()))
     const response = await fetch(addressOf(path), { ...init, headers })
     if (response.ok) return { kind: 'ready', value: await read(response) }
     return { kind: 'failed', failure: await failureIn(response) }
@@ -77,7 +80,7 @@ async function failureIn(response: Response): Promise<Failure> {
   const body = (await response.json().catch(() => null)) as { readonly error?: Failure } | null
   if (typeof body?.error?.code === 'string') {
     const { error } = body
-    if (error.details?.isPrivate === true) privacy.set(true)
+    if (error.details?.isPrivate === true) refusals.set(refusals.get() + 1)
     return error.code === 'TOKEN_REFUSED' ? { ...error, message: foreignToken } : error
   }
   const { status } = response
@@ -132,4 +135,9 @@ export function useAnswer<T>(path: string | null, version: number | string = 0):
     refresh.current?.()
   }, [path, version])
   return kept?.path === path ? kept.answer : { kind: 'waiting' }
+}
+
+export function postJson<T>(path: string, body: object): Promise<Settled<T>> {
+  const headers = { 'content-type': 'application/json' }
+  return fetchJson<T>(path, { method: 'POST', headers, body: JSON.stringify(body) })
 }

@@ -3,12 +3,14 @@
  * and a browser cannot show different things. Preact, because React is ten times the code for what is used here.
  */
 import { options, render } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { watchLog } from './audit-log/watched-log.js'
 import { findExamplePeople } from './example/example-people.js'
-import { readWith, useIsPrivate } from './http.js'
+import { readWith, usePrivateRefusals } from './http.js'
 import { trackScrollPositions } from './scroll-position.js'
-import { readToken } from './keys/read-token.js'
-import { recallSigner, useSigner } from './keys/signer.js'
+import { readToken, useHasToken } from './keys/read-token.js'
+import { recallSigner } from './keys/signer.js'
+import { refreshLogin, resumeLogin, useLogin } from './login/login.js'
 import { Empty } from './parts/answered.js'
 import { onDemand } from './parts/on-demand.js'
 import { useRoute, type Route } from './routes.js'
@@ -39,12 +41,14 @@ const Propose = onDemand(async () => (await import('./values/propose.js')).Propo
 const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
 const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
+const JoinByLogin = onDemand(async () => (await import('./login/join-by-login.js')).JoinByLogin)
 const Add = onDemand(async () => (await import('./join/propose-request.js')).ProposeRequest)
 
 /** These work without a key in a private cluster. The audit log shows its checkpoints. */
 const openViews: readonly Route['view'][] = [
   'key',
   'join',
+  'invitation',
   'verify',
   'nodes',
   'node',
@@ -54,8 +58,13 @@ const openViews: readonly Route['view'][] = [
 
 function Page() {
   const route = useRoute()
-  const [isPrivate, signer] = [useIsPrivate(), useSigner()]
-  const isRefused = isPrivate && signer === null && !openViews.includes(route.view)
+  const [refusals, hasToken, { email }] = [usePrivateRefusals(), useHasToken(), useLogin()]
+  // A refusal may mean that the session has ended, or that the cluster has just become private.
+  useEffect(() => {
+    if (refusals > 0) void refreshLogin()
+  }, [refusals])
+  const isStranger = !hasToken && email === undefined
+  const isRefused = refusals > 0 && isStranger && !openViews.includes(route.view)
   return <Shell route={route}>{isRefused ? <PrivateCluster /> : <View route={route} />}</Shell>
 }
 
@@ -102,6 +111,8 @@ function View({ route }: { readonly route: Route }) {
     case 'key':
       return <Key query={route.query} />
     case 'join':
+      return <JoinByLogin />
+    case 'invitation':
       return <Join key={route.id} token={route.id} />
     case 'add':
       return <Add key={location.hash} query={route.query} />
@@ -127,10 +138,8 @@ trackScrollPositions()
 listen()
 watchLog()
 // A view that began without the stored key would read anonymously, and offer to create a key in its place.
-void Promise.race([
-  recalled,
-  new Promise((resolve) => setTimeout(resolve, storagePatienceMs)),
-]).then(() => {
+const patience = new Promise((resolve) => setTimeout(resolve, storagePatienceMs))
+void Promise.all([Promise.race([recalled, patience]), resumeLogin()]).then(() => {
   document.body.replaceChildren()
   render(<Page />, document.body)
 })

@@ -6,7 +6,7 @@ export type Route =
   | { readonly view: ItemView; readonly id: string; readonly query: Query }
   | { readonly view: 'unknown'; readonly path: string }
 
-type ItemView = 'change' | 'node' | 'incident' | 'join' | 'service'
+type ItemView = 'change' | 'node' | 'incident' | 'invitation' | 'service'
 
 const listViews = [
   'nodes',
@@ -20,6 +20,7 @@ const listViews = [
   'propose',
   'rollback',
   'add',
+  'join',
   'deployments',
   'incidents',
   'audit',
@@ -36,7 +37,7 @@ const items = new Map<string, ItemView>([
   ['changes', 'change'],
   ['nodes', 'node'],
   ['incidents', 'incident'],
-  ['join', 'join'],
+  ['join', 'invitation'],
   ['services', 'service'],
 ])
 

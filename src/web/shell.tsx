@@ -8,6 +8,7 @@ import { useScrollPosition } from './scroll-position.js'
 import { keyLink } from './keys/key-link.js'
 import { FollowKey } from './keys/key-status.js'
 import { useSigner } from './keys/signer.js'
+import { useLogin } from './login/login.js'
 import { HealthLine, StaleWarning } from './nodes/connection.js'
 import { onDemand } from './parts/on-demand.js'
 import { Time } from './parts/time.js'
@@ -38,6 +39,7 @@ export function Shell({
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   const isExample = useExamplePeople().length > 0
   const signer = useSigner()
+  const { email } = useLogin()
   const main = useRef<HTMLElement>(null)
   const isOld = useLive(({ lostSince, trouble }) => lostSince !== null || trouble !== null)
   useScrollPosition(main, 'id' in route ? `${route.view} ${route.id}` : route.view)
@@ -67,7 +69,7 @@ export function Shell({
           href={signer === null ? keyLink() : '#/key'}
           aria-current={route.view === 'key' ? 'page' : undefined}
         >
-          {signer === null ? 'Open your key' : signer.person}
+          {signer?.person ?? email?.replace(/@.*/, '') ?? 'Open your key'}
         </a>
       </header>
       {isExample && clusterId !== undefined && <ExampleBar {...{ route, clusterId }} />}

@@ -57,6 +57,7 @@ const packageRules: Readonly<Record<string, string>> = {
   'client/api': 'commander',
   'client/changes': 'pino',
   'client/library': 'commander',
+  'client/login': 'pino',
   'client/replica': 'pino',
   'core/approval': 'ajv',
   'core/audit': 'level',

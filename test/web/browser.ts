@@ -78,9 +78,9 @@ export async function pageHarness(t: Test, options: PageOptions = {}): Promise<P
 export async function visit(
   t: Test,
   url: string,
-  options: Pick<PageOptions, 'width' | 'dark'> = {},
+  options: Pick<PageOptions, 'width' | 'dark'> & { readonly trustsAnyCertificate?: boolean } = {},
 ): Promise<Pick<PageHarness, 'page' | 'complaints'>> {
-  const page = await browser.newPage()
+  const page = await browser.newPage({ ignoreHTTPSErrors: options.trustsAnyCertificate === true })
   t.teardown(() => page.close())
   // This limit only ends a wait that hangs. Playwright's 30 s are too few on a busy machine.
   page.context().setDefaultTimeout(120_000)

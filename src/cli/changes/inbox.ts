@@ -1,4 +1,6 @@
 /** `countersign inbox`, which is `changes --waiting`. The node ranks the changes, as it does for the page. */
+import { membersOf, textOf } from '../../base/unknown-json.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import type { Command } from 'commander'
 import { isSystemPath } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -6,7 +8,12 @@ import { ignoreFailure, usage } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
-import { addCommand, asksText, type JoinRequestRow } from '../../client/api/invitations/index.js'
+import {
+  invitationLimits,
+  addCommand,
+  asksText,
+  type JoinRequestRow,
+} from '../../client/api/invitations/index.js'
 import {
   groupLinked,
   linkedTitle,
@@ -231,7 +238,15 @@ async function waitingRequests(
   if (rows.length === 0) return []
   // Imported lazily, because most inboxes have no request.
   const { openedIn } = await import('../people/invited.js')
-  return rows.flatMap(({ json, inviter, isContested }) =>
+  const { loginRequestIn } = await import('../people/logged-in.js')
+  const { clusterId } = await session.cluster()
+  const loggedIn = rows.flatMap(({ json, inviter, isContested }) =>
+    loginRequestIn(json, clusterId).map(({ person: id, shortCode, signed }) => {
+      const asked = { adds: 'person', id, groups: [], ...claimsIn(signed.idToken) } as const
+      return { ...asked, inviter, shortCode, isContested }
+    }),
+  )
+  const invited = rows.flatMap(({ json, inviter, isContested }) =>
     openedIn(json).map(({ terms: { adds, id, groups, notAfter, program }, shortCode }) => {
       return {
         adds,
@@ -245,6 +260,13 @@ async function waitingRequests(
       }
     }),
   )
+  return [...invited, ...loggedIn]
+}
+
+function claimsIn(idToken: string): { readonly email: string; readonly notAfter: number } {
+  const payload = Buffer.from(idToken.split('.')[1] ?? '', 'base64url').toString()
+  const { email, iat } = membersOf(tryParseJson(payload))
+  return { email: textOf(email), notAfter: Number(iat) * 1000 + invitationLimits.lifeMsMax }
 }
 
 function requestLines(
@@ -253,7 +275,14 @@ function requestLines(
   dirOption: string,
 ): string[] {
   return requests.flatMap((request) => {
-    const { id, inviter, shortCode, isContested } = request
+    const { id, inviter, email, shortCode, isContested } = request
+    if (email !== undefined) {
+      const rival = isContested ? style.red(` Another request has the same id or address.`) : ''
+      return [
+        `${id} asks to join after a login as ${escapeLine(email)}, fingerprint ${shortCode}.${rival}`,
+        `  ${addCommand(request, isContested)} --group GROUP${dirOption}`,
+      ]
+    }
     return [
       `${id} ${escapeLine(asksText(request))}. Invited by ${escapeLine(inviter)}, fingerprint ${style.bold(shortCode)}`,
       isContested

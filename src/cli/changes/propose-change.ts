@@ -17,6 +17,7 @@ import {
 import { compareRevisions, differenceText } from '../../domain/wording/review/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import {
+  withLoginVerdict,
   composeChange,
   previewMessage,
   refuseUnchanged,
@@ -129,7 +130,7 @@ async function reportSetAlready(
 
 interface OpsRequest extends Pick<
   ChangeRequest,
-  'ops' | 'target' | 'rollback' | 'lasts' | 'isEntered' | 'notSecret'
+  'ops' | 'target' | 'rollback' | 'lasts' | 'isEntered' | 'notSecret' | 'idToken'
 > {
   readonly title: string
   readonly reason: string | undefined
@@ -167,7 +168,8 @@ async function confirmUnchanged(
     const isAtOnce = isChoice(shown.use)
     // The proof of an old value can take seconds. Nobody would read it before an unattended choice is in effect.
     const isHurried = isAtOnce && !asks
-    const reviewed = await verifiedSheet(session, shown.reviewed, !output.json && !isHurried)
+    const sheet = await verifiedSheet(session, shown.reviewed, !output.json && !isHurried)
+    const reviewed = await withLoginVerdict(session, sheet)
     if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
     const needsTouch = signer.description !== undefined

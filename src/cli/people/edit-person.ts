@@ -113,7 +113,10 @@ export function define(command: Command, open: OpenSession): void {
     const value = typeof given[0] === 'string' ? given[0] : undefined
     await proposeIdentity(open(), command.opts<TextOptions>(), (found) => {
       const person = findPerson(found, text)
-      if (person.status === 'removed') {
+      // The accounts of a removed person still decide whose login is refused.
+      const { account, removeAccount } = command.opts<AccountOptions>()
+      const isOfAccounts = value === undefined && (account ?? removeAccount) !== undefined
+      if (person.status === 'removed' && !isOfAccounts) {
         throw badInput(
           `${nameOf(person)} was removed, and that cannot be undone.`,
           'Add them again with a new id: `countersign invite`.',

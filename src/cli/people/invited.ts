@@ -110,7 +110,7 @@ export function openedIn(json: string): readonly OpenedRequest[] {
   }
 }
 
-function plainCode(code: string): string {
+export function plainCode(code: string): string {
   return code.toUpperCase().replace(/[\s-]/g, '')
 }
 

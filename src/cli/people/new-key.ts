@@ -1,3 +1,4 @@
+import { accountOfEmail } from '../../domain/wording/review/index.js'
 import path from 'node:path'
 import type { Person, PersonKey, PersonKind } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
@@ -25,14 +26,18 @@ import {
 import type { TextOptions } from '../shared-options.js'
 import { findPerson, keysByPurpose, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'
+import { findLoggedIn } from './logged-in.js'
 import { proposeIdentity } from './propose-identity.js'
 
 export interface KeySource extends RequestChoice {
   readonly keyFile?: string
 }
 
-/** `invited` is set if `join` handed the request in. */
-export type FoundRequest = KeyRequest & { readonly invited?: InvitedRequest }
+/** `invited` is set if `join` handed the request in, and `idToken` if it comes from a login. */
+export type FoundRequest = KeyRequest & {
+  readonly invited?: InvitedRequest
+  readonly idToken?: string
+}
 
 export const keyFileOption = [
   '--key-file <file>',
@@ -90,7 +95,8 @@ export async function proposeNewKey(
 }
 
 /** A passkey can sign only in the browser, so it is acknowledged there. */
-export function acknowledgeText({ person, authenticator, invited }: FoundRequest): string {
+export function acknowledgeText({ person, authenticator, invited, idToken }: FoundRequest): string {
+  if (idToken !== undefined) return `When the change is active, ${person} finishes on the web page.`
   if (invited !== undefined && authenticator?.origins === undefined) {
     return `When the change is active, \`join\` finishes by itself. If ${person} has stopped it, they run it again.`
   }
@@ -130,6 +136,16 @@ export async function readKeyRequest(
   const usual = path.join(session.directory, 'people', `${id}.key-request.json`)
   if ((code ?? invitationId) === undefined && (await exists(usual))) {
     return requestIn(session, usual, id, kind)
+  }
+  // An invitation comes first, so that nobody who can log in takes the place of an invited colleague.
+  const mayLogIn = subject.adds === 'person' && kind === 'human' && invitationId === undefined
+  const isInvited =
+    mayLogIn && code === undefined && (await findInvited(session, subject, source)) !== undefined
+  const loggedIn = mayLogIn && !isInvited ? await findLoggedIn(session, id, code) : undefined
+  if (loggedIn !== undefined) {
+    const { key, idToken } = loggedIn.signed
+    const accounts = [accountOfEmail(loggedIn.email)]
+    return { ...decodeKeyRequest(key as Json, `The request of ${id}`), accounts, idToken }
   }
   const invited = await findInvited(session, subject, source)
   if (invited !== undefined) {

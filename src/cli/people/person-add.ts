@@ -78,7 +78,7 @@ export async function proposePerson(session: Session, id: string, options: Optio
     session.output.detail === 'brief' &&
     options.invitationId !== undefined &&
     request.invited?.recipient !== undefined
-  if (!isBriefService && !isOfNode(request, options))
+  if (!isBriefService && !isOfNode(request, options) && request.idToken === undefined)
     session.output.note(compareCodeText(request), '')
   const joined = groups.length === 0 ? '' : ` to ${groups.join(', ')}`
   await proposeOps(session, async () => {
@@ -101,13 +101,14 @@ export async function proposePerson(session: Session, id: string, options: Optio
       ops,
       title: options.title ?? `Add ${id} (${document.kind})${joined}`,
       reason: options.reason,
+      ...definedFields(request, ['idToken']),
     }
   })
   if (isBriefService) return
   session.output.note(
     isOfNode(request, options)
       ? 'When the change is active, the node starts to use the key automatically.'
-      : request.authenticator?.origins === undefined && request.invited === undefined
+      : (request.authenticator?.origins ?? request.invited ?? request.idToken) === undefined
         ? `When the change is active, ${id} runs: countersign key ack --as ${id}`
         : acknowledgeText(request),
   )

@@ -1,5 +1,7 @@
+import type { CountersignClient } from '../../client/api/index.js'
+import { accountOfEmail } from '../../domain/wording/review/index.js'
 import type { Command } from 'commander'
-import type { Genesis, Person } from '../../core/approval/index.js'
+import { documentIn, privacy, type Genesis, type Person } from '../../core/approval/index.js'
 import { findLeaverSecrets } from '../../tasks/secret-exposure/index.js'
 import { agentsOf, planRemoval } from '../../tasks/people/index.js'
 import { reporterId } from '../../tasks/provisioning/index.js'
@@ -31,7 +33,12 @@ export function define(command: Command, open: OpenSession): void {
         const report = async (): Promise<object> => {
           const leaver = { name: person.id, ids: [person.id], agents }
           const { lines, json } = await findLeaverSecrets(session, leaver)
-          session.output.note('', lines.map(escapeLine), founderLines(found, genesis, person))
+          session.output.note(
+            '',
+            lines.map(escapeLine),
+            founderLines(found, genesis, person),
+            await loginLines(client, person),
+          )
           return json
         }
         const plan = { ...planRemoval(found, genesis, person, readers, to), report }
@@ -47,6 +54,24 @@ one change. The id cannot be used again. For a temporary absence use
 \`countersign person suspend\`. If they sponsor pipelines or AI agents, a second
 change gives those a new sponsor. One command approves both. It then names the
 secrets that they have seen, which you should rotate.`
+
+/** The nodes end a login only if they know its address. */
+async function loginLines(
+  client: CountersignClient,
+  { id, kind, accounts = [] }: Person,
+): Promise<string[]> {
+  if (kind !== 'human' || accounts.some((one) => one.startsWith(accountOfEmail('')))) return []
+  const { value: entries } = await client.list('/sys/readers/')
+  const { login } =
+    documentIn(
+      'readers',
+      entries.find(({ path }) => path === privacy.path),
+    ) ?? {}
+  if (login === undefined) return []
+  return [
+    `${id} can still read by logging in, until ${login.issuer} removes them. To end that too: countersign person rename ${id} --account ${accountOfEmail('ADDRESS')}`,
+  ]
+}
 
 /** Genesis names the founders, but not which of them ran `init`, nor where its files are now. */
 function founderLines({ governed }: Governance, genesis: Genesis, { id, kind }: Person): string[] {

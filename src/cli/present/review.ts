@@ -82,7 +82,7 @@ function writeLines(
   reviewed: Reviewed,
   { style, detail, stage = 'proposal', notes }: ReviewOptions,
 ): string[] {
-  const { body, diff, rollbackDiff, defaults, pastDiff } = reviewed
+  const { body, diff, rollbackDiff, defaults, pastDiff, login } = reviewed
   const state = stage === 'preview' || stage === 'proposal' ? 'OPEN' : stage
   const maySumUp = detail === 'brief' && isOpen(state) && rollbackDiff.length === 0
   const summary = maySumUp ? newServiceLines(diff, style) : undefined
@@ -101,7 +101,8 @@ function writeLines(
     ],
     reviewed.missing.length > 0 &&
       style.red(`Large values that are not available and not shown: ${reviewed.missing.length}`),
-    isOpen(state) && diff.flatMap(newKeyLines),
+    isOpen(state) && diff.flatMap((item) => newKeyLines(item, login?.keyId)),
+    login !== undefined && (login.keyId === undefined ? style.red : style.bold)(login.text),
   ])
 }
 
@@ -162,13 +163,13 @@ export function fact(name: string, value: string): string[] {
   return [`  ${name.padEnd(11)} ${value}`]
 }
 
-function newKeyLines({ path, before, after }: DiffView): string[] {
+function newKeyLines({ path, before, after }: DiffView, vouchedKeyId?: string): string[] {
   const recipient = newRecipientCheck(path, before, after)
   if (recipient !== undefined) return [recipient]
   if (before !== undefined) return []
   const node = newNodeCheck(path, after)
   if (node !== undefined) return [node]
-  const key = newKeyCheck(path, after)
+  const key = newKeyCheck(path, after, vouchedKeyId)
   if (key === undefined) return []
   return [`New key of ${key.owner}: its fingerprint is ${key.code}. ${key.check}`]
 }

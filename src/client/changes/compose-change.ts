@@ -93,7 +93,7 @@ export async function composeChange(
     rollbackDiff,
     missing: [],
     writers,
-    ...definedFields({ rationale }),
+    ...definedFields({ rationale, idToken: request.idToken }),
     ...(deployment?.risk !== undefined && { deploymentRisk: deployment.risk }),
   }
   return { message, reviewed }

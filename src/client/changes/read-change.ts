@@ -25,6 +25,7 @@ import {
   type RollbackWrites,
 } from '../../domain/wording/review/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
+import { withLoginVerdict } from './login-review.js'
 import { readSourceUnits } from './read-units.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
@@ -113,7 +114,7 @@ export async function readChange(
     defaults: genesis.defaults,
     missing: opened.missing,
     ...(await targetOf(client, body, read)),
-    ...definedFields({ rationale: opened.rationale }),
+    ...definedFields(opened, ['rationale', 'idToken']),
   }
   // Today's layouts say nothing about what a closed change did.
   const isDelivered = isCurrent && options.showsDiff !== false
@@ -131,7 +132,9 @@ export async function readChange(
     ...(leftOut.length > 0 && { leftOut }),
     opened,
     revision,
-    reviewed: isDelivered ? await deliveredSheet(access, reviewed, read) : reviewed,
+    reviewed: isDelivered
+      ? await withLoginVerdict(access, await deliveredSheet(access, reviewed, read))
+      : reviewed,
     moved,
     writers: claimed.writers,
     ...(isDelivered && { sourceUnits: await readSourceUnits(client, change, read) }),

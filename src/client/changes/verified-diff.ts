@@ -13,6 +13,7 @@ import {
 import {
   withoutProof,
   type ClaimedDiff,
+  type LoginVerdict,
   type ShownDiff,
 } from '../../domain/wording/review/index.js'
 import { canonicalText, sha256Hex } from '../../core/signing/index.js'
@@ -156,6 +157,9 @@ export interface Reviewed {
   /** The deadlines from the trusted genesis, for the sentences about a rule that sets or drops its own. */
   readonly defaults?: Genesis['defaults']
   readonly rationale?: string
+  readonly idToken?: string
+  /** What the check of `idToken` has shown. */
+  readonly login?: LoginVerdict
   /** The title of the change that a rollback undoes, from its signed bytes. */
   readonly targetTitle?: string
   /** The risk of the code that the change deploys, if the Git clone is available. */

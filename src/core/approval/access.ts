@@ -2,12 +2,13 @@
  * Who can read and open what, before and after some documents are written (docs/reference/approval-model.md#access). The rules that bind
  * a change, the delay of a weakening, the review and rollbacks all take their answer from {@link findWidenings}.
  */
+import { admitsNewLogins } from './documents/login-readers.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { pathOf, type GovernedDocument } from './documents/registry.js'
 import type { Group, Person, PersonKey, Readers, Service } from './documents/types.js'
 import { globCovers, parsedGlobs } from './forms/path.js'
 import { isMember, sortedIds, type Governed } from './governed.js'
-import { documentsAgainst, everyMember, overlapsSome } from './read-rights.js'
+import { documentsAgainst, everyLogin, everyMember, overlapsSome } from './read-rights.js'
 import { isWithin, serviceScopeOf } from './service-scope.js'
 import type { Glob, Id, Path } from './types.js'
 
@@ -118,10 +119,9 @@ function findNewReaders(comparison: Comparison, places: readonly Place[]): reado
     found.push({ ...common, who: null, globs: lifted, by: [pathOf({ kind: 'readers', name })] })
   }
   if (now === undefined) return found
-  if (now.members && !old.members) {
-    const by = [pathOf({ kind: 'readers', name })]
-    found.push({ ...common, who: everyMember, globs: old.paths, by })
-  }
+  const byItself = { ...common, globs: old.paths, by: [pathOf({ kind: 'readers', name })] }
+  if (now.members && !old.members) found.push({ ...byItself, who: everyMember })
+  if (admitsNewLogins(old.login, now.login)) found.push({ ...byItself, who: everyLogin })
   const causes = new Map<Id, Place[]>()
   for (const place of places) {
     for (const id of whoMayGain(comparison, now, place)) {

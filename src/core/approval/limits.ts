@@ -161,6 +161,8 @@ export const limits = {
   accountBytesMax: 128,
   /** `accounts` of a person. */
   accountsMax: 16,
+  /** The issuer, the client id, a group or a claim in `login` of a read restriction. */
+  loginNameBytesMax: 200,
   /** Globs in an AI agent's `scope`. */
   scopeGlobsMax: 64,
   /** `perDay` of an AI agent's quota. Unlisted. */

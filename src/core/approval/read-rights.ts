@@ -29,6 +29,9 @@ export interface Restriction extends Readers {
 /** Stands for a member whom no document names, to ask what all members may read. It is no valid id. */
 export const everyMember = '*'
 
+/** Stands for the people whom `login` of a document names, where access is worded. It is no valid id. */
+export const everyLogin = '@'
+
 /** Reports whether the document makes the cluster private. */
 export const isPrivacy = ({ members, paths }: Readers): boolean =>
   members === true && paths.includes('/**')

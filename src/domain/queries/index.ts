@@ -1,7 +1,7 @@
 /** Reads the replicated state: views for readers, the input of risk reports, evidence, and replays of the audit log. */
 export type * from './views.js'
 export type * from './incidents/incident-view.js'
-export { filterOf, ReadFilter, restrictedText } from './access/read-filter.js'
+export { filterOf, namesLogin, ReadFilter, restrictedText } from './access/read-filter.js'
 export type { Shown } from './access/read-filter.js'
 export { lastChangeIn, shownByReceipt } from './access/shown-by-receipt.js'
 export { envelopeInLeaf, type Difference } from './audit/entry-replay.js'

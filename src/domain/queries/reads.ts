@@ -1,4 +1,5 @@
 /** Reads of the applied state. They return plain data, never the tables themselves. */
+import type { LoginReaders } from '../../core/approval/documents/types.js'
 import {
   isAtOrBelow,
   later,
@@ -159,7 +160,7 @@ export interface MachineReads {
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
   /** Returns what this person may read now. Null is an anonymous reader. */
-  filterFor(person: Id | null): ReadFilter
+  filterFor(person: Id | null, login?: LoginReaders): ReadFilter
   milestones(changeId: Hex16): Milestones
   /** Returns no writes for an unknown change. */
   firstWrites(changeId: Hex16): FirstWrites
@@ -273,7 +274,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       const change = current().state.changes.get(changeId)
       return change === undefined ? [] : pathsOfAll(current(), change)
     },
-    filterFor: (person) => filterFor(current, person),
+    filterFor: (person, login) => filterFor(current, person, login),
     milestones: (changeId) => {
       const change = current().state.changes.get(changeId)
       return change === undefined ? {} : milestonesOf(current(), change)

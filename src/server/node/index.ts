@@ -18,6 +18,7 @@ export {
   knownMembers,
   OwnCertificates,
   readAuditKeys,
+  readConfigured,
   readGenesis,
   readNodeKey,
   readTls,

@@ -1,5 +1,6 @@
 import { features } from '../../core/approval/index.js'
 import { parseAddress } from '../../base/address.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { pageUrlOf } from '../node/config/index.js'
 import { asJson, canonicalText } from '../../core/signing/index.js'
 import {
@@ -12,10 +13,12 @@ import {
 import { servesLogToAll, Callers, RateLimit } from '../api/access/index.js'
 import type { Engine } from './engine.js'
 import { readExampleKeys } from './example.js'
+import { loginsOf, pagePortOf } from './page.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { Watching } from './watching.js'
 import { defaultLimits, logInTunnel, startApi } from '../api/grpc/index.js'
 import { Mailbox, Register, repeatWithdrawals } from '../api/invitations/index.js'
+import { withLoginRequests } from '../api/login/index.js'
 import { Maintenance } from '../api/maintenance/index.js'
 import { showingExpectedStages } from '../api/reading/index.js'
 import type { StopOrder } from './stop-order.js'
@@ -74,6 +77,8 @@ export async function startPorts(
     save: (records) => keepInvitations(config.dataDirectory, records),
   })
   const mailbox = new Mailbox({ node, register, wallMs: shared.wallMs, ca })
+  const logins = await loginsOf(parts, node)
+  const requests = withLoginRequests(mailbox, { node, logins, wallMs: shared.wallMs })
   let genesis: string | undefined
   const files = () => ({
     ca: ca(),
@@ -100,7 +105,7 @@ export async function startPorts(
     ...shared,
     // Older readers refuse the genesis of a newer cluster, so there a caller that names no level is not one of them.
     ...(isOlderCluster && { onOlderReader }),
-    invitations: { mailbox, files, addresses },
+    invitations: { mailbox, requests, files, addresses },
     isReady: () => node.isReady(),
     members: () => node.memberAddresses(),
     listen: config.listen.client,
@@ -144,7 +149,9 @@ export async function startPorts(
     connectionsMax: connections.status,
     config: config.http.config,
     askNode,
-    join: { mailbox, passOn: passOn('handIn') },
+    join: { mailbox: requests, passOn: passOn('handIn') },
+    logins,
+    ...definedFields({ page: pagePortOf(parts) }),
     messages: {
       callers: config.http.messages,
       noise: new RateLimit(defaultLimits.noisePerAddress),

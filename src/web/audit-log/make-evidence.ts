@@ -1,5 +1,5 @@
 /** Makes the files of evidence in the browser, with the code of `countersign audit export --evidence`. */
-import { standingPrefix, type Readers } from '../../core/approval/index.js'
+import { documentsIn, standingPrefix, type Readers } from '../../core/approval/index.js'
 import { tileAt, tileWidthMax } from '../../core/audit/index.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -22,7 +22,7 @@ import { fetchBytes, fetchJson, type Settled } from '../http.js'
 import { readToken } from '../keys/read-token.js'
 import { namedRestores } from '../named-restores.js'
 import { ServedLog } from './served-log.js'
-import type { ChangesView } from '../../server/api/admin/index.js'
+import type { ChangesView, EntriesAnswer } from '../../server/api/admin/index.js'
 
 export interface MadeEvidence extends Pick<EvidenceCheck, 'verdict' | 'findings'> {
   readonly evidence: Evidence
@@ -95,17 +95,12 @@ async function servedSource(): Promise<EvidenceSource> {
   }
 }
 
-interface ReadersPage {
-  readonly entries: readonly { readonly value: Readers }[]
-  readonly next: string | null
-}
-
 /** Throws CALLER_REFUSED if this node shows the caller no values at all. */
 async function restrictionsAfter(after: string): Promise<readonly Readers[]> {
-  const address = `/config${readersFolder}${after && `?after=${after}`}`
-  const { entries, next } = valueOf(await fetchJson<ReadersPage>(address))
+  const address = `/values/entries?prefix=${readersFolder}${after && `&after=${after}`}`
+  const { items, next } = valueOf(await fetchJson<EntriesAnswer>(address))
   const later = next === null ? [] : await restrictionsAfter(next)
-  return [...entries.map(({ value }) => value), ...later]
+  return [...documentsIn('readers', items), ...later]
 }
 
 async function standingChangesBefore(before: number): Promise<ChangesView['changes']> {

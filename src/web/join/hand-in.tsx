@@ -1,10 +1,7 @@
 /** Hands in the request for a new key, and repeats that while it waits, because nodes keep requests in memory only. */
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import {
-  signRequest,
-  type HandedIn,
-  type MemberInvitation,
-} from '../../client/api/invitations/index.js'
+import type { HandedIn } from '../../client/api/invitations/index.js'
 import { fetchJson, type Answer } from '../http.js'
 import { keyRequestOf } from '../keys/key-request.js'
 import type { Signer } from '../keys/signer.js'
@@ -15,14 +12,17 @@ import { useSettled } from '../values/node-values.js'
 const repeatAfterMs = 5000
 
 interface HandInProps {
-  readonly invitation: MemberInvitation
   readonly signer: Signer
+  /** Adds the invitation or the login to the key's own request. */
+  readonly requestOf: (key: object) => object
+  readonly rivalText: string
+  readonly whenExpired?: ComponentChildren
 }
 
-export function HandIn({ invitation, signer }: HandInProps) {
+export function HandIn({ signer, requestOf, rivalText, whenExpired }: HandInProps) {
   const [attempt, setAttempt] = useState(0)
   const body = useSettled(
-    async () => JSON.stringify(signRequest(invitation, { key: await keptRequestOf(signer) })),
+    async () => JSON.stringify(requestOf(await keptRequestOf(signer))),
     `${signer.keyId} ${attempt}`,
   )
   const answer = useRepeatedPost(body.kind === 'ready' ? body.value : null)
@@ -39,18 +39,23 @@ export function HandIn({ invitation, signer }: HandInProps) {
     )
   }
   if (answer.kind === 'waiting') return <p role="status">Handing in your request …</p>
-  if (answer.kind === 'failed') return <FailureNote failure={answer.failure} />
+  if (answer.kind === 'failed')
+    return (
+      <>
+        <FailureNote failure={answer.failure} />
+        {answer.failure.code === 'EXPIRED' && whenExpired}
+      </>
+    )
   const { rivals } = answer.value
   return (
     <>
       <p role="status">
-        Your request is handed in. It waits for a member to propose it. Keep this page open, or open
-        the link again later.
+        Your request is handed in. It waits for a member to propose it. Keep this page open, or come
+        back to it later.
       </p>
       {rivals.length > 0 && (
         <Notice tone="bad">
-          This invitation was also used with another key: {rivals.join(', ')}. If that was not you,
-          tell the person who invited you.
+          {rivalText}: {rivals.join(', ')}. If that was not you, tell a member of the cluster.
         </Notice>
       )}
     </>

@@ -1,27 +1,24 @@
-/** The view behind an invitation's link. Each step follows from the open key and the log, so a reload loses nothing. */
-import { useRef } from 'preact/hooks'
+/** The view behind an invitation's link.  */
 import { computeClusterId } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   decodeInvitation,
   isForHuman,
+  signRequest,
   type MemberInvitation,
 } from '../../client/api/invitations/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { fetchBytes } from '../http.js'
-import { Acknowledge } from '../keys/acknowledge.js'
-import { useKeyObstacle } from '../keys/can-sign.js'
-import { useKeyStatus } from '../keys/key-status.js'
-import { useSigner, type Signer } from '../keys/signer.js'
-import { Answered, FailureNote } from '../parts/answered.js'
-import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { useSigner } from '../keys/signer.js'
+import { Answered } from '../parts/answered.js'
+import { Notice, PageHeader } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { Age, useNow } from '../parts/time.js'
-import { linkTo } from '../routes.js'
 import { useLive, type StatusView } from '../store.js'
 import { useSettled, valueIn } from '../values/node-values.js'
 import { HandIn } from './hand-in.js'
 import { NewKey } from './new-key.js'
+import { Progress } from './progress.js'
 
 export function Join({ token }: { readonly token: string }) {
   const status = useLive(({ nodeState }) => nodeState?.status)
@@ -99,7 +96,16 @@ function Invited({
         />
       </div>
       {isOwn ? (
-        <Progress {...{ invitation, signer }} />
+        <Progress
+          signer={signer}
+          advice="Tell it to those who approve, in person or in a call. They must see the same fingerprint."
+        >
+          <HandIn
+            signer={signer}
+            requestOf={(key) => signRequest(invitation, { key })}
+            rivalText="This invitation was also used with another key"
+          />
+        </Progress>
       ) : isExpired ? (
         <Notice tone="bad">This invitation has expired. Ask for a new one.</Notice>
       ) : !isSecureContext ? (
@@ -116,76 +122,5 @@ function Invited({
         <NewKey {...{ terms, status }} />
       )}
     </>
-  )
-}
-
-function Progress({
-  invitation,
-  signer,
-}: {
-  readonly invitation: MemberInvitation
-  readonly signer: Signer
-}) {
-  const status = useKeyStatus()
-  const obstacle = useKeyObstacle()
-  const proposedIn = useRef<string | undefined>(undefined)
-  if (status.kind === 'checking') return null
-  if (status.kind === 'unreadable') return <FailureNote failure={status.failure} />
-  if (status.kind === 'unregistered') {
-    const { changeId } = status
-    proposedIn.current = changeId ?? proposedIn.current
-    const change = linkTo(['changes', proposedIn.current ?? ''])
-    return (
-      <Panel title="Your fingerprint">
-        <div class="stack">
-          <p>
-            <code class="key-code">{shortCode(signer.keyId)}</code>
-          </p>
-          <p>
-            Tell it to those who approve, in person or in a call. They must see the same
-            fingerprint.
-          </p>
-          {changeId === undefined && proposedIn.current !== undefined && (
-            <Notice tone="warn">
-              <a href={change}>The change that would add your key</a> is no longer open.
-            </Notice>
-          )}
-          {changeId === undefined ? (
-            <HandIn {...{ invitation, signer }} />
-          ) : (
-            <p role="status">
-              <a href={change}>The change that adds your key</a> is proposed. It has not taken
-              effect yet.
-            </p>
-          )}
-        </div>
-      </Panel>
-    )
-  }
-  const { state, countsFrom } = status.standing
-  if (state === 'pending') {
-    return (
-      <Panel title="Your key is approved">
-        <p>One step is left: your key confirms that it has arrived.</p>
-        <Acknowledge signer={signer} isDue isAutomatic={signer.passkey === undefined} />
-      </Panel>
-    )
-  }
-  if (obstacle !== null) return <Notice tone="warn">{obstacle.text}</Notice>
-  return (
-    <Notice tone="good">
-      <p role="status">
-        You have joined. This browser signs as {signer.person}.{' '}
-        {state === 'waiting' && (
-          <>
-            Your approvals count in changes that are proposed after the cool-off, which ends{' '}
-            {countsFrom === undefined ? 'later' : <Age ms={countsFrom} />}.
-          </>
-        )}
-      </p>
-      <p>
-        <a href="#/">See what waits for you</a>
-      </p>
-    </Notice>
   )
 }

@@ -11,7 +11,14 @@ import { Notice, Panel } from '../parts/layout.js'
 import type { StatusView } from '../store.js'
 import { useAttempt } from '../values/node-values.js'
 
-export function NewKey({ terms, status }: { readonly terms: Terms; readonly status: StatusView }) {
+interface NewKeyProps {
+  readonly terms: Pick<Terms, 'id' | 'clusterId'>
+  readonly status: StatusView
+  /** Runs once the key is stored, and before the page uses it. */
+  readonly onKept?: (signer: Signer) => Promise<void>
+}
+
+export function NewKey({ terms, status, onKept }: NewKeyProps) {
   const { attempt, isBusy, failure } = useAttempt()
   const holder = { person: terms.id, clusterId: terms.clusterId }
   const withPasskey = async (): Promise<Signer> => {
@@ -34,6 +41,7 @@ export function NewKey({ terms, status }: { readonly terms: Terms; readonly stat
     attempt(async () => {
       const signer = await make()
       await keepSigner(signer)
+      await onKept?.(signer)
       takeSigner(signer)
     })
   }

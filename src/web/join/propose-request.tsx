@@ -3,13 +3,16 @@ import type { PersonKey, Service } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent } from '../../client/api/in-browser.js'
 import {
+  isLoginRequest,
   isSignedBy,
+  openLoginRequest,
   openRequest,
   proposalOfRequest,
   servicePath,
 } from '../../client/api/invitations/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
+import { ProposeLogin } from '../login/propose-login.js'
 import { Answered } from '../parts/answered.js'
 import { Notice, PageHeader } from '../parts/layout.js'
 import { routeWith, type Query } from '../routes.js'
@@ -42,29 +45,48 @@ function Form(wanted: Wanted) {
   const start = useSettled(() => readRequest(wanted), clusterId)
   return (
     <Answered answer={start}>
-      {({ title, edits, inviter, isContested }) => (
-        <ProposalForm fixed={{ ops: [], asserts: [], dependsOn: [], title }} edits={edits} isFixed>
-          <p>
-            {inviter} invited <strong>{id}</strong>. Ask {id} for the fingerprint, in person or in a
-            call. Go on only if it is:
-          </p>
-          <p>
-            <code class="key-code">{code}</code>
-          </p>
-          {isContested && (
-            <Notice tone="warn">
-              There is another request for {id}. Somebody else may have the invitation.
-            </Notice>
-          )}
-        </ProposalForm>
-      )}
+      {(found) =>
+        'email' in found ? <ProposeLogin {...found} /> : <Invited {...found} {...{ id, code }} />
+      }
     </Answered>
   )
 }
 
-async function readRequest({ id, code, clusterId }: Wanted) {
+type InvitedProps = Pick<Wanted, 'id' | 'code'> & Awaited<ReturnType<typeof readInvited>>
+
+function Invited({ id, code, title, edits, inviter, isContested }: InvitedProps) {
+  return (
+    <ProposalForm fixed={{ ops: [], asserts: [], dependsOn: [], title }} edits={edits} isFixed>
+      <p>
+        {inviter} invited <strong>{id}</strong>. Ask {id} for the fingerprint, in person or in a
+        call. Go on only if it is:
+      </p>
+      <p>
+        <code class="key-code">{code}</code>
+      </p>
+      {isContested && (
+        <Notice tone="warn">
+          There is another request for {id}. Somebody else may have the invitation.
+        </Notice>
+      )}
+    </ProposalForm>
+  )
+}
+
+async function readRequest(wanted: Wanted) {
+  const { id, code, clusterId } = wanted
   const { requests } = valueIn(await fetchJson<RequestsAnswer>(routeWith('/join-requests', { id })))
+  for (const { signed, inviter: issuer, email = '', isContested } of requests) {
+    const request = isLoginRequest(signed) ? openLoginRequest(signed, clusterId) : undefined
+    if (request?.shortCode === code && request.person === id)
+      return { request, issuer, email, isContested }
+  }
+  return readInvited(wanted, requests)
+}
+
+async function readInvited({ id, code, clusterId }: Wanted, requests: RequestsAnswer['requests']) {
   const found = requests
+    .filter(({ signed }) => !isLoginRequest(signed))
     .map(({ signed }) => openRequest(signed))
     .filter(({ terms }) => terms.id === id && terms.adds !== 'node')
   const request = found.find(({ shortCode }) => shortCode === code)

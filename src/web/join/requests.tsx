@@ -23,7 +23,16 @@ export function useJoinRequests(person: string | undefined): readonly JoinReques
 }
 
 export function JoinRequest({ row }: { readonly row: JoinRequestRow }) {
-  const { adds, id, inviter, shortCode, isContested } = row
+  const { adds, id, inviter, shortCode, isContested, email } = row
+  if (email !== undefined) {
+    return (
+      <Notice tone={isContested ? 'warn' : undefined}>
+        <strong>{id}</strong> asks to join after a login as {email}.{' '}
+        {isContested && 'Another request has the same id or address. '}
+        <a href={linkTo(['add'], { id, code: shortCode })}>Choose the groups and propose it</a>
+      </Notice>
+    )
+  }
   return (
     <Notice tone={isContested ? 'warn' : undefined}>
       <strong>{id}</strong> {asksText(row)}, invited by {inviter}. Fingerprint{' '}

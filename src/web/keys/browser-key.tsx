@@ -3,6 +3,7 @@ import { escapeLine } from '../../domain/wording/review/index.js'
 import { keyKindText } from '../../domain/wording/documents/index.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
 import { shortCode } from '../../core/signing/index.js'
+import { useLogin } from '../login/login.js'
 import { FailureNote } from '../parts/answered.js'
 import { Badge, Id } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
@@ -148,6 +149,7 @@ function UnlockReading({ signer }: { readonly signer: Signer }) {
 
 function Register({ signer }: { readonly signer: Signer }) {
   const { person } = signer
+  const { email, person: member } = useLogin()
   const file = `${person}.key-request.json`
   const { attempt, failure } = useAttempt()
   const save = async (): Promise<void> => {
@@ -155,6 +157,11 @@ function Register({ signer }: { readonly signer: Signer }) {
   }
   return (
     <Panel title="Register the key">
+      {email !== undefined && member === undefined && (
+        <p>
+          <a href="#/join">Ask to join with your login</a>, or send the request yourself:
+        </p>
+      )}
       <ol class="key-steps">
         <li>
           <button type="button" class="plain" onClick={() => attempt(save)}>

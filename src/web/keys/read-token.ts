@@ -1,11 +1,13 @@
 /** Read tokens signed with the open key, so that its owner sees the restricted values that they may read. */
 import { composeReadClaim, readTokenLifeMs } from '../../client/api/in-browser.js'
 import { encodeCanonical, payloadType, toBase64 } from '../../core/signing/index.js'
+import type { Settled } from '../http.js'
+import { createState } from '../state.js'
 import { currentAudience } from '../store.js'
-import { currentSigner, signed, type Signer } from './signer.js'
+import { currentSigner, signed, useSigner, type Signer } from './signer.js'
 
 let made: { signer: Signer; audience: string; atMs: number; token: Promise<string> } | undefined
-let touched: { signer: Signer; untilMs: number; token: string } | undefined
+const touched = createState<{ signer: Signer; untilMs: number; token: string } | null>(null)
 
 /** A token is dropped this long before it expires, so that no request arrives with an expired one. */
 const marginMs = 15_000
@@ -14,17 +16,38 @@ const marginMs = 15_000
 export async function unlockReading(signer: Signer): Promise<number> {
   const nowMs = Date.now()
   const token = await tokenOf(signer, currentAudience(), nowMs)
-  touched = { signer, token, untilMs: nowMs + readTokenLifeMs - marginMs }
-  return touched.untilMs
+  const untilMs = nowMs + readTokenLifeMs - marginMs
+  touched.set({ signer, token, untilMs })
+  return untilMs
+}
+
+function touchedToken(signer: Signer | null): string | null {
+  const last = touched.get()
+  return last?.signer === signer && Date.now() < last.untilMs ? last.token : null
+}
+
+/** Reports whether requests have a token now. */
+export function useHasToken(): boolean {
+  const signer = useSigner()
+  return touched.use(() => signer?.privateKey !== undefined || touchedToken(signer) !== null)
+}
+
+/** Repeats a request that needs a token after a touch of the passkey. A login is not enough for a preview. */
+export async function unlocking<T>(
+  signer: Signer,
+  ask: () => Promise<Settled<T>>,
+): Promise<Settled<T>> {
+  const answer = await ask()
+  const isLocked = answer.kind === 'failed' && answer.failure.code === 'TOKEN_NEEDED'
+  if (!isLocked || signer.passkey === undefined || touchedToken(signer) !== null) return answer
+  return unlockReading(signer).then(ask, () => answer)
 }
 
 /** Returns the token for a request, or null for an anonymous read. */
 export async function readToken(): Promise<string | null> {
   const [signer, audience, nowMs] = [currentSigner(), currentAudience(), Date.now()]
   // A passkey needs a touch, so it cannot sign for every request.
-  if (signer?.privateKey === undefined) {
-    return touched?.signer === signer && nowMs < touched.untilMs ? touched.token : null
-  }
+  if (signer?.privateKey === undefined) return touchedToken(signer)
   if (
     made?.signer !== signer ||
     made.audience !== audience ||

@@ -2,9 +2,8 @@
 import { featureLevelMax } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/api/in-browser.js'
-import type { PreviewAnswer } from '../../server/api/admin/index.js'
-import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../core/signing/index.js'
-import { failureOf, fetchJson, type Settled } from '../http.js'
+import { envelopeToJson, pae, toBase64, type Json } from '../../core/signing/index.js'
+import { failureOf, postJson, type Settled } from '../http.js'
 import { createState } from '../state.js'
 import { currentFeatureLevel } from '../store.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
@@ -151,15 +150,7 @@ export async function send(message: Composed<object>, signer: Signer): Promise<S
   return post('/messages', signed(message, signer), message)
 }
 
-/** The person has not confirmed yet, so the signature is one that nodes accept only for a preview. */
-export async function preview(
-  message: Composed<object>,
-  signer: Signer,
-): Promise<Settled<PreviewAnswer>> {
-  return post('/previews', signed(message, signer, previewBytes), message)
-}
-
-async function post<T>(
+export async function post<T>(
   route: string,
   signing: Promise<Json>,
   { detached }: Composed<object>,
@@ -170,9 +161,5 @@ async function post<T>(
   } catch (thrown) {
     return { kind: 'failed', failure: failureOf(thrown) }
   }
-  return fetchJson<T>(route, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ envelope, detached: detached.map(toBase64) }),
-  })
+  return postJson<T>(route, { envelope, detached: detached.map(toBase64) })
 }

@@ -1,6 +1,7 @@
 /** The diff of one path: exact, in canonical order, and with each risk finding beside its line. */
+import { VouchedKey } from '../login/vouched-key.js'
 import type { ComponentChildren } from 'preact'
-import { useMemo, useState } from 'preact/hooks'
+import { useContext, useMemo, useState } from 'preact/hooks'
 import type { Sentence } from '../../domain/wording/documents/index.js'
 import { deploymentAt } from '../../domain/deployments/index.js'
 import {
@@ -132,8 +133,9 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
   const deployment = useMemo(() => deploymentOf(sides), [sides])
   const isKnown = deployment !== undefined || sentences !== undefined
   const row = isKnown || props.delivery !== undefined ? undefined : oneRowOf(difference, sides)
-  const key =
-    before === undefined && unverified === undefined ? newKeyCheck(path, after) : undefined
+  const vouchedKeyId = useContext(VouchedKey)
+  const isNew = before === undefined && unverified === undefined
+  const key = isNew ? newKeyCheck(path, after, vouchedKeyId) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
   const codeCheck =
     newRecipientCheck(path, before, after) ??
@@ -160,7 +162,7 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
           {key !== undefined && (
             <div class="diff-key">
               <code>{key.code}</code>
-              <Remark text={`Check the fingerprint. ${key.check}`} />
+              <Remark text={key.isVouched ? key.check : `Check the fingerprint. ${key.check}`} />
             </div>
           )}
           <RiskFindings

@@ -1,4 +1,6 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
+import { useLoginVerdict } from '../login/login-verdict.js'
+import { VouchedKey } from '../login/vouched-key.js'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOpen } from '../../core/approval/index.js'
 import {
@@ -130,47 +132,53 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   const units = change.activation && (
     <Units changeId={body.changeId} rules={change.rules} hasEnded={change.end?.state === 'ended'} />
   )
+  const login = useLoginVerdict(body, isOpen(change) ? opened.idToken : undefined)
   return (
-    <article class={isReview ? 'change in-review' : 'change'} data-checked={shown.isChecked}>
-      <ChangeHeader shown={shown} />
-      <aside class="change-side" aria-label="State and signing">
-        <div class="change-standing">
-          <Outcome shown={shown} />
-          <Approvals change={change} />
-          <details class="change-code">
-            <summary>
-              <span class="quiet">Fingerprint</span> <code>{shortCode(contentDigest)}</code>
-            </summary>
-            <p class="quiet small">
-              Computed in this browser from the signed content. The author sees the same one. In
-              full, it is <code>{contentDigest}</code>.
-            </p>
-          </details>
+    <VouchedKey.Provider value={login?.keyId}>
+      <article class={isReview ? 'change in-review' : 'change'} data-checked={shown.isChecked}>
+        <ChangeHeader shown={shown} />
+        <aside class="change-side" aria-label="State and signing">
+          <div class="change-standing">
+            <Outcome shown={shown} />
+            <Approvals change={change} />
+            <details class="change-code">
+              <summary>
+                <span class="quiet">Fingerprint</span> <code>{shortCode(contentDigest)}</code>
+              </summary>
+              <p class="quiet small">
+                Computed in this browser from the signed content. The author sees the same one. In
+                full, it is <code>{contentDigest}</code>.
+              </p>
+            </details>
+          </div>
+          <Decide {...{ shown, latest, onReview }} />
+        </aside>
+        <div class="content stack">
+          {isRolledBack(change) && <RollbackNotice changeId={body.changeId} />}
+          {!isReview && units}
+          {login !== undefined && (
+            <Notice tone={login.keyId === undefined ? 'bad' : 'good'}>{login.text}</Notice>
+          )}
+          <Objections shown={shown} />
+          {follows !== undefined && <Notice>{follows}</Notice>}
+          <Trials change={change} hasAdvice />
+          <Concerns shown={shown} />
+          <SinceRevision shown={shown} />
+          <Values shown={shown} />
+          <PreviousVersions shown={shown} />
         </div>
-        <Decide {...{ shown, latest, onReview }} />
-      </aside>
-      <div class="content stack">
-        {isRolledBack(change) && <RollbackNotice changeId={body.changeId} />}
-        {!isReview && units}
-        <Objections shown={shown} />
-        {follows !== undefined && <Notice>{follows}</Notice>}
-        <Trials change={change} hasAdvice />
-        <Concerns shown={shown} />
-        <SinceRevision shown={shown} />
-        <Values shown={shown} />
-        <PreviousVersions shown={shown} />
-      </div>
-      <div class="content change-rest stack">
-        {isReview && units}
-        <Timing change={change} />
-        <Conditions terms={furtherTerms(body)} />
-        <Sources change={change} />
-        <Checks change={change} />
-        <Risk change={change} report={report} />
-        <RollbackPlan shown={shown} />
-        <Discussion shown={shown} />
-      </div>
-    </article>
+        <div class="content change-rest stack">
+          {isReview && units}
+          <Timing change={change} />
+          <Conditions terms={furtherTerms(body)} />
+          <Sources change={change} />
+          <Checks change={change} />
+          <Risk change={change} report={report} />
+          <RollbackPlan shown={shown} />
+          <Discussion shown={shown} />
+        </div>
+      </article>
+    </VouchedKey.Provider>
   )
 }
 

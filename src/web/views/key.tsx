@@ -6,6 +6,7 @@ import { MakeKey } from '../keys/make-key.js'
 import { OpenKeyFile } from '../keys/open-key-file.js'
 import { UsePasskey } from '../keys/passkey-form.js'
 import { useSigner } from '../keys/signer.js'
+import { LoginPanel } from '../login/login-button.js'
 import { Notice, PageHeader } from '../parts/layout.js'
 import type { Query } from '../routes.js'
 import { useLive } from '../store.js'
@@ -31,6 +32,7 @@ export function Key({ query }: { readonly query: Query }) {
           such as http://127.0.0.1:7301.
         </Notice>
       )}
+      <LoginPanel />
       {signer !== null && <BrowserKey signer={signer} />}
       {isSecureContext && signer === null && clusterId !== undefined && (
         <div class="key-ways">

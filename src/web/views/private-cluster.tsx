@@ -1,17 +1,46 @@
+import { useState } from 'preact/hooks'
 import { keyLink } from '../keys/key-link.js'
+import { unlockReading } from '../keys/read-token.js'
+import { useSigner } from '../keys/signer.js'
+import { LoginButton } from '../login/login-button.js'
+import { useLogin } from '../login/login.js'
+import { failureOf, type Failure } from '../http.js'
+import { FailureNote } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
 
-/** Stands in for the views that a private cluster refuses to a visitor without a key. */
+/** Stands in for the views that a private cluster refuses to a visitor without a login or a token. */
 export function PrivateCluster() {
+  const [signer, { issuer }] = [useSigner(), useLogin()]
+  const [failure, setFailure] = useState<Failure | null>(null)
   return (
     <>
       <PageHeader title="This cluster is private" />
       <div class="stack">
-        <p>
-          Only its members can read its values and changes. If you are one,{' '}
-          <a href={keyLink()}>open your key</a>.
-        </p>
-        <p>Otherwise ask a member for an invitation, and open its link.</p>
+        <LoginButton />
+        {signer === null ? (
+          <p>
+            {issuer === undefined
+              ? 'Only its members can read its values and changes. If you are one, '
+              : 'As a member, you can also '}
+            <a href={keyLink()}>open your key</a>.
+          </p>
+        ) : (
+          <p class="buttons">
+            <button
+              type="button"
+              onClick={() =>
+                void unlockReading(signer).catch((thrown: unknown) => setFailure(failureOf(thrown)))
+              }
+            >
+              Read with your passkey
+            </button>
+            <span class="quiet">One touch is good for a few minutes.</span>
+          </p>
+        )}
+        {failure !== null && <FailureNote failure={failure} />}
+        {signer === null && issuer === undefined && (
+          <p>Otherwise ask a member for an invitation, and open its link.</p>
+        )}
       </div>
     </>
   )

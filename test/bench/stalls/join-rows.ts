@@ -16,6 +16,7 @@ export const joinRows: readonly Row[] = [
       'GET /join-requests',
       'POST /join-requests',
       'GET /passkeys',
+      'GET /login',
     ],
     async run(driver) {
       const { client, leader, nodes, people } = driver
@@ -38,6 +39,7 @@ export const joinRows: readonly Row[] = [
       await client.mailbox.list(leader.client, { person: 'bob' })
       await driver.get('/join-requests?person=bob')
       await driver.get('/passkeys?person=bob')
+      await driver.get('/login')
     },
   },
 ]

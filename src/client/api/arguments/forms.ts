@@ -73,6 +73,7 @@ export const request = object(
     ...terms,
     title: string,
     reason: string,
+    idToken: string,
     notSecret: arrayOf(object({ path: string })),
     asserts: arrayOf(object({ path: string }, { modRevision: number })),
     deployment: object({ body: anyObject }),

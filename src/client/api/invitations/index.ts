@@ -22,6 +22,7 @@ export { decodeInvitation, encodeInvitation, invitationLink } from './token.js'
 export { signInvitation } from './invite.js'
 export {
   newKeyTitle,
+  proposalOfLogin,
   proposalOfRequest,
   serviceOps,
   servicePath,
@@ -30,6 +31,12 @@ export {
   withRecipient,
 } from './proposal.js'
 export { isWithdrawnBy, openRecord, signWithdrawal, type InvitationRecord } from './record.js'
+export {
+  isLoginRequest,
+  nonceOf,
+  openLoginRequest,
+  type OpenedLoginRequest,
+} from './login-request.js'
 export { invitationLimits } from './limits.js'
 export {
   openRequest,
@@ -39,6 +46,7 @@ export {
   type RequestContent,
   type HandedIn,
   type JoinRequestRow,
+  type LoginRequest,
   type OpenedRequest,
   type SignedRequest,
 } from './request.js'

@@ -1,4 +1,5 @@
 /** The change that adds the person, the key or the recipient of a request, as the page proposes it. */
+import { accountOfEmail } from '../../../domain/wording/review/index.js'
 import {
   readsOfDefaultPrefixes,
   serviceScopeOf,
@@ -11,6 +12,7 @@ import { copyKeyDescription, type Json, type KeyDescription } from '../../../cor
 import type { ProposedOp } from '../messages.js'
 import type { Terms } from './invitation.js'
 import { invitedPerson, addsOnlyTrialKey, addsScopedService } from './program.js'
+import type { OpenedLoginRequest } from './login-request.js'
 import type { OpenedRequest } from './request.js'
 
 export const servicePath = (name: string): string => `/sys/services/${name}`
@@ -74,14 +76,37 @@ export function proposalOfRequest(
       put(`people/${id}`, listOf(accounts).length === 0 ? person : { ...person, accounts }),
       ...keyOps,
       ...(addsScopedService(terms) ? serviceOps(request, person, documentAt(servicePath(id))) : []),
-      ...groups.map((name) => {
-        const group = documentAt(`/sys/groups/${name}`) as Group
-        const members = [...new Set([...group.members, id])].sort()
-        return put(`groups/${group.name}`, { ...group, members })
-      }),
+      ...groups.map((name) => joining(documentAt(`/sys/groups/${name}`) as Group, id)),
     ],
-    title: `Add ${id} (${person.kind})${groups.length === 0 ? '' : ` to ${groups.join(', ')}`}`,
+    title: addTitle(person, groups),
   }
+}
+
+/** `email` is the address that the provider has vouched for. The proposer chooses the groups. */
+export function proposalOfLogin(
+  { person: id, signed }: OpenedLoginRequest,
+  email: string,
+  groups: readonly Group[],
+): { readonly ops: readonly ProposedOp[]; readonly title: string } {
+  const person = { ...invitedPerson({ id }), accounts: [accountOfEmail(email)] }
+  const names = groups.map(({ name }) => name)
+  return {
+    ops: [
+      put(`people/${id}`, person),
+      putKey(id, signed.key),
+      ...groups.map((one) => joining(one, id)),
+    ],
+    title: addTitle(person, names),
+  }
+}
+
+function joining(group: Group, id: string): ProposedOp {
+  const members = [...new Set([...group.members, id])].sort()
+  return put(`groups/${group.name}`, { ...group, members })
+}
+
+function addTitle({ id, kind }: Person, groups: readonly string[]): string {
+  return `Add ${id} (${kind})${groups.length === 0 ? '' : ` to ${groups.join(', ')}`}`
 }
 
 export function newKeyTitle(terms: Pick<Terms, 'id' | 'program'>): string {

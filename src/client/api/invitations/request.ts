@@ -55,6 +55,13 @@ export interface SignedRequest {
   readonly signature: string
 }
 
+/** A request that needs no invitation, because the nonce of the ID token commits to the key. */
+export interface LoginRequest {
+  readonly idToken: string
+  /** A person's key request. */
+  readonly key: object
+}
+
 export interface OpenedRequest extends RequestContent {
   readonly terms: SignedTerms
   readonly invitationId: string
@@ -74,7 +81,9 @@ export interface JoinRequestRow extends Pick<
   readonly shortCode: string
   /** Another request asks for the same person or node. At most one of them is true. */
   readonly isContested: boolean
-  readonly signed: SignedRequest
+  /** Set if the request comes from a login. `inviter` is then the provider. */
+  readonly email?: string
+  readonly signed: SignedRequest | LoginRequest
 }
 
 export interface HandedIn {
@@ -206,9 +215,9 @@ interface ProvenKey {
   readonly asked: object
 }
 
-function provenKey(
+export function provenKey(
   key: Readonly<Record<string, unknown>>,
-  terms: SignedTerms,
+  terms: Pick<SignedTerms, 'clusterId' | 'id' | 'program'>,
   allowed: readonly unknown[],
 ): ProvenKey {
   const { proof, ...asked } = key

@@ -1,4 +1,5 @@
 /** Turns a request into a message that is ready to be signed, based on the current values. */
+import { withIdToken } from '../../../base/stored-marks.js'
 import {
   abortOnlyPlan,
   hasFeature,
@@ -108,7 +109,10 @@ async function composeComplete(
       readStagingRules(client, request, reading),
     ])
   const { title, dependsOn } = request
-  const rationale = signedReason(askedBy === undefined ? request : withAsker(request, askedBy))
+  const { idToken } = request
+  const reason = signedReason(askedBy === undefined ? request : withAsker(request, askedBy))
+  const rationale = idToken === undefined ? reason : (reason ?? 'Asks to join.')
+  const signed = idToken === undefined ? reason : withIdToken(rationale ?? '', idToken)
   // Until the last stage, other units still run the old values. So even a change without a rollback can be aborted.
   const isRotation = rollback?.plan === 'none' && hasFeature(await readLevel(client), 'rotations')
   const rolloutOf = (stages: ProposeBody['stages']): Pick<ProposeBody, 'stages' | 'rollback'> =>
@@ -131,7 +135,7 @@ async function composeComplete(
       ...rolloutOf(stages),
       ...(request.emergency === true && { kind: 'emergency' }),
       ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
-      ...definedFields({ rationale, requestedBy: request.requestedBy }),
+      ...definedFields({ rationale: signed, requestedBy: request.requestedBy }),
       ...accountable,
     })
   const draft = composeWith(choosePlan(request, rules, undefined))

@@ -22,6 +22,8 @@ export interface ProposalRequest {
   readonly title?: string
   /** The full reason. Its first line is the default title. */
   readonly reason?: string
+  /** The ID token of a person who asks to join after a login. It becomes the last line of the reason. */
+  readonly idToken?: string
   /** False alarms of the secret scanner. They become lines of the reason. */
   readonly notSecret?: readonly FalseAlarm[]
   /** The author has just entered the values, so a likely secret among them is refused, whatever the rules say. */
@@ -138,6 +140,7 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
     ...(!isOutdated && { title: body.title }),
     ...definedFields({ reason: withoutFalseAlarms(rationale) }),
     ...(notSecret.length > 0 && { notSecret }),
+    ...definedFields(opened, ['idToken']),
     // Drop the asserted revisions, so that they are read again. The restore epoch is asserted automatically.
     // A copy is based on the current values, so it replaces no rollout.
     asserts: (body.asserts ?? []).flatMap(({ path }) =>

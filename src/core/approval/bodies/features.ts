@@ -158,7 +158,7 @@ export const features = {
   choicesInIncidents: 17,
   /** The rollback of another change leaves a later choice in place. */
   sparedChoices: 17,
-  /** A restriction can name all members, and genesis can make a cluster private from its start. */
+  /** A restriction can name all members and those who log in, and genesis can make a cluster private from its start. */
   privateClusters: 18,
   /** A restriction can withhold a past change, once no reader needs it. A deletion can be written again for that. */
   redactions: 18,

@@ -14,6 +14,7 @@ import {
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import { isChangePath, isRedaction } from '../redaction.js'
+import { admitsNewLogins, loginReaders } from './login-readers.js'
 import type { Readers } from './types.js'
 import { followsAny, type DocumentKind } from './document-kind.js'
 
@@ -26,14 +27,17 @@ const fields = {
 }
 
 /** The shape before the feature level that adds private clusters and redactions. */
-const plainReaders = object<Omit<Readers, 'members'>>(fields)
+const plainReaders = object<Omit<Readers, 'members' | 'login'>>(fields)
 
 const onlyTrue: Check = (value, at) => (value === true ? null : invalid(at, 'must be true'))
 
-const readers = object<Readers>({ ...fields, members: optional(onlyTrue) }, (one, at) =>
-  isRedaction(one) || !one.paths.some(isChangePath)
-    ? null
-    : invalid(within(at, 'paths'), 'must name either values or changes'),
+const readers = object<Readers>(
+  { ...fields, members: optional(onlyTrue), login: optional(loginReaders) },
+  (one, at) => {
+    if (!one.paths.some(isChangePath)) return null
+    if (!isRedaction(one)) return invalid(within(at, 'paths'), 'must name either values or changes')
+    return one.login === undefined ? null : invalid(within(at, 'login'), 'is not for redactions')
+  },
 )
 
 /** The document with which `init --private` and `propose --private` make a cluster private. */
@@ -62,6 +66,7 @@ function isAsClosed(old: Readers, after: Readers): boolean {
     parsedGlobs(old.paths).every((inner) => outer.some((each) => globCovers(each, inner))) &&
     after.people.every((person) => old.people.includes(person)) &&
     after.groups.every((group) => old.groups.includes(group)) &&
-    (old.members === true || after.members === undefined)
+    (old.members === true || after.members === undefined) &&
+    !admitsNewLogins(old.login, after.login)
   )
 }

@@ -312,6 +312,17 @@ export interface Readers {
   readonly groups: readonly Id[]
   /** Lists every member of the cluster, which is everybody who is registered, apart from services with a scope. */
   readonly members?: true
+  readonly login?: LoginReaders
+}
+
+/** The people who read after a login by OpenID Connect. The state machine only stores this, and no login signs anything. */
+export interface LoginReaders {
+  readonly issuer: string
+  readonly clientId: string
+  /** The provider's groups, of which one is enough. */
+  readonly groups: readonly string[]
+  /** The claim of the ID token that has the groups. Default: `groups`. */
+  readonly groupsClaim?: string
 }
 
 export interface GenesisNode {

@@ -9,10 +9,13 @@ import {
   isPrivacy,
   isRedaction,
   isRestrictedBy,
+  isSameProvider,
   isSystemPath,
   overlapsSome,
   type Id,
+  type LoginReaders,
   type Path,
+  type Readers,
   type ReadRules,
   type Restriction,
 } from '../../../core/approval/index.js'
@@ -47,9 +50,23 @@ export interface FilteredState extends WrittenTree {
   describeRedacted(changeId: string): string
 }
 
-/** Returns the filter of a person. Null is an anonymous reader. */
-export function filterOf(rules: ReadRules, person: Id | null, state: FilteredState): ReadFilter {
-  return new ReadFilter(documentsAgainst(rules, person), state, { isAnonymous: person === null })
+/**
+ * Returns the filter of a person. Null is a reader without a key. `login` has the groups that a provider has vouched for.
+ * It passes only the documents that name one of them, so that the provider cannot pose as a member.
+ */
+export function filterOf(
+  rules: ReadRules,
+  person: Id | null,
+  state: FilteredState,
+  login?: LoginReaders,
+): ReadFilter {
+  const against = documentsAgainst(rules, person).filter((one) => !namesLogin(one, login))
+  return new ReadFilter(against, state, { isAnonymous: person === null })
+}
+
+export function namesLogin({ login: named }: Readers, login: LoginReaders | undefined): boolean {
+  if (named === undefined || login === undefined || !isSameProvider(named, login)) return false
+  return named.groups.some((group) => login.groups.includes(group))
 }
 
 /** What a private cluster shows to everybody, as `/status` does. */

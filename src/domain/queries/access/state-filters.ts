@@ -13,6 +13,7 @@ import {
   isWithin,
   serviceScopeOf,
   type Id,
+  type LoginReaders,
   type Op,
   type Path,
 } from '../../../core/approval/index.js'
@@ -38,8 +39,12 @@ import {
 import { levelAt } from '../../../core/state-machine/readers/splits.js'
 
 /** Null is an anonymous reader. `current` is called at each use, because a snapshot may replace the state. */
-export function filterFor(current: () => ReadContext, person: Id | null): ReadFilter {
-  return filterOf(current().state.governance, person, stateIn(current))
+export function filterFor(
+  current: () => ReadContext,
+  person: Id | null,
+  login?: LoginReaders,
+): ReadFilter {
+  return filterOf(current().state.governance, person, stateIn(current), login)
 }
 
 export function openFilter(current: () => ReadContext): ReadFilter {

@@ -36,7 +36,9 @@ export function findSecret(
   if (hasSecretWord(name) && texts.some(canBeSecret)) {
     return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')
   }
-  if (texts.some((text) => holdsCredentials(field.name, text)))
+  // The accounts of a person have the form SYSTEM:NAME, which looks like USER:PASSWORD.
+  const isOfPerson = field.path.startsWith('/sys/people/')
+  if (!isOfPerson && texts.some((text) => holdsCredentials(field.name, text)))
     return secretAt(field, 'security.secret', 'high', 'looks like credentials in plain text')
   // Released versions of `import` stop at `security.secret` where they cannot seal, so this has an id of its own.
   if (

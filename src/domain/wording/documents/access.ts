@@ -1,9 +1,14 @@
 /** The wording of the access that a change gives. No single document shows it, since it follows from several. */
 import type { ReadWidening, Widening } from '../../../core/approval/access.js'
-import { everyMember } from '../../../core/approval/read-rights.js'
+import { everyLogin, everyMember } from '../../../core/approval/read-rights.js'
 import { isRedaction } from '../../../core/approval/redaction.js'
 import { hiddenText } from './restrictions.js'
 import { listed } from './sentence.js'
+
+const wordsFor = new Map([
+  [everyMember, 'all members'],
+  [everyLogin, 'people who log in'],
+])
 
 /** Returns one sentence for each restriction and set of paths, and one for each service's secrets. */
 export function describeWidenings(widenings: readonly Widening[]): readonly string[] {
@@ -21,7 +26,7 @@ export function describeWidenings(widenings: readonly Widening[]): readonly stri
     }
     const key = [one.restriction, one.isByKey, one.who === null, ...one.globs].join()
     const entry = alike.get(key) ?? [one, []]
-    if (one.who !== null) entry[1].push(one.who === everyMember ? 'all members' : one.who)
+    if (one.who !== null) entry[1].push(wordsFor.get(one.who) ?? one.who)
     alike.set(key, entry)
   }
   return [...[...alike.values()].map(([one, people]) => readersText(one, people)), ...secrets]

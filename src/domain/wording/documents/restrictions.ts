@@ -1,9 +1,11 @@
 /** The wording of freezes and of read restrictions. A new one only restricts, so it weakens nothing. */
+import { nameText } from '../../../core/approval/plan-text.js'
+import { groupsClaimOf, isSameProvider } from '../../../core/approval/documents/login-readers.js'
 import { shortId } from '../../../base/short-id.js'
 import { isPrivacy } from '../../../core/approval/read-rights.js'
 import { changesRedactedBy, isRedaction } from '../../../core/approval/redaction.js'
 import type { Freeze } from '../../../core/approval/documents/freeze.js'
-import type { Readers, RuleKind } from '../../../core/approval/documents/types.js'
+import type { LoginReaders, Readers, RuleKind } from '../../../core/approval/documents/types.js'
 import type { Glob, Ms } from '../../../core/approval/types.js'
 import {
   compareFields,
@@ -108,6 +110,7 @@ export function describeReaders(
         ? clause('all members of the cluster can read, and services their scope', 'access')
         : clause('no longer lets all members of the cluster read'),
     ],
+    login: describeLogin,
   }
   if (before !== undefined) return compareFields(wording, before, after)
   if (!isRedaction(after)) {
@@ -119,6 +122,27 @@ export function describeReaders(
     ...compareFields({ ...wording, paths: () => [] }, before, after).map(unmarked),
     clause('nobody else can then read the entries of the audit log, as backups and monitors must'),
     clause("the bytes stay on the nodes' disks and in backups"),
+  ]
+}
+
+function describeLogin(
+  before: LoginReaders | undefined,
+  after: LoginReaders | undefined,
+): readonly Clause[] {
+  if (after === undefined) return [clause('a login no longer lets anybody read')]
+  const who = (groups: readonly string[]): string =>
+    `people who log in with ${listed(groups.map(nameText), 'or')} in the claim ${nameText(groupsClaimOf(after))}`
+  if (before !== undefined && isSameProvider(before, after)) {
+    return names(
+      (_text, groups) => clause(`${who(groups)} can read`, 'access'),
+      (_text, groups) => clause(`${who(groups)} can no longer read`),
+    )(before.groups, after.groups, { before, after })
+  }
+  const provider = `${after.issuer} (client ${nameText(after.clientId)})`
+  return [
+    ...(before === undefined ? [] : [clause('earlier logins end')]),
+    clause(`${who(after.groups)} can read`, 'access'),
+    clause(`the administrators of ${provider} decide who that is`, 'access'),
   ]
 }
 

@@ -51,21 +51,26 @@ function isTexts(value: Json | undefined): value is readonly string[] {
 export function newKeyCheck(
   path: string,
   content: WrittenContent | undefined,
-): (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string }) | undefined {
+  vouchedKeyId?: string,
+):
+  | (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string; readonly isVouched: boolean })
+  | undefined {
   const key = keyIn(path, content)
   if (key === undefined) return undefined
   const { owner, code, uses, description } = key
   const { deviceBound } = description.authenticator ?? {}
   // A key that can neither approve nor propose may be a node's service key, which `key new` does not create.
   const mayBeOfNode = !uses.includes('approve') && !uses.includes('propose')
-  const check = mayBeOfNode
+  const isVouched = path === `/sys/keys/${vouchedKeyId ?? ''}`
+  const compared = mayBeOfNode
     ? 'If `key new` or `join` created it, check that it showed the same.'
     : `Ask ${owner} whether they were shown the same.`
+  const check = isVouched ? 'The login vouches for it.' : compared
   const claim =
     deviceBound === 'yes'
       ? ' It claims to be device-bound. Nothing proves that, so ask which device holds it.'
       : ''
-  return { owner, code, check: check + claim }
+  return { owner, code, check: check + claim, isVouched }
 }
 
 /** Lists the facts of a value that a gate would accept as a deployment approval. */

@@ -145,6 +145,16 @@ export type {
   TroubleFacts,
   TroubleStep,
 } from './trouble/types.js'
+export {
+  accountOfEmail,
+  loginKeyIn,
+  ownersOfEmail,
+  unvouchedVerdict,
+  vouchedVerdict,
+  type LoginKey,
+  type LoginVerdict,
+  type Vouched,
+} from './login-verdict.js'
 export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
 export {
   quotedText,

@@ -1,4 +1,5 @@
 /** Decodes what a signed revision writes. The review of a change rests on it. */
+import { splitIdToken } from '../../../base/stored-marks.js'
 import {
   decodeBody,
   featureLevelMax,
@@ -31,6 +32,8 @@ export interface OpenedRevision {
   readonly values: ReadonlyMap<Hex32, Json>
   /** The full reason, if it is still stored. */
   readonly rationale?: string
+  /** The ID token at the end of the reason, not yet verified. It is left out of `rationale`. */
+  readonly idToken?: string
   /** Digests of values that the ops name and the server did not send. */
   readonly missing: readonly Hex32[]
 }
@@ -90,7 +93,7 @@ export function decodeOrThrow(envelope: Envelope): SignedBody {
 function collectNamedParts(
   body: ProposeBody,
   detached: readonly Uint8Array[],
-): Pick<OpenedRevision, 'values' | 'rationale' | 'missing'> {
+): Pick<OpenedRevision, 'values' | 'rationale' | 'idToken' | 'missing'> {
   const parts = openParts(detached)
   const values = new Map<Hex32, Json>()
   const missing: Hex32[] = []
@@ -102,7 +105,10 @@ function collectNamedParts(
     else values.set(op.detached.digest, value)
   }
   const rationale = body.rationaleDigest === undefined ? undefined : parts.get(body.rationaleDigest)
-  return { values, missing, ...(typeof rationale === 'string' && { rationale }) }
+  if (typeof rationale !== 'string') return { values, missing }
+  const { reason, ...token } =
+    body.kind === 'identity' ? splitIdToken(rationale) : { reason: rationale }
+  return { values, missing, rationale: reason, ...token }
 }
 
 /** Indexes parts by a digest computed from their bytes, so a part that the body does not name is never used. */

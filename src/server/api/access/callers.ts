@@ -4,6 +4,7 @@ import {
   isTrialKey,
   lengthInWords,
   type Id,
+  type LoginReaders,
   type Person,
   type PersonKey,
 } from '../../../core/approval/index.js'
@@ -91,6 +92,11 @@ export class Callers {
     // Trials must not use up the reads of the running service.
     if (person !== null) this.#take('reads', hasTrialKey ? `the trials of ${person}` : person)
     return identity
+  }
+
+  /** Charges a read to somebody who has logged in and sends no token. Throws RATE_LIMITED. */
+  takeRead(email: string): void {
+    this.#take('reads', email)
   }
 
   /** Like `reader`, for reports of units. They have a rate limit of their own, and must not use up that of reads. */
@@ -221,6 +227,8 @@ export interface ReaderIdentity {
    * never gives less access than sending none.
    */
   readonly person: Id | null
+  /** The groups of a reader who has logged in on the page. */
+  readonly login?: LoginReaders
   /** Such a caller reads as its service, but is none of its units. */
   readonly hasTrialKey?: boolean
   /** Returns why a signer is treated as anonymous, or null. Each call checks the current state. */

@@ -325,7 +325,7 @@ function visibleReads(reads: ConfigReads, permissions: ReadPermissions): ConfigR
       return outline && filteredOutline(outline, reads, access)
     },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
-    filterFor: (person) => reads.filterFor(person),
+    filterFor: (person, login) => reads.filterFor(person, login),
     milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),
     firstWrites(changeId) {
       admitChange(changeId)
@@ -510,7 +510,7 @@ function permissionsOf(
 ): ReadPermissions {
   const problem = reader.notCounted()
   const person = problem === null ? reader.person : null
-  const filter = state.filterFor(person)
+  const filter = state.filterFor(person, reader.login)
   const denied: ReadPermissions['denied'] = (what, details) =>
     filter.isOutsider ? clusterIsPrivate(problem) : accessDenied(what, { person, problem }, details)
   return {

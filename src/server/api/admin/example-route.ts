@@ -1,7 +1,7 @@
 /** Gives the page of an example cluster the keys of its people. No other route serves a private key. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { isLoopback, parseAddress } from '../../../base/address.js'
-import { isAdmitted } from '../http/index.js'
+import { isAdmitted, onPagePort } from '../http/index.js'
 
 export interface ExampleAnswer {
   /** Empty for a real cluster, and for every caller but a browser or program on the node's own machine. */
@@ -25,9 +25,10 @@ export function addExampleRoute(
 const proxyHeader = /^(x-forwarded-|x-real-ip$|x-client-ip$|true-client-ip$|cf-connecting-ip$)/
 
 /** Returns false for a request through a proxy, or from a page of another origin, even on another port of this host. */
-function isDirect({ headers }: FastifyRequest): boolean {
+function isDirect({ headers, raw }: FastifyRequest): boolean {
   const { origin, host = '', 'sec-fetch-site': site = 'same-origin' } = headers
   return (
+    !onPagePort.has(raw) &&
     site === 'same-origin' &&
     (origin === undefined || origin === `http://${host}`) &&
     !Object.keys(headers).some((name) => proxyHeader.test(name))

@@ -6,14 +6,14 @@ import { withQuery, type RouteRow } from '../http/index.js'
 import {
   governedIn,
   requestTextMax,
-  type Mailbox,
+  type JoinRequests,
   type RequestsQuery,
 } from '../invitations/index.js'
 import type { ReaderOf } from './page-reader.js'
 import { senderChecks, type MessagesPort } from './signing-routes.js'
 
 export interface JoinPort {
-  readonly mailbox: Mailbox
+  readonly mailbox: JoinRequests
   /** Hands a request to the other nodes, because a browser reaches only this one. It never fails. */
   readonly passOn: (request: SignedRequest) => void
 }
@@ -65,9 +65,9 @@ export function addJoinRoutes(
   if (port === undefined || messages === undefined) return
   server.post<{ Body: SignedRequest }>(
     '/join-requests',
-    { ...senderChecks(messages), bodyLimit: requestTextMax },
-    ({ body }) => {
-      const { rivals } = port.mailbox.handIn(body)
+    { ...senderChecks(messages, readerOf), bodyLimit: requestTextMax },
+    async ({ body }) => {
+      const { rivals } = await port.mailbox.handIn(body)
       port.passOn(body)
       return { rivals }
     },

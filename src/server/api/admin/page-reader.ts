@@ -1,6 +1,6 @@
 /**
  * The page identifies its user by a token signed with the key that is open in the browser. The token has its own
- * header, because a login proxy in front of the page may use `authorization`.
+ * header, because a login proxy in front of the page may use `authorization`. A session adds what the login may read.
  */
 import type { FastifyRequest } from 'fastify'
 import { CountersignError } from '../../../base/errors.js'
@@ -13,8 +13,10 @@ import {
   servesLogToAll,
   type Callers,
   type NodeReads,
+  type ReaderIdentity,
 } from '../access/index.js'
 import { isAdmitted } from '../http/index.js'
+import type { Session } from '../login/index.js'
 
 const tokenHeader = 'countersign-token'
 
@@ -23,14 +25,23 @@ export interface PageReader {
   readonly node: NodeReads
   /** Absent for an anonymous reader. */
   readonly token?: string
+  /** The person of the token, or else the address of the login. */
+  readonly name?: string
 }
+
+type SessionOf = (request: FastifyRequest) => Session | undefined
 
 /** Throws RATE_LIMITED. */
 export type ReaderOf = (request: FastifyRequest) => PageReader
 
 /** `config` names the callers that may read values on this port. */
-export function pageReaders(node: NodePort, callers: Callers, config: ConfigCallers): ReaderOf {
-  const identify = identifiedReaders(node, callers)
+export function pageReaders(
+  node: NodePort,
+  callers: Callers,
+  config: ConfigCallers,
+  sessionOf: SessionOf,
+): ReaderOf {
+  const identify = identifiedReaders(node, callers, sessionOf)
   return (request) => {
     const reader = identify(request)
     return isAdmitted(request, config) ? reader : { ...reader, node: hidingValues(reader.node) }
@@ -49,32 +60,48 @@ export function auditLogGuard(
   node: NodePort,
   callers: Callers,
   isLogOpen: boolean,
+  sessionOf: SessionOf,
 ): (request: FastifyRequest) => void {
-  return ({ headers }) => {
+  return (request) => {
     if (servesLogToAll(node.present, isLogOpen)) return
-    const { [tokenHeader]: token, authorization = '' } = headers
+    const { [tokenHeader]: token, authorization = '' } = request.headers
     const bearer = typeof token === 'string' ? `Bearer ${token}` : authorization
     // A backup makes thousands of requests, which must not use up its owner's reads.
     const reader = /^bearer /i.test(bearer) ? callers.identify(bearer) : everybody
     const hasRedactions = node.present.filterFor(null).redacted.size > 0
     const hidden = hasRedactions ? 'changes that only auditors may read' : 'restricted values'
-    admitEverything(node, reader, `the entries of the audit log, which hold ${hidden}`)
+    admitEverything(
+      node,
+      withLogin(reader, sessionOf(request)),
+      `the entries of the audit log, which hold ${hidden}`,
+    )
   }
 }
 
-function identifiedReaders(node: NodePort, callers: Callers): ReaderOf {
-  return ({ headers }) => {
-    const token = headers[tokenHeader]
-    if (typeof token !== 'string') return { node: nodeFor(node, everybody) }
-    try {
-      const reader = callers.reader(`Bearer ${token}`)
-      return { node: nodeFor(node, reader), ...(reader.person !== null && { token }) }
-    } catch (thrown) {
-      const { code, message } = CountersignError.from(thrown)
-      if (code !== 'TOKEN_REFUSED') throw thrown
-      // A wrong clock must not block public data. Fall back to anonymous access, and explain why on restricted paths.
-      const problem = { why: message.replace(/\.$/, ''), next: 'Check the clock of your machine.' }
-      return { node: nodeFor(node, { person: null, notCounted: () => problem }) }
-    }
+function identifiedReaders(node: NodePort, callers: Callers, sessionOf: SessionOf): ReaderOf {
+  return (request) => {
+    const [token, session] = [request.headers[tokenHeader], sessionOf(request)]
+    const reader = typeof token === 'string' ? readerOfToken(callers, token) : everybody
+    const view = nodeFor(node, withLogin(reader, session))
+    if (reader.person !== null) return { node: view, token: String(token), name: reader.person }
+    if (session === undefined) return { node: view }
+    callers.takeRead(session.email)
+    return { node: view, name: session.email }
   }
+}
+
+function readerOfToken(callers: Callers, token: string): ReaderIdentity {
+  try {
+    return callers.reader(`Bearer ${token}`)
+  } catch (thrown) {
+    const { code, message } = CountersignError.from(thrown)
+    if (code !== 'TOKEN_REFUSED') throw thrown
+    // A wrong clock must not block public data. Fall back to anonymous access, and explain why on restricted paths.
+    const problem = { why: message.replace(/\.$/, ''), next: 'Check the clock of your machine.' }
+    return { person: null, notCounted: () => problem }
+  }
+}
+
+function withLogin(reader: ReaderIdentity, session: Session | undefined): ReaderIdentity {
+  return session === undefined ? reader : { ...reader, login: session.login }
 }

@@ -1,3 +1,4 @@
+import { loginRoutes } from '../login/index.js'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parsePath, tileWidthMax } from '../../../core/audit/index.js'
 import { CountersignError } from '../../../base/errors.js'
@@ -146,6 +147,7 @@ export const routes: readonly RouteRow[] = [
   ...findRoutes,
   ...timelineRoutes,
   ...joinRoutes,
+  ...loginRoutes,
   {
     path: '/changes/<changeId>',
     what: 'one change with its signed bytes, for callers with read access; 4 digits of the id are enough',

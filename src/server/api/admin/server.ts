@@ -33,15 +33,18 @@ import {
   requestIdFor,
   securityHeaders,
 } from '../http/index.js'
+import { addLoginRoutes, sessionIn, type Logins } from '../login/index.js'
 import type { Maintenance } from '../maintenance/index.js'
 import { noUnits, type NodeReports } from '../reports/index.js'
 import { addAdoptionRoute } from './adoption-route.js'
+import { addCatchUp } from './catch-up.js'
 import { addExampleRoute } from './example-route.js'
 import { addDeploymentsRoute } from './find-routes.js'
 import { addJoinRoutes, type JoinPort } from './join-routes.js'
 import { liveStreams } from './live-streams.js'
 import { OtherNodes, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
+import { openPagePort, refuseUnlessPrivate, type PagePortOptions } from './page-port.js'
 import { auditLogGuard, pageReaders } from './page-reader.js'
 import { addPageRoutes } from './page-routes.js'
 import { addRoutes, routes } from './routes.js'
@@ -76,6 +79,10 @@ export interface StatusOptions {
   readonly isLogOpen?: boolean
   readonly messages?: MessagesPort
   readonly join?: JoinPort
+  /** If absent, the page has no login. */
+  readonly logins?: Logins
+  /** A second port, for browsers on other machines. */
+  readonly page?: PagePortOptions
   /** Fetches the status of another node. If absent, the page shows only this node. */
   readonly askNode?: AskNode
   readonly logger?: StatusLog
@@ -96,6 +103,7 @@ export interface StatusLog {
 export interface StatusServer {
   /** The bound address, as `http://host:port`. */
   readonly url: string
+  readonly pagePort?: number | undefined
   close(): Promise<void>
 }
 
@@ -103,7 +111,17 @@ export interface StatusServer {
 export async function startStatus(options: StatusOptions): Promise<StatusServer> {
   const server = createStatusServer(options)
   const url = await listenOn(server, options.listen, 'status')
-  return { url, close: () => server.close() }
+  try {
+    const page = options.page && (await openPagePort(server, options.node, options.page))
+    const close = (): Promise<void> => {
+      page?.close()
+      return server.close()
+    }
+    return { url, pagePort: page?.port, close }
+  } catch (thrown) {
+    await server.close()
+    throw thrown
+  }
 }
 
 /** Does not listen, so that tests can inject requests. */
@@ -148,9 +166,11 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   paceReads(server)
   server.addHook('onRequest', (request, reply, done) => {
     void reply.headers(securityHeaders)
+    refuseUnlessPrivate(options.node, request)
     if (options.node.removal.aborted) refuseOnRemovedNode(options.node, request)
     done()
   })
+  addCatchUp(server, options.node)
   server.addHook('preClose', (done) => {
     applied.close()
     live.close()
@@ -160,7 +180,10 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   const config = addServiceRoutes(server, options, callers)
   const admitted = options.config ?? 'loopback'
-  const readers = { callers: admitted, of: pageReaders(options.node, callers, admitted) }
+  const { logins } = options
+  const sessionOf = (request: FastifyRequest) => logins && sessionIn(request, logins)
+  const readers = { callers: admitted, of: pageReaders(options.node, callers, admitted, sessionOf) }
+  addLoginRoutes(server, logins, (request) => readers.of(request).node.refuseOutsider())
   addChangeRoute(server, readers, options.units ?? noUnits, options.wallMs ?? Date.now)
   addAdoptionRoute(server, readers, options.units ?? noUnits)
   addDeploymentsRoute(server, readers.of, readers.callers)
@@ -170,7 +193,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addJoinRoutes(server, options.join, options.messages, readers.of)
-  const admitToLog = auditLogGuard(options.node, callers, options.isLogOpen === true)
+  const admitToLog = auditLogGuard(options.node, callers, options.isLogOpen === true, sessionOf)
   const access = { readerOf: readers.of, admitToLog, isLogOpen: options.isLogOpen === true }
   addRoutes(server, {
     node,

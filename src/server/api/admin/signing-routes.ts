@@ -45,7 +45,7 @@ import type {
 } from '../../../domain/queries/index.js'
 import type { CheckResultView, CheckView } from '../../../core/state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
-import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
+import { refuseOtherPages, admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
 import { changesPage, readInSlices } from '../reading/index.js'
 import { warnedChange, withServiceWarnings, type Fleet } from '../reports/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
@@ -254,7 +254,7 @@ function entryBefore(
 
 /**
  * Accepts signed messages over HTTP, so that people can propose and decide in a browser. The signature authenticates
- * the sender, so there is no login or cookie. This port only verifies that a registered key signed the message. The
+ * the sender, and a login counts for nothing here. This port only verifies that a registered key signed the message. The
  * leader checks everything else, as it does for every message.
  */
 export interface MessagesPort {
@@ -263,7 +263,7 @@ export interface MessagesPort {
   readonly submit: (message: SignedMessage) => Promise<object>
   /** Returns how the leader would respond to the message, and its risk. `readToken` is the caller's token. */
   readonly preview: (message: SignedMessage, readToken?: string) => Promise<Preview>
-  /** The rate limit on unauthenticated messages from one address. */
+  /** The rate limit on unauthenticated messages from one reader, or else from one address. */
   readonly noise: { waitMs(address: string): number; charge(address: string): void }
 }
 
@@ -307,7 +307,11 @@ export function addMessageRoutes(
   readers: { readonly callers: ConfigCallers; readonly of: ReaderOf },
 ): void {
   const { submit, preview } = port
-  const guarded = { ...senderChecks(port), schema: messageSchema, bodyLimit: proposalBytesMax }
+  const guarded = {
+    ...senderChecks(port, readers.of),
+    schema: messageSchema,
+    bodyLimit: proposalBytesMax,
+  }
   server.post<{ Body: Body }>('/messages', guarded, async ({ body }) => {
     const message = await inOwnSlice(() => messageIn(body, acceptedTypes))
     await requireSigned(node, message.envelope, verifyStrict)
@@ -329,17 +333,24 @@ export function addMessageRoutes(
 }
 
 /** The checks of every route that takes something signed. */
-export function senderChecks({ callers, noise }: MessagesPort): RouteShorthandOptions {
+export function senderChecks(
+  { callers, noise }: MessagesPort,
+  readerOf: ReaderOf,
+): RouteShorthandOptions {
+  // All who come through an ingress have its address, so a stranger's forgeries must not count against known readers.
+  const senders = new WeakMap<FastifyRequest, string>()
   return {
     // These checks run before the body is read.
     onRequest: (request, _reply, done) => {
       admit(request, callers, 'http.messages')
       refuseOtherPages(request)
-      refuseNoisy(noise.waitMs(request.ip))
+      const sender = readerOf(request).name ?? request.ip
+      senders.set(request, sender)
+      refuseNoisy(noise.waitMs(sender))
       done()
     },
     onError: (request, _reply, thrown, done) => {
-      if (isNoise(fromThrown(thrown).code)) noise.charge(request.ip)
+      if (isNoise(fromThrown(thrown).code)) noise.charge(senders.get(request) ?? request.ip)
       done()
     },
   }
@@ -357,16 +368,6 @@ function refuseNoisy(waitMs: number): void {
   if (waitMs === 0) return
   const message = `Too many messages without a valid signature. Wait ${waitMs} ms.`
   throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs: waitMs } })
-}
-
-/** Refuses cross-site requests, so that another site cannot even replay a captured message through a browser. */
-function refuseOtherPages({ headers }: FastifyRequest): void {
-  const site = headers['sec-fetch-site']
-  if (site === undefined || site === 'same-origin') return
-  throw new CountersignError(
-    'CALLER_REFUSED',
-    'Requests from other sites are refused. Use the web page of this node.',
-  )
 }
 
 function messageIn(body: Body, accepted: readonly PayloadWord[]): SignedMessage {

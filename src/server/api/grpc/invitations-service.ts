@@ -2,11 +2,13 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
 import { invitationsMethods as methods } from '../../../wire/index.js'
 import type { NodeReads } from '../access/index.js'
-import { requestTextMax, type Mailbox } from '../invitations/index.js'
+import { requestTextMax, type JoinRequests, type Mailbox } from '../invitations/index.js'
 import { unary, type ServiceContext } from './handlers.js'
 
 export interface InvitationsPort {
   readonly mailbox: Mailbox
+  /** Also has the requests of logins. Default: `mailbox`. */
+  readonly requests?: JoinRequests
   /** Returns the CA in PEM and the text of genesis. */
   readonly files: () => { readonly ca: string; readonly genesis: string }
   readonly addresses: () => {
@@ -19,19 +21,17 @@ export interface InvitationsPort {
 
 export function invitationsService(
   context: ServiceContext,
-  { mailbox, files, addresses }: InvitationsPort,
+  { mailbox, requests: all = mailbox, files, addresses }: InvitationsPort,
   node: Pick<NodeReads, 'refuseOutsider'>,
 ): UntypedServiceImplementation {
   return {
     getFiles: unary(context, methods.getFiles, ({ onlyAddresses }) =>
       Promise.resolve({ ...(onlyAddresses ? { ca: '', genesis: '' } : files()), ...addresses() }),
     ),
-    handIn: unary(context, methods.handIn, ({ json }) =>
-      Promise.resolve(mailbox.handIn(parsed(json))),
-    ),
+    handIn: unary(context, methods.handIn, ({ json }) => Promise.resolve(all.handIn(parsed(json)))),
     listRequests: unary(context, methods.listRequests, async (query) => {
       node.refuseOutsider()
-      const requests = (await mailbox.list(query)).map(({ signed, inviter, isContested }) => ({
+      const requests = (await all.list(query)).map(({ signed, inviter, isContested }) => ({
         json: JSON.stringify(signed),
         inviter,
         isContested,

@@ -1,6 +1,15 @@
 export { addConfigRoutes } from './config-routes.js'
 export { addReportRoute } from './report-route.js'
-export { admit, followRequests, isAdmitted, paceReads, readFor, requestIdFor } from './requests.js'
+export {
+  admit,
+  followRequests,
+  isAdmitted,
+  onPagePort,
+  refuseOtherPages,
+  paceReads,
+  readFor,
+  requestIdFor,
+} from './requests.js'
 export { nodeConfigLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'
 export { Encoded, sendJson } from './send-json.js'

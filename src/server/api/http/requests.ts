@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../../base/address.js'
@@ -35,8 +36,12 @@ export function admit(
 }
 
 export function isAdmitted(request: FastifyRequest, callers: ConfigCallers): boolean {
-  return callers === 'open' || (callers === 'loopback' && whyNotLocal(request) === null)
+  if (callers !== 'loopback') return callers === 'open'
+  return onPagePort.has(request.raw) || whyNotLocal(request) === null
 }
+
+/** The requests that came to `listen.page`. It serves only a private cluster, whose read filter keeps strangers out. */
+export const onPagePort = new WeakSet<IncomingMessage>()
 
 /** The address is not enough: a local proxy forwards for others, and a foreign page can use DNS rebinding. */
 export function whyNotLocal({ ip, headers }: FastifyRequest): string | null {
@@ -139,4 +144,14 @@ function waitingOn(socket: Socket): Set<() => void> {
     for (const then of callbacks) if (callbacks.delete(then)) then()
   })
   return callbacks
+}
+
+/** Refuses cross-site requests, so that another site cannot even replay a captured message through a browser. */
+export function refuseOtherPages({ headers }: FastifyRequest): void {
+  const site = headers['sec-fetch-site']
+  if (site === undefined || site === 'same-origin') return
+  throw new CountersignError(
+    'CALLER_REFUSED',
+    'Requests from other sites are refused. Use the web page of this node.',
+  )
 }

@@ -1,5 +1,11 @@
 /** Requests to join the cluster, which wait outside the log until somebody proposes them. */
-export { Mailbox, requestTextMax, type RequestsQuery } from './mailbox.js'
+export {
+  Mailbox,
+  proposedPaths,
+  type JoinRequests,
+  requestTextMax,
+  type RequestsQuery,
+} from './mailbox.js'
 export { Register } from './register.js'
 export { repeatWithdrawals } from './repeat-withdrawals.js'
 export { governedIn } from './governed.js'

@@ -43,6 +43,12 @@ export interface RequestsQuery {
   readonly person?: string | undefined
 }
 
+/** What the ports need of a mailbox. */
+export interface JoinRequests {
+  handIn(json: unknown): HandedIn | Promise<HandedIn>
+  list(query: RequestsQuery): Promise<readonly JoinRequestRow[]>
+}
+
 interface Kept extends OpenedRequest {
   readonly inviter: string
   certificate?: string
@@ -256,7 +262,7 @@ function pathOf(request: OpenedRequest): string {
   return adds === 'node' ? `/sys/nodes/${id}` : `/sys/keys/${keyIdIn(request)}`
 }
 
-function proposedPaths(reads: ConfigReads): ReadonlySet<string> {
+export function proposedPaths(reads: ConfigReads): ReadonlySet<string> {
   const open = ['/sys/keys/', '/sys/nodes/', '/sys/services/'].flatMap((prefix) =>
     reads.changes({ states: openStates, prefix, limit: limits.listedMax }),
   )

@@ -213,6 +213,16 @@ function checkTogether(config: NodeConfig, environment: Environment): void {
   if (config.join !== (config.incarnation !== undefined)) {
     throw invalid('incarnation', 'must be set if `join` is true, and only then')
   }
+  const { listen, advertise, tls } = config
+  if ((tls.pageCertificateFile === undefined) !== (tls.pageKeyFile === undefined)) {
+    throw invalid('tls.pageKeyFile', 'must be set if `tls.pageCertificateFile` is, and only then')
+  }
+  if (tls.pageCertificateFile !== undefined && listen.page === undefined) {
+    throw invalid('listen.page', 'is missing, so `tls.pageCertificateFile` would not be used')
+  }
+  if (listen.page !== undefined && advertise.page === undefined) {
+    throw invalid('advertise.page', 'must give the URL at which people open `listen.page`')
+  }
   for (const option of ['admitForged', 'powerCut'] as const) {
     if (!test[option] || environment[testSwitch] === '1') continue
     throw invalid(`test.${option}`, `is only for tests and needs ${testSwitch}=1`)

@@ -163,6 +163,19 @@ const settings = {
     isPath: true,
     description: 'Private key of that certificate (PEM).',
   },
+  'tls.pageCertificateFile': {
+    type: 'string',
+    isPath: true,
+    isOptional: true,
+    description:
+      'Certificate that browsers trust, with its chain (PEM). With it, `listen.page` serves HTTPS. It is reloaded while the node runs.',
+  },
+  'tls.pageKeyFile': {
+    type: 'string',
+    isPath: true,
+    isOptional: true,
+    description: 'Private key of that certificate (PEM).',
+  },
   nodeKeyFile: {
     type: 'string',
     isPath: true,
@@ -213,7 +226,14 @@ const settings = {
     pattern: address,
     default: '127.0.0.1:7300',
     description:
-      'Address for health checks, status, metrics and the web page. Plain HTTP without a login: keep it on loopback or behind a proxy.',
+      'Address for health checks, status, metrics and the web page. It is plain HTTP: give browsers on other machines `listen.page`.',
+  },
+  'listen.page': {
+    type: 'string',
+    pattern: address,
+    isOptional: true,
+    description:
+      'Address at which a private cluster [serves its web page](docs/operating/login.md#serve-the-page) to other machines. It is plain HTTP for an ingress, or HTTPS with `tls.pageCertificateFile`. Needs `advertise.page`.',
   },
   'advertise.client': {
     type: 'string',
@@ -226,7 +246,7 @@ const settings = {
     isOptional: true,
     pattern: pageUrl,
     description:
-      'URL at which people open the [web page](docs/guides/web.md#behind-a-reverse-proxy) of this node. Notifications and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
+      'URL at which people open the [web page](docs/operating/login.md#serve-the-page) of this node. All nodes can share one. Notifications and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
   },
   tunnel: {
     type: 'boolean',
@@ -297,7 +317,7 @@ const settings = {
     enum: configCallers,
     default: 'loopback',
     description:
-      'Who can read the configuration [over HTTP](docs/guides/reading-configuration.md#read-settings-over-http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
+      'Who can read the configuration [over HTTP](docs/guides/reading-configuration.md#read-settings-over-http) at `listen.status`. `loopback`: programs on this machine, not through a proxy, and readers at `listen.page`. `open`: everybody who reaches the port. `off`: nobody.',
   },
   'http.messages': {
     type: 'string',
@@ -319,6 +339,13 @@ const settings = {
     isOptional: true,
     description:
       'Who gets the entries of [the audit log](docs/operating/read-access.md#the-audit-log) once a path is restricted. `readers`: those who may read everything. `open`: everybody who reaches `listen.status`. Default: `readers`, or `open` in a cluster that was founded below feature level 15.',
+  },
+  'access.loginSecretFile': {
+    type: 'string',
+    isPath: true,
+    isOptional: true,
+    description:
+      'File whose first line is the client secret for the [login](docs/operating/login.md). It is read at each login. Without it, the node is a public client.',
   },
   'raft.tickMs': {
     type: 'integer',

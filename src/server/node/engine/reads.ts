@@ -58,7 +58,7 @@ export class Reads {
       revision: () => machine.status().appliedIndex,
       get: (path, viewer) => reads.get(path, viewer),
       list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
-      filterFor: (person) => reads.filterFor(person),
+      filterFor: (person, login) => reads.filterFor(person, login),
     }
   }
 

@@ -82,7 +82,7 @@ export async function readGenesis(
 }
 
 export async function readTls(config: NodeConfig): Promise<Identity> {
-  const read = (key: keyof NodeConfig['tls']): Promise<string> =>
+  const read = (key: 'caFile' | 'certificateFile' | 'keyFile'): Promise<string> =>
     readConfigured(config.tls[key], `tls.${key}`).then(decodeLeniently)
   const [ca, certificate, key] = await Promise.all([
     read('caFile'),
@@ -92,7 +92,8 @@ export async function readTls(config: NodeConfig): Promise<Identity> {
   return { ca, certificate, key }
 }
 
-async function readConfigured(file: string, key: string): Promise<Buffer> {
+/** `key` is the configuration key that names the file. Throws CONFIG_INVALID. */
+export async function readConfigured(file: string, key: string): Promise<Buffer> {
   try {
     return await readFile(file)
   } catch (cause) {

@@ -157,6 +157,20 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
   ],
   readers: [
     ['private', { paths: ['/**'], people: [], groups: [], members: true }],
+    [
+      'staff',
+      {
+        paths: ['/a'],
+        people: [],
+        groups: [],
+        login: {
+          issuer: 'https://login.example',
+          clientId: 'c',
+          groups: ['eng'],
+          groupsClaim: 'roles',
+        },
+      },
+    ],
     ['x', { paths: ['/prod/**'], people: ['bob'], groups: ['ops'] }],
   ],
   federation: [

@@ -28,6 +28,8 @@ export interface Subjects {
 export interface Place {
   readonly url: string
   readonly grpc: string
+  /** The session of a login, which every route gets. */
+  readonly cookie?: string
 }
 
 /** Those in `telling` show a hidden word to a reader with the right, which proves that the request reaches the data. */
@@ -124,6 +126,11 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
           'GET /deployments',
           'GET /tlog/checkpoint',
           'GET /tlog/witnessed/checkpoint',
+          'GET /login',
+          'POST /login',
+          'DELETE /login',
+          'POST /login/start',
+          'POST /login/vouch',
           'GET /join-requests',
           'POST /join-requests',
           'POST /messages',
@@ -232,14 +239,15 @@ const isWhole = (text: string): boolean =>
 
 async function askRoute(
   { messages, last }: Subjects,
-  base: string,
+  { url: base, cookie }: Place,
   route: string,
   fill: string,
   token?: string,
 ): Promise<string> {
   const [method = '', pattern = ''] = route.split(' ')
   const headers = {
-    'content-type': 'application/json',
+    ...(method === 'POST' && { 'content-type': 'application/json' }),
+    ...(cookie !== undefined && { cookie }),
     ...(fill.includes('since') && { accept: 'text/event-stream' }),
     ...(token !== undefined && { authorization: `Bearer ${token}`, 'countersign-token': token }),
   }
@@ -321,16 +329,19 @@ async function answersTo<Request>(
 /** Yields the name of each route and method, with all that it has answered. */
 export async function* askEverything(
   subjects: Subjects,
-  { url, grpc }: Place,
+  place: Place,
   token: string | undefined,
   which: 'telling' | 'all' = 'all',
 ): AsyncIterable<readonly [name: string, answers: string]> {
   const rowsOf = <Request>({ telling, others }: Table<Request>) =>
     Object.entries({ ...telling, ...(which === 'all' && others) })
   for (const [route, fills] of rowsOf(routesFor(subjects)))
-    yield [route, await answersTo(fills, (fill) => askRoute(subjects, url, route, fill, token))]
+    yield [route, await answersTo(fills, (fill) => askRoute(subjects, place, route, fill, token))]
   for (const [name, requests] of rowsOf(methodsFor(subjects)))
-    yield [name, await answersTo(requests, (one) => askMethod(subjects, grpc, name, one, token))]
+    yield [
+      name,
+      await answersTo(requests, (one) => askMethod(subjects, place.grpc, name, one, token)),
+    ]
 }
 
 /** Returns the first match with some text around it. */

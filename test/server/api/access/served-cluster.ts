@@ -23,7 +23,16 @@ import { readKeyFile } from '../../../../src/core/signing/key-file.js'
 import { run, type Ran } from '../../../cli/terminal.js'
 import { noteWhatIsServed, type Place } from './every-route.js'
 
-export async function serveCluster(workingDirectory: string, ...initOptions: readonly string[]) {
+export function serveCluster(workingDirectory: string, ...initOptions: readonly string[]) {
+  return serveClusterWith({}, workingDirectory, ...initOptions)
+}
+
+/** `environment` configures the node. */
+export async function serveClusterWith(
+  environment: Readonly<Record<string, string>>,
+  workingDirectory: string,
+  ...initOptions: readonly string[]
+) {
   const inCluster = (...names: readonly string[]): string =>
     path.join(workingDirectory, '.countersign', ...names)
   const tried = (...words: readonly string[]): Promise<Ran> =>
@@ -40,7 +49,7 @@ export async function serveCluster(workingDirectory: string, ...initOptions: rea
   await countersign('init', '--example', ...initOptions, `--node=node-1=${host}`)
   const config = await loadNodeConfig({
     file: inCluster('nodes', 'node-1', 'node.json'),
-    environment: {},
+    environment,
   })
   const node = await composeNode({
     config,

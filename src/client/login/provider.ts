@@ -1,0 +1,200 @@
+/** One provider of OpenID Connect: the authorization code flow with PKCE, and the check of its ID tokens. */
+import * as jose from 'jose'
+import * as oidc from 'openid-client'
+import { groupsClaimOf, type LoginReaders } from '../../core/approval/index.js'
+import { causeMessageOf, CountersignError, messageOf } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
+import { fetchExternal, type OutgoingRequest } from '../../base/proxy-fetch.js'
+import { identityIn, type Identity } from './identity.js'
+
+export type { Identity }
+
+/** The browser keeps this while it is at the provider, so that any node can finish the login. */
+export interface LoginStart {
+  readonly state: string
+  readonly nonce: string
+  readonly verifier: string
+}
+
+const timeoutSeconds = 5
+const metadataLifeMs = 600_000
+
+interface Discovered {
+  readonly metadata: oidc.ServerMetadata
+  readonly keys: jose.JWTVerifyGetKey
+}
+
+/** Every method throws LOGIN_REFUSED or PROVIDER_UNAVAILABLE. */
+export class Provider {
+  readonly login: LoginReaders
+  #discovery: { readonly atMs: number; readonly found: Promise<Discovered> } | undefined
+
+  constructor(login: LoginReaders) {
+    this.login = login
+  }
+
+  /** Returns the address to which the browser goes. */
+  async start(
+    redirectUri: string,
+    nonce = oidc.randomNonce(),
+  ): Promise<LoginStart & { readonly url: string }> {
+    const { metadata } = await this.#discover()
+    const [state, verifier] = [oidc.randomState(), oidc.randomPKCECodeVerifier()]
+    const claims = { email: null, email_verified: null, [groupsClaimOf(this.login)]: null }
+    const url = oidc.buildAuthorizationUrl(this.#client(metadata), {
+      redirect_uri: redirectUri,
+      // Some providers send groups only for this scope, and others refuse a scope that they do not know.
+      scope: `openid email profile${metadata.scopes_supported?.includes('groups') ? ' groups' : ''}`,
+      ...(metadata.claims_parameter_supported && { claims: JSON.stringify({ id_token: claims }) }),
+      code_challenge: await oidc.calculatePKCECodeChallenge(verifier),
+      code_challenge_method: 'S256',
+      state,
+      nonce,
+    })
+    return { url: url.href, state, nonce, verifier }
+  }
+
+  /** `callback` is the address to which the provider has sent the browser back. Returns the ID token. */
+  async redeem(callback: URL, start: LoginStart, secret: string | undefined): Promise<string> {
+    const { metadata } = await this.#discover()
+    const tokens = await oidc
+      .authorizationCodeGrant(this.#client(metadata, secret), callback, {
+        expectedState: start.state,
+        expectedNonce: start.nonce,
+        pkceCodeVerifier: start.verifier,
+      })
+      .catch((thrown: unknown) => {
+        throw refusalOf(thrown)
+      })
+    return tokens.id_token ?? ''
+  }
+
+  /** Accepts a token that has expired, because approvers check it days after the login. */
+  async verify(idToken: string, nonce: string): Promise<Identity> {
+    const { metadata, keys } = await this.#discover()
+    const { clientId } = this.login
+    let claims: jose.JWTPayload
+    try {
+      const { iat = 0 } = jose.decodeJwt(idToken)
+      const { payload } = await jose.jwtVerify(idToken, keys, {
+        issuer: metadata.issuer,
+        audience: clientId,
+        requiredClaims: ['iat'],
+        currentDate: new Date(iat * 1000),
+        clockTolerance: 300,
+      })
+      claims = payload
+    } catch (thrown) {
+      throw refusalOf(thrown)
+    }
+    if ((claims['azp'] ?? clientId) !== clientId)
+      throw refused('The ID token is for another client.')
+    if (claims['nonce'] !== nonce) throw refused('The ID token was issued for another key.')
+    return identityIn(claims, this.login)
+  }
+
+  /** Callers share one request. A failure is not kept. */
+  #discover(): Promise<Discovered> {
+    const nowMs = performance.now()
+    if (this.#discovery !== undefined && nowMs - this.#discovery.atMs < metadataLifeMs)
+      return this.#discovery.found
+    const found = discover(this.login).catch((thrown: unknown) => {
+      this.#discovery = undefined
+      throw unavailable(this.login.issuer, thrown)
+    })
+    this.#discovery = { atMs: nowMs, found }
+    return found
+  }
+
+  #client(metadata: oidc.ServerMetadata, secret?: string): oidc.Configuration {
+    const authentication = authenticationOf(metadata, secret)
+    const client = new oidc.Configuration(metadata, this.login.clientId, {}, authentication)
+    client[oidc.customFetch] = fetchProvider
+    client.timeout = timeoutSeconds
+    for (const allow of allowancesOf(this.login)) allow(client)
+    return client
+  }
+}
+
+async function discover(login: LoginReaders): Promise<Discovered> {
+  const client = await oidc.discovery(new URL(login.issuer), login.clientId, {}, oidc.None(), {
+    [oidc.customFetch]: fetchProvider,
+    timeout: timeoutSeconds,
+    execute: allowancesOf(login),
+  })
+  const metadata = client.serverMetadata()
+  const keysUrl = new URL(metadata.jwks_uri ?? '')
+  if (keysUrl.protocol !== new URL(login.issuer).protocol)
+    throw new Error(`its keys are at ${keysUrl.href}`)
+  const keys = jose.createRemoteJWKSet(keysUrl, {
+    [jose.customFetch]: (url, { signal }) => fetchProvider(url, { signal }),
+    timeoutDuration: timeoutSeconds * 1000,
+  })
+  return { metadata, keys }
+}
+
+/** An issuer can have plain HTTP only on the node's own machine. */
+function allowancesOf({ issuer }: LoginReaders): ((client: oidc.Configuration) => void)[] {
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- It is marked only to stand out.
+  return issuer.startsWith('http:') ? [oidc.allowInsecureRequests] : []
+}
+
+/** The form is preferred, because providers disagree about how the header encodes a secret. */
+function authenticationOf(
+  metadata: oidc.ServerMetadata,
+  secret: string | undefined,
+): oidc.ClientAuth {
+  if (secret === undefined) return oidc.None()
+  return metadata.token_endpoint_auth_methods_supported?.includes('client_secret_post')
+    ? oidc.ClientSecretPost(secret)
+    : oidc.ClientSecretBasic(secret)
+}
+
+async function fetchProvider(
+  url: string,
+  { body, signal, ...rest }: Partial<Omit<oidc.CustomFetchOptions, 'redirect'>>,
+): Promise<Response> {
+  const request: OutgoingRequest = {
+    ...rest,
+    ...(body instanceof URLSearchParams && { body: body.toString() }),
+    redirect: 'manual',
+    signal: signal ?? AbortSignal.timeout(timeoutSeconds * 1000),
+  }
+  const response = await fetchExternal(url, request).catch((thrown: unknown) => {
+    throw unavailable(url, thrown)
+  })
+  if (response.status >= 500) throw unavailable(url, `status ${response.status}`)
+  // A proxy's response is of another class than the one that the packages expect.
+  return new Response(await response.arrayBuffer(), response)
+}
+
+/** The packages wrap the errors of `fetchProvider`. */
+function ownErrorIn(thrown: unknown): CountersignError | undefined {
+  if (thrown instanceof CountersignError) return thrown
+  return thrown instanceof Error ? ownErrorIn(thrown.cause) : undefined
+}
+
+function unavailable(url: string, thrown: unknown): CountersignError {
+  const message = `The login provider at ${url} cannot be used: ${causeMessageOf(thrown)}.`
+  const next = 'Try again later. A key works without the provider.'
+  return ownErrorIn(thrown) ?? failure('PROVIDER_UNAVAILABLE', message, next)
+}
+
+function refusalOf(thrown: unknown): CountersignError {
+  if (
+    thrown instanceof oidc.ResponseBodyError ||
+    thrown instanceof oidc.AuthorizationResponseError
+  ) {
+    const { error, error_description: description } = thrown
+    return refused(
+      `The provider refused the login: ${error}${description ? ` (${description})` : ''}.`,
+    )
+  }
+  if (thrown instanceof oidc.WWWAuthenticateChallengeError)
+    return refused('The provider refused the client id or the secret of this node.')
+  const why = thrown instanceof jose.errors.JOSEError ? messageOf(thrown) : causeMessageOf(thrown)
+  return ownErrorIn(thrown) ?? refused(`The provider's answer is not valid: ${why}.`)
+}
+
+const refused = (message: string): CountersignError =>
+  new CountersignError('LOGIN_REFUSED', message)

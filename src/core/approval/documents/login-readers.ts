@@ -1,0 +1,51 @@
+/** The field `login` of a read restriction (docs/operating/login.md). */
+import {
+  invalid,
+  itself,
+  object,
+  optional,
+  required,
+  text,
+  uniqueListOf,
+  type Check,
+} from '../forms/shape.js'
+import { limits } from '../limits.js'
+import type { LoginReaders } from './types.js'
+
+const name = text(limits.loginNameBytesMax, { min: 1 })
+
+/** Plain HTTP cannot show who answers, so it is only for a provider on the node's own machine. */
+const issuerForm =
+  /^(https:\/\/[a-z0-9.-]+|http:\/\/(localhost|127\.0\.0\.1))(:\d{1,5})?(\/[\w.~%/-]*)?$/
+
+const issuer: Check = (value, at) =>
+  typeof value === 'string' && issuerForm.test(value)
+    ? name(value, at)
+    : invalid(at, 'must be an https URL without a query, such as https://login.example.com')
+
+export const loginReaders = object<LoginReaders>({
+  issuer: required(issuer),
+  clientId: required(name),
+  groups: required(uniqueListOf(name, itself, { min: 1, max: limits.namesMax })),
+  groupsClaim: optional(name),
+})
+
+export const groupsClaimOf = ({ groupsClaim = 'groups' }: LoginReaders): string => groupsClaim
+
+/** Reports whether a group means the same people in both. */
+export function isSameProvider(one: LoginReaders, other: LoginReaders): boolean {
+  return (
+    one.issuer === other.issuer &&
+    one.clientId === other.clientId &&
+    groupsClaimOf(one) === groupsClaimOf(other)
+  )
+}
+
+export function admitsNewLogins(
+  before: LoginReaders | undefined,
+  after: LoginReaders | undefined,
+): boolean {
+  if (after === undefined) return false
+  if (before === undefined || !isSameProvider(before, after)) return true
+  return after.groups.some((group) => !before.groups.includes(group))
+}

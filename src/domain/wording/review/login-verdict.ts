@@ -1,0 +1,76 @@
+/** What approvers are told about a change that adds somebody who has logged in (docs/operating/login.md). */
+import {
+  documentPutBy,
+  type Hex32,
+  type Id,
+  type Person,
+  type ProposeBody,
+} from '../../../core/approval/index.js'
+import { escapeLine } from './escape.js'
+
+/** What the nonce of an ID token must commit to. */
+export interface LoginKey {
+  readonly clusterId: Hex32
+  readonly person: Id
+  readonly keyId: Hex32
+}
+
+/** What a verified ID token says. */
+export interface Vouched {
+  readonly issuer: string
+  /** In lower case. */
+  readonly email: string
+  /** The people who have this address as an account already. */
+  readonly owners: readonly Id[]
+}
+
+export interface LoginVerdict {
+  /** Absent unless the provider vouches for it, which saves comparing its fingerprint. */
+  readonly keyId?: Hex32
+  /** Safe to print. */
+  readonly text: string
+}
+
+/** Links a person to their login, so that it ends when they are removed. */
+export const accountOfEmail = (email: string): string => `email:${email}`
+
+export const ownersOfEmail = (people: Iterable<Person>, email: string): readonly Person[] =>
+  [...people].filter(({ accounts }) => accounts?.includes(accountOfEmail(email)))
+
+/**
+ * Returns undefined unless the change adds one person with one key. A login must give no key to an existing person, whose
+ * vote would then be the provider's, and must not cover for a second key.
+ */
+export function loginKeyIn({ clusterId, ops, base }: ProposeBody): LoginKey | undefined {
+  const [personOp, keyOp, ...others] = ['/sys/people/', '/sys/keys/'].flatMap((folder) =>
+    ops.filter(({ path }) => path.startsWith(folder)),
+  )
+  if (personOp === undefined || keyOp === undefined || others.length > 0) return undefined
+  const [person, key] = [documentPutBy('person', personOp), documentPutBy('key', keyOp)]
+  const isNew = base.some(({ path, modRevision }) => path === personOp.path && modRevision === 0)
+  if (!isNew || person?.kind !== 'human' || key?.person !== person.id) return undefined
+  return { clusterId, person: person.id, keyId: key.keyId }
+}
+
+export function vouchedVerdict(
+  { ops }: ProposeBody,
+  { person, keyId }: LoginKey,
+  { issuer, email, owners }: Vouched,
+): LoginVerdict {
+  if (owners.some((id) => id !== person)) {
+    return unvouchedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)
+  }
+  const added = ops.flatMap((op) => documentPutBy('person', op) ?? [])
+  if (ownersOfEmail(added, email).length === 0) {
+    return unvouchedVerdict(`${person} would not get the account ${accountOfEmail(email)}`)
+  }
+  const text = `${issuer} vouches that ${email} logged in to add the key of ${person}. Approve only if you expect that colleague.`
+  return { keyId, text: escapeLine(text) }
+}
+
+export function unvouchedVerdict(
+  why = 'the change does not add one new person with one key',
+): LoginVerdict {
+  const text = `The login that comes with this change proves nothing: ${why.replace(/\.$/, '')}. Approve only after you have compared the key's fingerprint with its holder.`
+  return { text: escapeLine(text) }
+}

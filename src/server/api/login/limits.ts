@@ -1,0 +1,10 @@
+/** Limits of the login. See docs/reference/limits.md#status-port. */
+
+/** How long a login lasts. Exceeded: log in again. */
+export const sessionLifeMs = 8 * 3_600_000
+/** The cookie of a login, with the groups that read restrictions name. Browsers drop a longer one. Exceeded: `LOGIN_REFUSED`. Unlisted. */
+export const sessionBytesMax = 3900
+/** An ID token, and the provider's answer in a URL. Exceeded: `TOO_LARGE`. Unlisted. */
+export const loginBodyBytesMax = 32 * 1024
+/** Logins that a node finishes at once. Each is a request to the provider. Exceeded: `BUSY`. Unlisted. */
+export const loginsAtOnceMax = 16

@@ -1,0 +1,146 @@
+/** Begins and checks the sessions of one node, by the documents that are in force at that moment. */
+import { isDeepStrictEqual } from 'node:util'
+import {
+  documentIn,
+  documentsIn,
+  isId,
+  isPrivacy,
+  privacy,
+  type LoginReaders,
+  type Person,
+} from '../../../core/approval/index.js'
+import { CountersignError } from '../../../base/errors.js'
+import { failure } from '../../../base/failures.js'
+import { nonceOf } from '../../../client/api/invitations/index.js'
+import type { Identity, LoginStart, Provider } from '../../../client/login/index.js'
+import type { Signer } from '../../../core/signing/index.js'
+import { namesLogin } from '../../../domain/queries/index.js'
+import { ownersOfEmail, type LoginKey, type Vouched } from '../../../domain/wording/review/index.js'
+import type { PresentState } from '../../node/ports/index.js'
+import { governedIn } from '../invitations/index.js'
+import { loginsAtOnceMax, sessionBytesMax, sessionLifeMs } from './limits.js'
+import { openSession, signSession, type SessionBody } from './session-token.js'
+
+export interface LoginsOptions {
+  readonly present: PresentState
+  readonly nodeId: string
+  readonly nodeKey: Signer
+  /** Reads the client secret. A public client has none. */
+  readonly secret?: () => Promise<string>
+  readonly wallMs: () => number
+}
+
+export type Session = Pick<SessionBody, 'email' | 'login'>
+
+/** The clock of the node that signed a session may be ahead of this one's. */
+const clockSlackMs = 600_000
+
+export class Logins {
+  readonly #options: LoginsOptions
+  #provider: Provider | undefined
+  #finishing = 0
+
+  constructor(options: LoginsOptions) {
+    this.#options = options
+  }
+
+  get clusterId(): string {
+    return this.#options.present.clusterId()
+  }
+
+  /** Only one document can name the provider, so that a new one, which is never delayed, cannot redirect logins. */
+  get settings(): LoginReaders | undefined {
+    const document = documentIn('readers', this.#options.present.get(privacy.path, 'tree'))
+    return document !== undefined && isPrivacy(document) ? document.login : undefined
+  }
+
+  async start(redirectUri: string, nonce: string | undefined): ReturnType<Provider['start']> {
+    return (await this.#currentProvider()).start(redirectUri, nonce)
+  }
+
+  /** Throws LOGIN_REFUSED, PROVIDER_UNAVAILABLE or BUSY. */
+  async finish(
+    callback: URL,
+    start: LoginStart,
+  ): Promise<{ readonly session: string; readonly idToken: string }> {
+    if (this.#finishing >= loginsAtOnceMax)
+      throw new CountersignError('BUSY', 'Too many logins are under way. Log in again.')
+    this.#finishing += 1
+    try {
+      const provider = await this.#currentProvider()
+      const idToken = await provider.redeem(callback, start, await this.#options.secret?.())
+      const identity = await provider.verify(idToken, start.nonce)
+      return { session: this.#sign(identity, provider.login), idToken }
+    } finally {
+      this.#finishing -= 1
+    }
+  }
+
+  /** Returns undefined unless the session lets its holder read now. It asks the provider nothing. */
+  sessionOf(token: string): Session | undefined {
+    const { present, wallMs } = this.#options
+    const body = openSession(token, (id) =>
+      isId(id) ? governedIn(present).node(id)?.nodeKey : undefined,
+    )
+    if (body?.clusterId !== present.clusterId()) return undefined
+    const leftMs = body.notAfter - wallMs()
+    const { email, login } = body
+    const isCurrent = leftMs > 0 && leftMs <= sessionLifeMs + clockSlackMs
+    if (!isCurrent || present.filterFor(null, login).isOutsider || this.settings === undefined)
+      return undefined
+    return this.#barredAs(email) === undefined ? { email, login } : undefined
+  }
+
+  /** Checks that the provider has issued the token for this key. Throws LOGIN_REFUSED or PROVIDER_UNAVAILABLE. */
+  async vouch(idToken: string, key: LoginKey): Promise<Vouched & Pick<Identity, 'issuedAtMs'>> {
+    const provider = await this.#currentProvider()
+    const { email, issuedAtMs } = await provider.verify(idToken, nonceOf(key))
+    const owners = this.ownersOf(email).map(({ id }) => id)
+    return { issuer: provider.login.issuer, email, owners, issuedAtMs }
+  }
+
+  ownersOf(email: string): readonly Person[] {
+    return ownersOfEmail(governedIn(this.#options.present).people(), email)
+  }
+
+  /** Somebody whom the cluster has removed reads nothing, even while the provider still knows them. */
+  #barredAs(email: string): Person | undefined {
+    return this.ownersOf(email).find(({ status }) => status !== 'active')
+  }
+
+  #sign({ email, groups }: Identity, provider: LoginReaders): string {
+    const { present, nodeId: node, nodeKey, wallMs } = this.#options
+    const barred = this.#barredAs(email)
+    if (barred !== undefined) {
+      const message = `${email} belongs to ${barred.id}, who is ${barred.status}.`
+      throw failure('LOGIN_REFUSED', message, 'If that is a mistake, ask a member of the cluster.')
+    }
+    const all = present.list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
+    const documents = documentsIn('readers', all)
+    // A person can be in hundreds of groups, which no cookie holds.
+    const named = groups.filter((group) =>
+      documents.some((one) => namesLogin(one, { ...provider, groups: [group] })),
+    )
+    const body = { clusterId: present.clusterId(), node, notAfter: wallMs() + sessionLifeMs }
+    const session = signSession({ ...body, email, login: { ...provider, groups: named } }, nodeKey)
+    if (session.length <= sessionBytesMax) return session
+    const message = `${email} is in ${named.length} groups that read restrictions name, which is too many for a cookie.`
+    throw failure(
+      'LOGIN_REFUSED',
+      message,
+      'Ask a member to name fewer groups, or read with a key.',
+    )
+  }
+
+  async #currentProvider(): Promise<Provider> {
+    // Its packages would slow down the start of every node.
+    const { Provider } = await import('../../../client/login/index.js')
+    const { settings } = this
+    if (settings === undefined) {
+      const next = `Name a provider under \`login\` in ${privacy.path} (docs/operating/login.md).`
+      throw failure('LOGIN_REFUSED', 'This cluster has no login.', next)
+    }
+    if (!isDeepStrictEqual(this.#provider?.login, settings)) this.#provider = undefined
+    return (this.#provider ??= new Provider(settings))
+  }
+}

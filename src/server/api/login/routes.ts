@@ -1,0 +1,120 @@
+/** The routes of the login. The provider sends the browser back to the page, which posts the answer here. */
+import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
+import { isLoopback } from '../../../base/address.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { CountersignError } from '../../../base/errors.js'
+import type { LoginStart } from '../../../client/login/index.js'
+import type { LoginKey, Vouched } from '../../../domain/wording/review/index.js'
+import { refuseOtherPages, type RouteRow } from '../http/index.js'
+import { loginBodyBytesMax, sessionLifeMs } from './limits.js'
+import type { Logins, Session } from './logins.js'
+
+export const loginRoutes: readonly RouteRow[] = [
+  { path: '/login', what: 'the provider, and who is logged in. The page logs in and out here' },
+]
+
+export interface LoginAnswer {
+  /** Absent if the cluster has no login. */
+  readonly issuer?: string
+  /** Absent if nobody is logged in. */
+  readonly email?: string
+  /** The member who has that address. */
+  readonly person?: string
+}
+
+export type LoginStarted = LoginStart & { readonly url: string }
+
+export interface LoggedIn {
+  /** It is no credential here. It only goes into a request to join. */
+  readonly idToken: string
+}
+
+/** Clusters on one host share their cookies, whatever their port. */
+const cookieOf = (clusterId: string): string => `countersign-${clusterId.slice(0, 8)}`
+
+export function sessionIn({ headers }: FastifyRequest, logins: Logins): Session | undefined {
+  const start = `${cookieOf(logins.clusterId)}=`
+  const found = headers.cookie?.split('; ').find((one) => one.startsWith(start))
+  return found === undefined ? undefined : logins.sessionOf(found.slice(start.length))
+}
+
+/** `admitReader` throws unless the caller may read the people of the cluster. */
+export function addLoginRoutes(
+  server: FastifyInstance,
+  logins: Logins | undefined,
+  admitReader: (request: FastifyRequest) => void,
+): void {
+  if (logins === undefined) {
+    server.get('/login', (): LoginAnswer => ({}))
+    return
+  }
+  // Without a path, the cookie holds for the folder of this route, wherever a proxy has mounted it.
+  const cookie = (value: string, lifeMs: number, isSecure: boolean): string =>
+    `${cookieOf(logins.clusterId)}=${value}; Max-Age=${lifeMs / 1000}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
+
+  server.get('/login', (request): LoginAnswer => {
+    const email = sessionIn(request, logins)?.email
+    const person = email === undefined ? undefined : logins.ownersOf(email)[0]?.id
+    return definedFields({ issuer: logins.settings?.issuer, email, person })
+  })
+  server.post<{ Body: { readonly page: string; readonly nonce?: string } }>(
+    '/login/start',
+    withTexts(['page'], ['nonce']),
+    ({ body }): Promise<LoginStarted> => logins.start(pageUrlIn(body.page).href, body.nonce),
+  )
+  server.post<{ Body: LoginStart & { readonly callback: string } }>(
+    '/login',
+    withTexts(['callback', 'state', 'nonce', 'verifier']),
+    async ({ body }, reply): Promise<LoggedIn> => {
+      const callback = pageUrlIn(body.callback)
+      const { session, idToken } = await logins.finish(callback, body)
+      void reply.header(
+        'set-cookie',
+        cookie(session, sessionLifeMs, callback.protocol === 'https:'),
+      )
+      return { idToken }
+    },
+  )
+  server.delete('/login', (request, reply) => {
+    refuseOtherPages(request)
+    return reply.header('set-cookie', cookie('', 0, false)).send({})
+  })
+  server.post<{ Body: Omit<LoginKey, 'clusterId'> & LoggedIn }>(
+    '/login/vouch',
+    withTexts(['idToken', 'person', 'keyId']),
+    async (request): Promise<Vouched> => {
+      admitReader(request)
+      const { idToken, person, keyId } = request.body
+      const key = { clusterId: logins.clusterId, person, keyId }
+      const { issuer, email, owners } = await logins.vouch(idToken, key)
+      return { issuer, email, owners }
+    },
+  )
+}
+
+function withTexts(
+  required: readonly string[],
+  optional: readonly string[] = [],
+): RouteShorthandOptions {
+  const text = { type: 'string', minLength: 1 }
+  const properties = Object.fromEntries([...required, ...optional].map((name) => [name, text]))
+  return {
+    schema: { body: { type: 'object', additionalProperties: false, required, properties } },
+    bodyLimit: loginBodyBytesMax,
+    onRequest(request, _reply, done) {
+      refuseOtherPages(request)
+      done()
+    },
+  }
+}
+
+/** The provider checks that the address is one of those that are registered for this client. */
+function pageUrlIn(text: string): URL {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname)))
+    return url
+  throw new CountersignError(
+    'INPUT_INVALID',
+    'A login needs HTTPS. Open the page at its https address.',
+  )
+}

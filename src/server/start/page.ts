@@ -1,0 +1,45 @@
+/** Reads the files that the page needs for its port and its login. */
+import { CountersignError } from '../../base/errors.js'
+import type { PagePortOptions } from '../api/admin/index.js'
+import { Logins } from '../api/login/index.js'
+import { readConfigured } from '../node/index.js'
+import type { Engine } from './engine.js'
+import type { NodeParts } from './parts.js'
+
+/** Throws CONFIG_INVALID now, and not at the first login. */
+export async function loginsOf(
+  { config, nodeKey }: NodeParts,
+  node: Engine['node'],
+): Promise<Logins> {
+  const { loginSecretFile: file } = config.access
+  const secret = file === undefined ? undefined : () => readSecret(file)
+  await secret?.()
+  const wallMs = (): number => node.clock.wallMs()
+  const { present } = node
+  return new Logins({ present, nodeId: config.nodeId, nodeKey, wallMs, ...(secret && { secret }) })
+}
+
+async function readSecret(file: string): Promise<string> {
+  const key = 'access.loginSecretFile'
+  const secret = (await readConfigured(file, key)).toString().split('\n')[0]?.trim() ?? ''
+  if (secret !== '') return secret
+  const message = `\`${key}\`: the first line of ${file} is empty.`
+  throw new CountersignError('CONFIG_INVALID', message, { details: { key, file } })
+}
+
+export function pagePortOf({ config, log }: NodeParts): PagePortOptions | undefined {
+  const { page: listen } = config.listen
+  const { pageCertificateFile, pageKeyFile } = config.tls
+  if (listen === undefined) return undefined
+  if (pageCertificateFile === undefined || pageKeyFile === undefined) return { listen }
+  return {
+    listen,
+    tls: async () => ({
+      cert: (await readConfigured(pageCertificateFile, 'tls.pageCertificateFile')).toString(),
+      key: (await readConfigured(pageKeyFile, 'tls.pageKeyFile')).toString(),
+    }),
+    notReloaded(why) {
+      log.warn({ why }, 'the page keeps its earlier certificate')
+    },
+  }
+}

@@ -1,0 +1,15 @@
+import type { Composed } from '../../client/api/in-browser.js'
+import { previewBytes } from '../../core/signing/index.js'
+import type { PreviewAnswer } from '../../server/api/admin/index.js'
+import type { Settled } from '../http.js'
+import { unlocking } from './read-token.js'
+import { post, signed, type Signer } from './signer.js'
+
+/** The person has not confirmed yet, so the signature is one that nodes accept only for a preview. */
+export function preview(
+  message: Composed<object>,
+  signer: Signer,
+): Promise<Settled<PreviewAnswer>> {
+  const signing = signed(message, signer, previewBytes)
+  return unlocking(signer, () => post<PreviewAnswer>('/previews', signing, message))
+}

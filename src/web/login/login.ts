@@ -1,0 +1,76 @@
+/** The login at the company's provider. Its session is a cookie that no script can read. */
+import type { LoggedIn, LoginAnswer, LoginStarted } from '../../server/api/login/index.js'
+import { addressOf } from '../addresses.js'
+import { fetchJson, postJson, type Failure } from '../http.js'
+import { createState } from '../state.js'
+
+export interface Login extends LoginAnswer {
+  /** Why the last attempt has failed. */
+  readonly failure?: Failure
+}
+
+const login = createState<Login>({})
+
+export const useLogin = (): Login => login.use((now) => now)
+
+export async function refreshLogin(): Promise<void> {
+  const answer = await fetchJson<LoginAnswer>('/login')
+  if (answer.kind === 'failed') return
+  const { failure } = login.get()
+  const next = { ...answer.value, ...(failure && { failure }) }
+  if (JSON.stringify(next) !== JSON.stringify(login.get())) login.set(next)
+}
+
+const attemptItem = 'countersign login'
+
+interface Attempt extends Omit<LoginStarted, 'url'> {
+  /** The view to return to. */
+  readonly hash: string
+  readonly isForKey: boolean
+}
+
+/** Leaves the page. With `keyNonce`, the ID token is kept for a request to join. */
+export async function logIn(keyNonce?: string): Promise<void> {
+  const request = { page: addressOf('/'), nonce: keyNonce }
+  const started = await postJson<LoginStarted>('/login/start', request)
+  if (started.kind === 'failed') {
+    login.set({ ...login.get(), failure: started.failure })
+    return
+  }
+  const { url, ...start } = started.value
+  const attempt: Attempt = { ...start, hash: location.hash, isForKey: keyNonce !== undefined }
+  sessionStorage.setItem(attemptItem, JSON.stringify(attempt))
+  location.assign(url)
+}
+
+/** Finishes a login if the provider has just sent the browser back, and learns who is logged in. Only the first delays the page. */
+export async function resumeLogin(): Promise<void> {
+  const callback = new URL(location.href)
+  if (callback.searchParams.has('state')) {
+    const attempt = JSON.parse(sessionStorage.getItem(attemptItem) ?? 'null') as Attempt | null
+    sessionStorage.removeItem(attemptItem)
+    history.replaceState(null, '', addressOf('/') + (attempt?.hash ?? ''))
+    if (attempt !== null) await finish(callback, attempt)
+    await refreshLogin()
+  } else void refreshLogin()
+}
+
+async function finish(callback: URL, { state, nonce, verifier, isForKey }: Attempt): Promise<void> {
+  const answer = await postJson<LoggedIn>('/login', { callback, state, nonce, verifier })
+  if (answer.kind === 'failed') login.set({ failure: answer.failure })
+  else if (isForKey) localStorage.setItem(tokenItem, `${nonce} ${answer.value.idToken}`)
+}
+
+const tokenItem = 'countersign id token'
+
+export function keptIdToken(keyNonce: string): string | undefined {
+  const [nonce, idToken] = localStorage.getItem(tokenItem)?.split(' ') ?? []
+  return nonce === keyNonce ? idToken : undefined
+}
+
+/** Reloads the page, so that nothing that was read stays in it. */
+export async function logOut(): Promise<void> {
+  const answer = await fetchJson('/login', { method: 'DELETE' })
+  if (answer.kind === 'failed') login.set({ ...login.get(), failure: answer.failure })
+  else location.reload()
+}

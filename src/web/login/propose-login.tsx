@@ -1,0 +1,94 @@
+/** Proposes a colleague who has logged in. The proposer chooses the groups. */
+import { useState } from 'preact/hooks'
+import { documentIn } from '../../core/approval/index.js'
+import { proposalOfLogin, type OpenedLoginRequest } from '../../client/api/invitations/index.js'
+import { Answered } from '../parts/answered.js'
+import { Notice } from '../parts/layout.js'
+import { editOf } from '../values/edits.js'
+import { firstEntries, useSettled } from '../values/node-values.js'
+import { ProposalForm } from '../values/proposal-form.js'
+import { VouchedKey } from './vouched-key.js'
+
+interface Props {
+  readonly request: OpenedLoginRequest
+  readonly issuer: string
+  readonly email: string
+  readonly isContested: boolean
+}
+
+export function ProposeLogin({ request, issuer, email, isContested }: Props) {
+  const entries = useSettled(() => firstEntries('/sys/groups/', Infinity), request.keyId)
+  const [chosen, setChosen] = useState<readonly string[]>([])
+  const [isDone, setDone] = useState(false)
+  const intro = (
+    <>
+      <p>
+        {issuer} vouches that <strong>{email}</strong> logged in and asks to join as{' '}
+        <strong>{request.person}</strong>. Go on only if you expect that colleague.
+      </p>
+      {isContested && (
+        <Notice tone="warn">
+          Another request has the same id or address. Go on only if their page shows the fingerprint{' '}
+          <code>{request.shortCode}</code>.
+        </Notice>
+      )}
+    </>
+  )
+  return (
+    <Answered answer={entries}>
+      {(found) => {
+        const groups = found.flatMap((entry) => documentIn('group', entry) ?? [])
+        const joined = groups.filter(({ name }) => chosen.includes(name))
+        const { ops, title } = proposalOfLogin(request, email, joined)
+        // With the revisions that were read here, the preview warns if a group has changed in the meantime.
+        const edits = ops.map((op) => ({
+          ...editOf(op),
+          seenRevision: found.find(({ path }) => path === op.path)?.modRevision ?? 0,
+        }))
+        const fixed = {
+          ops: [],
+          asserts: [],
+          dependsOn: [],
+          title,
+          idToken: request.signed.idToken,
+        }
+        const toggle = (name: string): void => {
+          setChosen(
+            chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name],
+          )
+        }
+        return isDone ? (
+          <VouchedKey.Provider value={request.keyId}>
+            <ProposalForm {...{ fixed, edits }} isFixed>
+              {intro}
+            </ProposalForm>
+          </VouchedKey.Provider>
+        ) : (
+          <div class="panel stack">
+            {intro}
+            <div class="stack" role="group" aria-label="Groups">
+              <p>
+                Choose the groups of {request.person}. Without one, they cannot propose or approve.
+              </p>
+              {groups.map(({ name }) => (
+                <label key={name} class="choice">
+                  <input
+                    type="checkbox"
+                    checked={chosen.includes(name)}
+                    onChange={() => toggle(name)}
+                  />{' '}
+                  {name}
+                </label>
+              ))}
+            </div>
+            <p class="buttons">
+              <button type="button" class="first" onClick={() => setDone(true)}>
+                Continue
+              </button>
+            </p>
+          </div>
+        )
+      }}
+    </Answered>
+  )
+}

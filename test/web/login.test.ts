@@ -1,0 +1,194 @@
+/** The login in real Chromium: three nodes serve HTTPS behind one address, and `oidc-provider` is the company's provider. */
+import { readFile, writeFile } from 'node:fs/promises'
+import net from 'node:net'
+import path from 'node:path'
+import type { Page } from 'playwright-core'
+import t, { type Test } from 'tap'
+import { clientSecret, LoginProvider } from '../../cluster/testing/harness/login-provider.js'
+import { reservePort } from '../../cluster/testing/harness/ports.js'
+import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
+import { privacy } from '../../src/core/approval/index.js'
+import { listening } from '../support/balancer.js'
+import { faultsOf, picture, visit } from './browser.js'
+
+const ports = [await reservePort(), await reservePort(), await reservePort()]
+/** The ports that the balancer deals connections to, in turn. */
+let healthy = ports.slice(0, 1)
+let dealt = 0
+const shared = await listening(t, (socket) => {
+  const node = net.connect(healthy[dealt++ % healthy.length]!, '127.0.0.1')
+  node.on('error', () => socket.destroy()).on('close', () => socket.destroy())
+  socket
+    .on('close', () => node.destroy())
+    .pipe(node)
+    .pipe(socket)
+})
+const address = `https://${shared.replace('127.0.0.1', 'localhost')}/`
+const provider = await LoginProvider.open([address])
+t.teardown(() => provider.stop())
+
+const stage = await ProcessCluster.open({
+  initOptions: () => Promise.resolve(['--example', '--private']),
+  async prepare(directory) {
+    await writeFile(path.join(directory, 'login.secret'), `${clientSecret}\n`)
+    for (const [at, port] of ports.entries()) {
+      const file = path.join(directory, 'nodes', `node-${at + 1}`, 'node.json')
+      const config = JSON.parse(await readFile(file, 'utf8')) as Record<string, object>
+      const added = {
+        listen: { page: `127.0.0.1:${port}` },
+        advertise: { page: address },
+        tls: { pageCertificateFile: 'certificate.pem', pageKeyFile: 'certificate.key.pem' },
+        access: { loginSecretFile: '../../login.secret' },
+      }
+      for (const [name, keys] of Object.entries(added)) config[name] = { ...config[name], ...keys }
+      await writeFile(file, JSON.stringify(config))
+    }
+  },
+})
+t.teardown(() => stage.close())
+
+async function changeOf(person: string, ...words: readonly string[]): Promise<string> {
+  const outcome = JSON.stringify(await stage.countersign(...words, '--as', person, '--yes'))
+  const [, found] = /"changeId":"(\w+)"/.exec(outcome) ?? []
+  if (found === undefined) throw new Error(outcome)
+  return found
+}
+
+async function carry(...words: readonly string[]): Promise<void> {
+  const changeId = await changeOf('alice', ...words)
+  for (const person of ['bob', 'carol']) await changeOf(person, 'approve', changeId)
+}
+
+const document = { ...privacy.document, login: provider.readers('engineering') }
+await carry('propose', '--title=Login', `--set=${privacy.path}=${JSON.stringify(document)}`)
+const open = await changeOf('alice', 'propose', '--set=/prod/limit=25', '--title=Raise it')
+
+const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
+const heading = (page: Page, name: string) => page.getByRole('heading', { name }).waitFor()
+
+async function browse(t: Test, view = '/'): Promise<Page> {
+  return (await visit(t, `${address}#${view}`, { trustsAnyCertificate: true })).page
+}
+
+async function logIn(page: Page, email: string): Promise<void> {
+  await button(page, 'Log in').click()
+  await page.getByLabel('Address', { exact: true }).fill(email)
+  await button(page, 'Continue').click()
+}
+
+async function withKey(t: Test, person: string): Promise<Page> {
+  const page = await browse(t, '/key?then=/')
+  const file = path.join(stage.directory, 'people', `${person}.key.pem`)
+  await page.getByLabel('Key file').setInputFiles(file)
+  await button(page, 'Open').click()
+  await page.waitForURL(`${address}#/`)
+  return page
+}
+
+await t.test('a colleague logs in, reads what the link named, and outlasts a node', async (t) => {
+  const page = await browse(t, `/changes/${open}`)
+  await heading(page, 'This cluster is private')
+  t.strictSame(await faultsOf(page), [])
+  await picture(page, 'login')
+  await logIn(page, 'Dana@corp.example')
+  await heading(page, 'Raise it')
+  t.equal(page.url(), `${address}#/changes/${open}`, 'the code does not stay in the address')
+  t.equal(await button(page, 'Approve').count(), 0, 'a login approves nothing')
+  t.match(await page.context().cookies(address), [
+    { httpOnly: true, secure: true, sameSite: 'Strict' },
+  ])
+
+  healthy = ports.slice(1)
+  await stage.cluster.node('node-1').kill()
+  await page.reload()
+  await heading(page, 'Raise it')
+  stage.cluster.node('node-1').start()
+  await stage.cluster.node('node-1').ready()
+  healthy = ports
+
+  await page.goto(`${address}#/key`)
+  await page.getByText('You are logged in as dana@corp.example.').waitFor()
+  t.strictSame(await faultsOf(page), [])
+  await button(page, 'Log out').click()
+  await button(page, 'Log in').waitFor()
+  await page.goto(`${address}#/changes/${open}`)
+  await t.resolves(heading(page, 'This cluster is private'))
+})
+
+await t.test('somebody in no named group is told so', async (t) => {
+  provider.accounts.set('sam@corp.example', { groups: ['sales'] })
+  const page = await browse(t)
+  await logIn(page, 'sam@corp.example')
+  await t.resolves(page.getByText('sam@corp.example is in no group that may read').waitFor())
+})
+
+await t.test(
+  'a colleague joins with a passkey, works, and reads nothing once removed',
+  async (t) => {
+    const page = await browse(t, '/key')
+    const devtools = await page.context().newCDPSession(page)
+    await devtools.send('WebAuthn.enable')
+    await devtools.send('WebAuthn.addVirtualAuthenticator', {
+      options: { protocol: 'ctap2', transport: 'internal', automaticPresenceSimulation: true },
+    })
+    await logIn(page, 'erin.lee@corp.example')
+    await page.getByRole('link', { name: 'Ask to join' }).click()
+    const id = page.getByLabel('Your id in the cluster')
+    t.equal(await id.inputValue(), 'erin-lee')
+    await id.fill('bob')
+    await page.getByText('This id is taken.').waitFor()
+    await id.fill('erin')
+    await button(page, 'Join with a passkey').waitFor()
+    t.strictSame(await faultsOf(page), [])
+    await picture(page, 'login-join')
+    await button(page, 'Join with a passkey').click()
+    await page.getByText('Your request is handed in.').waitFor()
+
+    const desk = await withKey(t, 'alice')
+    await desk.getByText('erin asks to join after a login as erin.lee@corp.example.').waitFor()
+    await desk.getByRole('link', { name: 'Choose the groups and propose it' }).click()
+    await desk.getByLabel('operators').check()
+    t.strictSame(await faultsOf(desk), [])
+    await picture(desk, 'login-groups')
+    await button(desk, 'Continue').click()
+    await button(desk, 'Preview').click()
+    await button(desk, 'Sign and propose').click()
+    await desk.waitForURL(/#\/changes\/\w{32}$/)
+    const adding = desk.url().slice(-32)
+    await desk
+      .getByText(`${provider.issuer} vouches that erin.lee@corp.example logged in`)
+      .waitFor()
+    await desk.getByText('The login vouches for it. It claims to be device-bound.').waitFor()
+    t.notMatch(await desk.locator('main').innerText(), /Check the fingerprint|ID token/)
+    await picture(desk, 'login-review')
+    for (const person of ['bob', 'carol']) await changeOf(person, 'approve', adding)
+    await button(page, 'Acknowledge new key').click()
+    await page.getByText('You have joined.').waitFor()
+
+    await page.goto(`${address}#/propose?path=/prod/new`)
+    await page.getByLabel('New value').fill('1')
+    await page.getByLabel('Title').fill('My first')
+    await button(page, 'Preview').click()
+    await button(page, 'Sign and propose').click()
+    await heading(page, 'My first')
+
+    await carry('person', 'remove', 'erin')
+    await heading(page, 'This cluster is private')
+    await button(page, 'Log in').click()
+    await t.resolves(page.getByText('belongs to erin, who is removed').waitFor())
+  },
+)
+
+await t.test('while the provider is down, sessions last and keys work', async (t) => {
+  const reader = await browse(t, `/changes/${open}`)
+  await logIn(reader, 'dana@corp.example')
+  await heading(reader, 'Raise it')
+  provider.stop()
+  const page = await withKey(t, 'bob')
+  await page.goto(`${address}#/changes/${open}`)
+  await button(page, 'Approve').click()
+  await button(page, 'Sign: approve').click()
+  await page.getByText('Signed, log index').waitFor()
+  await reader.reload()
+  await t.resolves(heading(reader, 'Raise it'))
+})
