@@ -17,3 +17,14 @@ await t.test('an emergency over a rollout says that its diff is not what replica
   t.same(warningsOf({ '/prod/a': 2 }), [], 'it has reached all replicas')
   t.end()
 })
+
+await t.test('those who ratify it are told too', (t) => {
+  const harness = stagedHarness(17)
+  const id = startRollout(harness, { '/prod/a': 2 }).slice(0, 8)
+  const { changeId } = harness.carry(emergency({ '/prod/a': 2 }, 'dave'), ['erin'])
+  t.match(harness.change(changeId), {
+    state: 'ACTIVE',
+    warnings: [new RegExp(`change ${id} at /prod/a`)],
+  })
+  t.end()
+})

@@ -33,7 +33,12 @@ export function warnOfSideEffects(
   change: ChangeRow,
 ): { readonly warnings?: readonly string[] } {
   if (!isOpen(change)) {
-    const warnings = isTemporary(change) ? warnOfEarlyEnd(context.state, change) : []
+    const { state } = context
+    const awaitsRatification = state.changeIndex.underReview.has(change.changeId)
+    const warnings = [
+      ...(isTemporary(change) ? warnOfEarlyEnd(state, change) : []),
+      ...(awaitsRatification ? warnOfRollouts(state, change) : []),
+    ]
     return warnings.length === 0 ? {} : { warnings }
   }
   const { state, reader } = context
@@ -105,18 +110,17 @@ function warnOfBlockedRollbacks(context: ReadContext, change: ChangeRow): readon
 }
 
 /** The diff is against the latest values, although most replicas may still run those from before a rollout. */
-function warnOfRollouts(state: State, { changeId, kind, paths }: ChangeRow): readonly string[] {
+function warnOfRollouts(state: State, change: ChangeRow): readonly string[] {
+  const { changeId, kind, paths } = change
   if (kind !== 'emergency') return []
+  const index = state.activationOf(change)?.index ?? Infinity
   const byRollout = inOwnSlice(state, `rollouts under ${changeId}`, paths, () =>
-    groupedBy(
-      paths,
-      (path) => findUnfinishedBefore(state, { index: Infinity }, path)?.changeId ?? '',
-    ),
+    groupedBy(paths, (path) => findUnfinishedBefore(state, { index }, path)?.changeId ?? ''),
   )
   return [...byRollout].flatMap(([rolloutId, own]) => {
     if (rolloutId === '') return []
     const id = shortId(rolloutId)
-    return `It skips the stages of change ${id} at ${firstFew(own, 3)}, and pauses that rollout. Not all replicas have that change yet, so even what is shown as unchanged is new to them. See: countersign show ${id}`
+    return `It skips the stages of change ${id} at ${firstFew(own, 3)}, and pauses that rollout. That change had not reached all replicas, so even what is shown as unchanged is new to some. See: countersign show ${id}`
   })
 }
 
