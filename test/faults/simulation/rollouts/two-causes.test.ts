@@ -292,6 +292,22 @@ await t.test(
   },
 )
 
+await t.test('the need of one service does not lift the hold that protects another', async (t) => {
+  const shop = await open({}, 3)
+  shop.fleets.cache.add(0)
+  await shop.pass(minute)
+  const id = shop.change('shop', '1m')
+  await shop.pass(20_000)
+  shop.fleets.cache.replicas[0]!.isBroken = true
+  shop.failsNow = (load) => !hasChange(load, id)
+  await shop.pass(90_000)
+  // One failing replica has tried it. But the cache may call cart, for which it is no cure.
+  t.equal(shop.serving, 2)
+  shop.fleets.cache.replicas[0]!.isBroken = false
+  await shop.pass(2 * minute, () => shop.serving === 3)
+  t.equal(shop.serving, 3)
+})
+
 await t.test('a cure also ends a stage whose time has passed in a pause', async (t) => {
   const shop = await open()
   const id = shop.change('shop', '2m')
