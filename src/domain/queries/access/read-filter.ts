@@ -44,7 +44,7 @@ export interface FilteredState extends WrittenTree {
   shownBy(changeId: string): Shown
   /** Yields the change that approved the content of a write, and then those that wrote the same content again. */
   writersOf(write: Write): Iterable<string>
-  /** Returns the change that made the cluster private, unless its document was edited since. */
+  /** Returns the change that made the cluster private. An edge knows it only until its document is edited. */
   madePrivateBy(): { readonly changeId: string; readonly modRevision: number } | undefined
   /** Says who proposed and approved a redacted change, and where to find out why it was redacted. */
   describeRedacted(changeId: string): string

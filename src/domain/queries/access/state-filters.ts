@@ -1,6 +1,7 @@
 /** Makes read filters from the state of a node. */
 import {
   decodeBody,
+  documentIn,
   documentsAgainst,
   everyMember,
   isPrivacy,
@@ -27,7 +28,11 @@ import type { Command } from '../../../core/state-machine/commands.js'
 import { findFileSchemas, schemasFolder } from '../../../core/state-machine/files/find-files.js'
 import { pathsOfAll } from '../../../core/state-machine/paths-of-all.js'
 import { contentAfter, valueIn, type Parts } from '../../../core/state-machine/state/config-tree.js'
-import { writeRowId, type ChangeRow } from '../../../core/state-machine/state/records.js'
+import {
+  writeRowId,
+  type ChangeRow,
+  type WriteRow,
+} from '../../../core/state-machine/state/records.js'
 import type { State } from '../../../core/state-machine/state/state.js'
 import { writersOf } from '../../../core/state-machine/readers/redactions.js'
 import { describeRedacted } from './describe-redacted.js'
@@ -164,12 +169,7 @@ function stateIn(current: () => ReadContext): FilteredState {
       }
     },
     writersOf: ({ path, modRevision }) => writersOf(current().state, path, modRevision),
-    madePrivateBy() {
-      const { governance, entries } = current().state
-      const [name] = [...governance.readers].find(([, one]) => isPrivacy(one)) ?? []
-      const entry = name === undefined ? undefined : entries.get(`/sys/readers/${name}`)
-      return entry?.createRevision === entry?.modRevision ? entry : undefined
-    },
+    madePrivateBy: () => madePrivateBy(current().state),
     describeRedacted: (changeId) => describeRedacted(current().state, changeId),
     shownBy(changeId) {
       const context = current()
@@ -184,6 +184,21 @@ function stateIn(current: () => ReadContext): FilteredState {
       return { paths, layouts: [...replaced, ...layoutsOfAll(context, change)] }
     },
   }
+}
+
+/** Later edits of the document, such as a login, must not hide the change from an edge that was away. */
+function madePrivateBy({ governance, writes, writeIndex }: State): WriteRow | undefined {
+  const [name] = [...governance.readers].find(([, one]) => isPrivacy(one)) ?? []
+  if (name === undefined) return undefined
+  const path = `/sys/readers/${name}`
+  let first: WriteRow | undefined
+  for (const revision of writeIndex.revisionsBefore(path)) {
+    const write = writes.get(writeRowId(path, revision))
+    const document = documentIn('readers', write)
+    if (document === undefined || !isPrivacy(document)) break
+    first = write
+  }
+  return first
 }
 
 function* writtenFrom({ writeIndex }: State, path: Path): Iterable<Path> {
