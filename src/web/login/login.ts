@@ -1,5 +1,5 @@
 /** The login at the company's provider. Its session is a cookie that no script can read. */
-import type { LoggedIn, LoginAnswer, LoginStarted } from '../../server/api/login/index.js'
+import type { LoggedIn, LoginAnswer, LoginStarted } from '../../server/api/admin/index.js'
 import { addressOf } from '../addresses.js'
 import { fetchJson, postJson, type Failure } from '../http.js'
 import { createState } from '../state.js'

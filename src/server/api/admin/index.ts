@@ -14,3 +14,4 @@ export type { CurrentAnswer, EntriesAnswer, HistoryAnswer } from './value-routes
 export type { FolderRow, ValueRow, ValuesAnswer } from './values-view.js'
 export type { FreezeRow, FreezesAnswer, TimelineAnswer, TimelineSeries } from './timeline-routes.js'
 export type { PagePortOptions } from './page-port.js'
+export type { LoggedIn, LoginAnswer, LoginStarted } from './login-routes.js'

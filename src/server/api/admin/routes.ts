@@ -1,4 +1,4 @@
-import { loginRoutes } from '../login/index.js'
+import { loginRoutes } from './login-routes.js'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parsePath, tileWidthMax } from '../../../core/audit/index.js'
 import { CountersignError } from '../../../base/errors.js'

@@ -33,7 +33,7 @@ import {
   requestIdFor,
   securityHeaders,
 } from '../http/index.js'
-import { addLoginRoutes, sessionIn, type Logins } from '../login/index.js'
+import type { Logins } from '../login/index.js'
 import type { Maintenance } from '../maintenance/index.js'
 import { noUnits, type NodeReports } from '../reports/index.js'
 import { addAdoptionRoute } from './adoption-route.js'
@@ -43,6 +43,7 @@ import { addDeploymentsRoute } from './find-routes.js'
 import { addJoinRoutes, type JoinPort } from './join-routes.js'
 import { liveStreams } from './live-streams.js'
 import { OtherNodes, touchedBy, type AskNode } from './live.js'
+import { addLoginRoutes, sessionIn } from './login-routes.js'
 import { createMetrics } from './metrics.js'
 import { openPagePort, refuseUnlessPrivate, type PagePortOptions } from './page-port.js'
 import { auditLogGuard, pageReaders } from './page-reader.js'

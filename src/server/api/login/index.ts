@@ -1,11 +1,4 @@
 /** The page's login by OpenID Connect (docs/operating/login.md). It lets people read and ask to join, and signs nothing. */
 export { Logins, type Session } from './logins.js'
 export { withLoginRequests } from './requests.js'
-export {
-  addLoginRoutes,
-  loginRoutes,
-  sessionIn,
-  type LoggedIn,
-  type LoginAnswer,
-  type LoginStarted,
-} from './routes.js'
+export { loginBodyBytesMax, sessionLifeMs } from './limits.js'

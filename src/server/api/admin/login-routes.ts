@@ -6,8 +6,7 @@ import { CountersignError } from '../../../base/errors.js'
 import type { LoginStart } from '../../../client/login/index.js'
 import type { LoginKey, Vouched } from '../../../domain/wording/review/index.js'
 import { refuseOtherPages, type RouteRow } from '../http/index.js'
-import { loginBodyBytesMax, sessionLifeMs } from './limits.js'
-import type { Logins, Session } from './logins.js'
+import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../login/index.js'
 
 export const loginRoutes: readonly RouteRow[] = [
   { path: '/login', what: 'the provider, and who is logged in. The page logs in and out here' },
