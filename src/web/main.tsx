@@ -3,14 +3,13 @@
  * and a browser cannot show different things. Preact, because React is ten times the code for what is used here.
  */
 import { options, render } from 'preact'
-import { useEffect } from 'preact/hooks'
 import { watchLog } from './audit-log/watched-log.js'
 import { findExamplePeople } from './example/example-people.js'
 import { readWith, usePrivateRefusals } from './http.js'
 import { trackScrollPositions } from './scroll-position.js'
 import { readToken, useHasToken } from './keys/read-token.js'
 import { recallSigner } from './keys/signer.js'
-import { refreshLogin, resumeLogin, useLogin } from './login/login.js'
+import { resumeLogin, useFollowedLogin, useLogin } from './login/login.js'
 import { Empty } from './parts/answered.js'
 import { onDemand } from './parts/on-demand.js'
 import { useRoute, type Route } from './routes.js'
@@ -58,13 +57,11 @@ const openViews: readonly Route['view'][] = [
 
 function Page() {
   const route = useRoute()
-  const [refusals, hasToken, { email }] = [usePrivateRefusals(), useHasToken(), useLogin()]
-  // A refusal may mean that the session has ended, or that the cluster has just become private.
-  useEffect(() => {
-    if (refusals > 0) void refreshLogin()
-  }, [refusals])
-  const isStranger = !hasToken && email === undefined
-  const isRefused = refusals > 0 && isStranger && !openViews.includes(route.view)
+  const [refusals, hasToken, { issuer, email }] = [usePrivateRefusals(), useHasToken(), useLogin()]
+  useFollowedLogin(refusals)
+  // Only a private cluster has a login.
+  const isPrivate = refusals > 0 || issuer !== undefined
+  const isRefused = isPrivate && !hasToken && email === undefined && !openViews.includes(route.view)
   return <Shell route={route}>{isRefused ? <PrivateCluster /> : <View route={route} />}</Shell>
 }
 

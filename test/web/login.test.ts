@@ -179,6 +179,21 @@ await t.test(
   },
 )
 
+await t.test(
+  'the list of changes follows the log, and gives way when the login ends',
+  async (t) => {
+    const page = await browse(t, '/changes')
+    await logIn(page, 'dana@corp.example')
+    const changeId = await changeOf('alice', 'propose', '--set=/prod/other=1', '--title=Followed')
+    const row = page.getByRole('row', { name: /Followed/ })
+    await row.waitFor()
+    await changeOf('alice', 'withdraw', changeId)
+    await row.getByText('withdrawn').waitFor()
+    await page.context().clearCookies()
+    await t.resolves(heading(page, 'This cluster is private'))
+  },
+)
+
 await t.test('while the provider is down, sessions last and keys work', async (t) => {
   const reader = await browse(t, `/changes/${open}`)
   await logIn(reader, 'dana@corp.example')

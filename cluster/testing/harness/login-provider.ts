@@ -16,6 +16,8 @@ const form = `<!doctype html><html lang="en"><title>Company login</title>
 export class LoginProvider {
   /** The claims of each account, by its address. One that is missing is in the group `engineering`. */
   readonly accounts = new Map<string, JWTPayload>()
+  /** Acts as a provider that holds a client to `client_secret_basic`. */
+  refusesSecretInForm = false
   readonly issuer: string
   readonly #key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey
   readonly #server: Server
@@ -26,6 +28,12 @@ export class LoginProvider {
     provider.on('server_error', (_context, error) => console.error(error))
     const handle = provider.callback()
     this.#server = createServer((request, response) => {
+      if (this.refusesSecretInForm && request.url === '/token' && !request.headers.authorization) {
+        response
+          .writeHead(400, { 'content-type': 'application/json' })
+          .end('{"error":"unauthorized_client"}')
+        return
+      }
       const isForm = request.url?.startsWith('/interaction/') === true
       const served = isForm ? interact(provider, request, response) : handle(request, response)
       served.catch(() => response.destroy())

@@ -1,5 +1,5 @@
 import type { CountersignClient } from '../../client/api/index.js'
-import { accountOfEmail } from '../../domain/wording/review/index.js'
+import { accountOfEmail, hasEmail } from '../../domain/wording/review/index.js'
 import type { Command } from 'commander'
 import { documentIn, privacy, type Genesis, type Person } from '../../core/approval/index.js'
 import { findLeaverSecrets } from '../../tasks/secret-exposure/index.js'
@@ -56,11 +56,9 @@ change gives those a new sponsor. One command approves both. It then names the
 secrets that they have seen, which you should rotate.`
 
 /** The nodes end a login only if they know its address. */
-async function loginLines(
-  client: CountersignClient,
-  { id, kind, accounts = [] }: Person,
-): Promise<string[]> {
-  if (kind !== 'human' || accounts.some((one) => one.startsWith(accountOfEmail('')))) return []
+async function loginLines(client: CountersignClient, person: Person): Promise<string[]> {
+  const { id, kind } = person
+  if (kind !== 'human' || hasEmail(person)) return []
   const { value: entries } = await client.list('/sys/readers/')
   const { login } =
     documentIn(

@@ -4,8 +4,8 @@ import { CountersignError, messageOf } from '../../base/errors.js'
 import {
   claimOf,
   loginKeyIn,
-  ownersOfEmail,
   unvouchedVerdict,
+  vouchedBy,
   vouchedVerdict,
   type LoginKey,
   type LoginVerdict,
@@ -30,10 +30,9 @@ export async function verifyLogin(
     throw new CountersignError('UNPROVEN', `${path} is not verified.`, { details: { path } })
   const login = documentIn('readers', { path, content: checked.before })?.login
   if (login === undefined) throw new CountersignError('LOGIN_REFUSED', 'This cluster has no login.')
-  const { email } = await new Provider(login).verify(idToken, nonceOf(key))
+  const identity = await new Provider(login).verify(idToken, nonceOf(key))
   const { governed } = await readGovernance(client, genesis)
-  const owners = ownersOfEmail(governed.people(), email).map(({ id }) => id)
-  return { issuer: login.issuer, email, owners }
+  return vouchedBy(login.issuer, identity, [...governed.people()])
 }
 
 /** Never throws: while the provider is down, approvers compare the fingerprint instead. */

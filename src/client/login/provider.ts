@@ -57,16 +57,23 @@ export class Provider {
   /** `callback` is the address to which the provider has sent the browser back. Returns the ID token. */
   async redeem(callback: URL, start: LoginStart, secret: string | undefined): Promise<string> {
     const { metadata } = await this.#discover()
-    const tokens = await oidc
-      .authorizationCodeGrant(this.#client(metadata, secret), callback, {
-        expectedState: start.state,
-        expectedNonce: start.nonce,
-        pkceCodeVerifier: start.verifier,
+    const checks = {
+      expectedState: start.state,
+      expectedNonce: start.nonce,
+      pkceCodeVerifier: start.verifier,
+    }
+    const ask = (how: oidc.ClientAuth) =>
+      oidc.authorizationCodeGrant(this.#client(metadata, how), callback, checks)
+    const [first = oidc.None(), second] = authenticationsOf(metadata, secret)
+    try {
+      const tokens = await ask(first).catch((thrown: unknown) => {
+        if (second === undefined || !isClientRefused(thrown)) throw thrown
+        return ask(second)
       })
-      .catch((thrown: unknown) => {
-        throw refusalOf(thrown)
-      })
-    return tokens.id_token ?? ''
+      return tokens.id_token ?? ''
+    } catch (thrown) {
+      throw refusalOf(thrown)
+    }
   }
 
   /** Accepts a token that has expired, because approvers check it days after the login. */
@@ -106,8 +113,7 @@ export class Provider {
     return found
   }
 
-  #client(metadata: oidc.ServerMetadata, secret?: string): oidc.Configuration {
-    const authentication = authenticationOf(metadata, secret)
+  #client(metadata: oidc.ServerMetadata, authentication = oidc.None()): oidc.Configuration {
     const client = new oidc.Configuration(metadata, this.login.clientId, {}, authentication)
     client[oidc.customFetch] = fetchProvider
     client.timeout = timeoutSeconds
@@ -139,15 +145,26 @@ function allowancesOf({ issuer }: LoginReaders): ((client: oidc.Configuration) =
   return issuer.startsWith('http:') ? [oidc.allowInsecureRequests] : []
 }
 
-/** The form is preferred, because providers disagree about how the header encodes a secret. */
-function authenticationOf(
+/**
+ * The metadata does not say which way this client is registered for. The form comes first, because providers disagree about
+ * how the header encodes a secret.
+ */
+function authenticationsOf(
   metadata: oidc.ServerMetadata,
   secret: string | undefined,
-): oidc.ClientAuth {
-  if (secret === undefined) return oidc.None()
-  return metadata.token_endpoint_auth_methods_supported?.includes('client_secret_post')
-    ? oidc.ClientSecretPost(secret)
-    : oidc.ClientSecretBasic(secret)
+): readonly oidc.ClientAuth[] {
+  if (secret === undefined) return []
+  const { token_endpoint_auth_methods_supported: ways = [] } = metadata
+  const form = ways.includes('client_secret_post') ? [oidc.ClientSecretPost(secret)] : []
+  return [...form, oidc.ClientSecretBasic(secret)]
+}
+
+function isClientRefused(thrown: unknown): boolean {
+  if (thrown instanceof oidc.WWWAuthenticateChallengeError) return true
+  return (
+    thrown instanceof oidc.ResponseBodyError &&
+    ['invalid_client', 'unauthorized_client'].includes(thrown.error)
+  )
 }
 
 async function fetchProvider(
@@ -181,6 +198,8 @@ function unavailable(url: string, thrown: unknown): CountersignError {
 }
 
 function refusalOf(thrown: unknown): CountersignError {
+  if (isClientRefused(thrown))
+    return refused('The provider refused the client id or the secret of this node.')
   if (
     thrown instanceof oidc.ResponseBodyError ||
     thrown instanceof oidc.AuthorizationResponseError
@@ -190,8 +209,6 @@ function refusalOf(thrown: unknown): CountersignError {
       `The provider refused the login: ${error}${description ? ` (${description})` : ''}.`,
     )
   }
-  if (thrown instanceof oidc.WWWAuthenticateChallengeError)
-    return refused('The provider refused the client id or the secret of this node.')
   const why = thrown instanceof jose.errors.JOSEError ? messageOf(thrown) : causeMessageOf(thrown)
   return ownErrorIn(thrown) ?? refused(`The provider's answer is not valid: ${why}.`)
 }

@@ -8,7 +8,7 @@ import type { NodeParts } from './parts.js'
 
 /** Throws CONFIG_INVALID now, and not at the first login. */
 export async function loginsOf(
-  { config, nodeKey }: NodeParts,
+  { config, nodeKey, log }: NodeParts,
   node: Engine['node'],
 ): Promise<Logins> {
   const { loginSecretFile: file } = config.access
@@ -16,7 +16,17 @@ export async function loginsOf(
   await secret?.()
   const wallMs = (): number => node.clock.wallMs()
   const { present } = node
-  return new Logins({ present, nodeId: config.nodeId, nodeKey, wallMs, ...(secret && { secret }) })
+  const failed = ({ code, message: why }: CountersignError): void => {
+    log.warn({ code, why }, 'a login has failed')
+  }
+  return new Logins({
+    present,
+    nodeId: config.nodeId,
+    nodeKey,
+    wallMs,
+    failed,
+    ...(secret && { secret }),
+  })
 }
 
 async function readSecret(file: string): Promise<string> {

@@ -1,8 +1,11 @@
 /** The login at the company's provider. Its session is a cookie that no script can read. */
+import { useEffect } from 'preact/hooks'
 import type { LoggedIn, LoginAnswer, LoginStarted } from '../../server/api/admin/index.js'
 import { addressOf } from '../addresses.js'
 import { fetchJson, postJson, type Failure } from '../http.js'
+import { useBeat } from '../parts/time.js'
 import { createState } from '../state.js'
+import { useLive } from '../store.js'
 
 export interface Login extends LoginAnswer {
   /** Why the last attempt has failed. */
@@ -13,13 +16,25 @@ const login = createState<Login>({})
 
 export const useLogin = (): Login => login.use((now) => now)
 
-export async function refreshLogin(): Promise<void> {
+async function refreshLogin(): Promise<void> {
   const answer = await fetchJson<LoginAnswer>('/login')
   if (answer.kind === 'failed') return
   const { failure } = login.get()
   const next = { ...answer.value, ...(failure && { failure }) }
   if (JSON.stringify(next) !== JSON.stringify(login.get())) login.set(next)
 }
+
+/** A session ends with its time or by a change of the cluster, and another tab may begin or end one. */
+export function useFollowedLogin(refusals: number): void {
+  const { issuer, email } = useLogin()
+  const version = useLive(({ nodeState }) => (email === undefined ? 0 : nodeState?.snapshotVersion))
+  const round = useBeat(issuer === undefined ? null : askEveryMs)
+  useEffect(() => {
+    if (refusals > 0 || issuer !== undefined) void refreshLogin()
+  }, [refusals, version, round])
+}
+
+const askEveryMs = 10_000
 
 const attemptItem = 'countersign login'
 

@@ -46,7 +46,10 @@ export function Changes({ query }: { readonly query: Query }) {
   const tab = tabs.find(({ name }) => name === show) ?? all
   const isFiltered = q + prefix + author !== ''
   // Only the unfiltered first page refreshes. A search or a later page stays fixed while it is being read.
-  const news = `${useLive(({ nodeState }) => nodeState?.changes[0]?.openedIndex) ?? 0} ${countOf(tab)}`
+  const latest = useLive(({ nodeState }) => nodeState?.changes[0]?.openedIndex) ?? 0
+  // No event updates the row of a restricted change.
+  const snapshot = useLive(({ nodeState }) => nodeState?.snapshotVersion) ?? 0
+  const news = `${latest} ${countOf(tab)} ${snapshot}`
   const found = useSearch(
     {
       text: q,

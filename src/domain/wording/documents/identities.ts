@@ -73,7 +73,7 @@ export function describePerson({ before, after }: Sides<Person>, globs: Globs): 
       (_text, added) => clause(`owns the account ${listed(added.map(nameText))}`),
       (_text, removed) =>
         clause(
-          `no longer owns the account ${listed(removed.map(nameText))}, and so can approve the deployments that it starts`,
+          `no longer owns the account ${listed(removed.map(nameText))}, and so can approve the deployments that it starts${removed.some((one) => one.startsWith('email:')) ? '. A login with that address then works even if the person is removed or suspended' : ''}`,
           'access',
         ),
     ),

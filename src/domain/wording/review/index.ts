@@ -147,9 +147,11 @@ export type {
 } from './trouble/types.js'
 export {
   accountOfEmail,
+  hasEmail,
   loginKeyIn,
   ownersOfEmail,
   unvouchedVerdict,
+  vouchedBy,
   vouchedVerdict,
   type LoginKey,
   type LoginVerdict,

@@ -6,6 +6,8 @@ import {
   type Person,
   type ProposeBody,
 } from '../../../core/approval/index.js'
+import { timeText } from '../../../base/time-text.js'
+import { firstFew } from '../../../base/wording.js'
 import { escapeLine } from './escape.js'
 
 /** What the nonce of an ID token must commit to. */
@@ -22,6 +24,10 @@ export interface Vouched {
   readonly email: string
   /** The people who have this address as an account already. */
   readonly owners: readonly Id[]
+  /** The members whose address the cluster does not know. One of them may be asking for a second vote. */
+  readonly unlinked: readonly Id[]
+  /** The day of the login in UTC, such as 2026-03-09. */
+  readonly day: string
 }
 
 export interface LoginVerdict {
@@ -36,6 +42,24 @@ export const accountOfEmail = (email: string): string => `email:${email}`
 
 export const ownersOfEmail = (people: Iterable<Person>, email: string): readonly Person[] =>
   [...people].filter(({ accounts }) => accounts?.includes(accountOfEmail(email)))
+
+export const hasEmail = ({ accounts = [] }: Person): boolean =>
+  accounts.some((one) => one.startsWith(accountOfEmail('')))
+
+export function vouchedBy(
+  issuer: string,
+  { email, issuedAtMs }: { readonly email: string; readonly issuedAtMs: number },
+  people: readonly Person[],
+): Vouched {
+  const humans = people.filter(({ kind, status }) => kind === 'human' && status !== 'removed')
+  return {
+    issuer,
+    email,
+    owners: ownersOfEmail(people, email).map(({ id }) => id),
+    unlinked: humans.filter((one) => !hasEmail(one)).map(({ id }) => id),
+    day: timeText(issuedAtMs).slice(0, 10),
+  }
+}
 
 /**
  * Returns undefined unless the change adds one person with one key. A login must give no key to an existing person, whose
@@ -55,7 +79,7 @@ export function loginKeyIn({ clusterId, ops, base }: ProposeBody): LoginKey | un
 export function vouchedVerdict(
   { ops }: ProposeBody,
   { person, keyId }: LoginKey,
-  { issuer, email, owners }: Vouched,
+  { issuer, email, owners, unlinked, day }: Vouched,
 ): LoginVerdict {
   if (owners.some((id) => id !== person)) {
     return unvouchedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)
@@ -64,7 +88,11 @@ export function vouchedVerdict(
   if (ownersOfEmail(added, email).length === 0) {
     return unvouchedVerdict(`${person} would not get the account ${accountOfEmail(email)}`)
   }
-  const text = `${issuer} vouches that ${email} logged in to add the key of ${person}. Approve only if you expect that colleague.`
+  const doubt =
+    unlinked.length === 0
+      ? ''
+      : ` It could belong to a member who wants a second vote, because these have no address in the cluster: ${firstFew(unlinked, 5)}.`
+  const text = `${issuer} vouches that ${email} logged in on ${day} to add the key of ${person}. Approve only if that is the address of a new colleague whom you expect.${doubt}`
   return { keyId, text: escapeLine(text) }
 }
 

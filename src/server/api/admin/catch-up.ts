@@ -9,9 +9,9 @@ const waitMsMax = 1000
 
 export function addCatchUp(server: FastifyInstance, node: NodePort): void {
   server.addHook('onRequest', ({ headers }, _reply, done) => {
-    const wanted = Number(headers['countersign-index'] ?? 0)
-    const isBehind = (): boolean => node.present.revision() < wanted
-    if (!isBehind()) {
+    const wanted = headers['countersign-index']
+    const isBehind = (): boolean => node.present.revision() < Number(wanted)
+    if (wanted === undefined || !isBehind()) {
       done()
       return
     }

@@ -5,7 +5,7 @@ import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { LoginStart } from '../../../client/login/index.js'
 import type { LoginKey, Vouched } from '../../../domain/wording/review/index.js'
-import { refuseOtherPages, type RouteRow } from '../http/index.js'
+import { refuseOtherPages, senderOf, type RouteRow } from '../http/index.js'
 import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../login/index.js'
 
 export const loginRoutes: readonly RouteRow[] = [
@@ -64,9 +64,10 @@ export function addLoginRoutes(
   server.post<{ Body: LoginStart & { readonly callback: string } }>(
     '/login',
     withTexts(['callback', 'state', 'nonce', 'verifier']),
-    async ({ body }, reply): Promise<LoggedIn> => {
+    async (request, reply): Promise<LoggedIn> => {
+      const { body } = request
       const callback = pageUrlIn(body.callback)
-      const { session, idToken } = await logins.finish(callback, body)
+      const { session, idToken } = await logins.finish(callback, body, senderOf(request))
       void reply.header(
         'set-cookie',
         cookie(session, sessionLifeMs, callback.protocol === 'https:'),
@@ -85,8 +86,7 @@ export function addLoginRoutes(
       admitReader(request)
       const { idToken, person, keyId } = request.body
       const key = { clusterId: logins.clusterId, person, keyId }
-      const { issuer, email, owners } = await logins.vouch(idToken, key)
-      return { issuer, email, owners }
+      return logins.vouch(idToken, key)
     },
   )
 }

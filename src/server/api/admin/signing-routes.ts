@@ -45,7 +45,15 @@ import type {
 } from '../../../domain/queries/index.js'
 import type { CheckResultView, CheckView } from '../../../core/state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
-import { refuseOtherPages, admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
+import {
+  senderOf,
+  refuseOtherPages,
+  admit,
+  Encoded,
+  fromThrown,
+  readFor,
+  sendJson,
+} from '../http/index.js'
 import { changesPage, readInSlices } from '../reading/index.js'
 import { warnedChange, withServiceWarnings, type Fleet } from '../reports/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
@@ -337,14 +345,14 @@ export function senderChecks(
   { callers, noise }: MessagesPort,
   readerOf: ReaderOf,
 ): RouteShorthandOptions {
-  // All who come through an ingress have its address, so a stranger's forgeries must not count against known readers.
+  // Many people can share an address, so a stranger's forgeries must not count against known readers.
   const senders = new WeakMap<FastifyRequest, string>()
   return {
     // These checks run before the body is read.
     onRequest: (request, _reply, done) => {
       admit(request, callers, 'http.messages')
       refuseOtherPages(request)
-      const sender = readerOf(request).name ?? request.ip
+      const sender = readerOf(request).name ?? senderOf(request)
       senders.set(request, sender)
       refuseNoisy(noise.waitMs(sender))
       done()

@@ -9,6 +9,7 @@ export {
   paceReads,
   readFor,
   requestIdFor,
+  senderOf,
 } from './requests.js'
 export { nodeConfigLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'

@@ -155,3 +155,10 @@ export function refuseOtherPages({ headers }: FastifyRequest): void {
     'Requests from other sites are refused. Use the web page of this node.',
   )
 }
+
+/** Returns the caller's network address. Without TLS, the page port is behind an ingress, which appends that address. */
+export function senderOf({ raw, ip, headers }: FastifyRequest): string {
+  const isBehindIngress = onPagePort.has(raw) && !('encrypted' in raw.socket)
+  const forwarded = isBehindIngress ? String(headers['x-forwarded-for'] ?? '') : ''
+  return forwarded.split(',').at(-1)?.trim().slice(0, 64) || ip
+}

@@ -7,4 +7,6 @@ export const sessionBytesMax = 3900
 /** An ID token, and the provider's answer in a URL. Exceeded: `TOO_LARGE`. Unlisted. */
 export const loginBodyBytesMax = 32 * 1024
 /** Logins that a node finishes at once. Each is a request to the provider. Exceeded: `BUSY`. Unlisted. */
-export const loginsAtOnceMax = 16
+export const loginsAtOnceMax = 64
+/** Failed logins from one address. A provider may ban a node that passes on many bad codes. Exceeded: `RATE_LIMITED`. Unlisted. */
+export const failedLogins = { burst: 10, perSecond: 0.2 } as const

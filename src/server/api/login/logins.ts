@@ -11,14 +11,20 @@ import {
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { failure } from '../../../base/failures.js'
+import { RateLimit } from '../../../base/rate-limit.js'
 import { nonceOf } from '../../../client/api/invitations/index.js'
 import type { Identity, LoginStart, Provider } from '../../../client/login/index.js'
 import type { Signer } from '../../../core/signing/index.js'
 import { namesLogin } from '../../../domain/queries/index.js'
-import { ownersOfEmail, type LoginKey, type Vouched } from '../../../domain/wording/review/index.js'
+import {
+  ownersOfEmail,
+  vouchedBy,
+  type LoginKey,
+  type Vouched,
+} from '../../../domain/wording/review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { governedIn } from '../invitations/index.js'
-import { loginsAtOnceMax, sessionBytesMax, sessionLifeMs } from './limits.js'
+import { failedLogins, loginsAtOnceMax, sessionBytesMax, sessionLifeMs } from './limits.js'
 import { openSession, signSession, type SessionBody } from './session-token.js'
 
 export interface LoginsOptions {
@@ -28,6 +34,8 @@ export interface LoginsOptions {
   /** Reads the client secret. A public client has none. */
   readonly secret?: () => Promise<string>
   readonly wallMs: () => number
+  /** Is told why a login has failed, for the node's log. */
+  readonly failed?: (error: CountersignError) => void
 }
 
 export type Session = Pick<SessionBody, 'email' | 'login'>
@@ -39,6 +47,7 @@ export class Logins {
   readonly #options: LoginsOptions
   #provider: Provider | undefined
   #finishing = 0
+  readonly #attempts = new RateLimit(failedLogins)
 
   constructor(options: LoginsOptions) {
     this.#options = options
@@ -58,19 +67,31 @@ export class Logins {
     return (await this.#currentProvider()).start(redirectUri, nonce)
   }
 
-  /** Throws LOGIN_REFUSED, PROVIDER_UNAVAILABLE or BUSY. */
+  /** `sender` is the caller's network address. Throws LOGIN_REFUSED, PROVIDER_UNAVAILABLE, RATE_LIMITED or BUSY. */
   async finish(
     callback: URL,
     start: LoginStart,
+    sender: string,
   ): Promise<{ readonly session: string; readonly idToken: string }> {
+    const retryAfterMs = this.#attempts.waitMs(sender)
+    if (retryAfterMs > 0) {
+      const message = `Too many logins from your address have failed. Wait ${retryAfterMs} ms.`
+      throw new CountersignError('RATE_LIMITED', message, { details: { retryAfterMs } })
+    }
     if (this.#finishing >= loginsAtOnceMax)
       throw new CountersignError('BUSY', 'Too many logins are under way. Log in again.')
     this.#finishing += 1
+    // Charged in advance, so that one sender cannot take all places with requests that are still under way.
+    this.#attempts.charge(sender)
     try {
       const provider = await this.#currentProvider()
       const idToken = await provider.redeem(callback, start, await this.#options.secret?.())
       const identity = await provider.verify(idToken, start.nonce)
+      this.#attempts.refund(sender)
       return { session: this.#sign(identity, provider.login), idToken }
+    } catch (thrown) {
+      this.#options.failed?.(CountersignError.from(thrown))
+      throw thrown
     } finally {
       this.#finishing -= 1
     }
@@ -94,9 +115,12 @@ export class Logins {
   /** Checks that the provider has issued the token for this key. Throws LOGIN_REFUSED or PROVIDER_UNAVAILABLE. */
   async vouch(idToken: string, key: LoginKey): Promise<Vouched & Pick<Identity, 'issuedAtMs'>> {
     const provider = await this.#currentProvider()
-    const { email, issuedAtMs } = await provider.verify(idToken, nonceOf(key))
-    const owners = this.ownersOf(email).map(({ id }) => id)
-    return { issuer: provider.login.issuer, email, owners, issuedAtMs }
+    const identity = await provider.verify(idToken, nonceOf(key))
+    const people = [...governedIn(this.#options.present).people()]
+    return {
+      ...vouchedBy(provider.login.issuer, identity, people),
+      issuedAtMs: identity.issuedAtMs,
+    }
   }
 
   ownersOf(email: string): readonly Person[] {

@@ -37,8 +37,15 @@ await t.test('a login stands only for one new human with one key', async (t) => 
 })
 
 await t.test('the key is vouched for only if its holder gets the address, alone', async (t) => {
-  const vouched = { issuer: 'https://login.example', email: 'dana@corp.example', owners: [] }
+  const vouched = {
+    issuer: 'https://login.example',
+    email: 'dana@corp.example',
+    owners: [],
+    unlinked: [],
+    day: '2026-03-09',
+  }
   t.match(vouchedVerdict(usual, asked, vouched), { keyId, text: /vouches that dana@corp/ })
+  t.notMatch(vouchedVerdict(usual, asked, vouched).text, 'second vote')
   const twice = vouchedVerdict(usual, asked, { ...vouched, owners: ['bob'] })
   t.match(twice, { keyId: undefined, text: /belongs to bob, who would count twice/ })
   const unlinked = bodyOf([person('dana', { accounts: [] }), key('dana')])

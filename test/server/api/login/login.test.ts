@@ -191,6 +191,8 @@ await t.test('a member proposes a request in the terminal, and approvers check i
   const changeId = await propose('person', 'add', 'frank', '--group=operators')
   const review = await printed('show', changeId, '--as=bob')
   t.match(review, `${provider.issuer} vouches that frank@corp.example logged in`)
+  t.match(review, `logged in on ${new Date(iat * 1000).toISOString().slice(0, 10)}`)
+  t.match(review, /second vote, because these have no address in the cluster: alice,? (and )?carol/)
   t.notMatch(review, /whether they were shown|eyJ|github|credentials/)
 
   provider.stop()
@@ -217,6 +219,23 @@ await t.test(
     )
   },
 )
+
+await t.test("a stranger's bad codes use up only the logins of that address", async (t) => {
+  const start = { state: 'a', nonce: 'a', verifier: 'v'.repeat(43) }
+  const callback = `${place.page}?code=x&state=a&iss=${provider.issuer}`
+  const body = JSON.stringify({ ...start, callback })
+  const tries = Array.from({ length: 40 }, async (_, at) => {
+    const forwarded = { ...headers, 'x-forwarded-for': `198.51.100.${at}, 192.0.2.9` }
+    return (await fetch(`${place.node}/login`, { method: 'POST', headers: forwarded, body })).status
+  })
+  t.strictSame([...new Set(await Promise.all(tries))].sort(), [403, 429])
+  t.equal(await read(await cookieOf('pat@corp.example')), 200)
+})
+
+await t.test('a client that is registered for the secret in a header logs in too', async (t) => {
+  provider.refusesSecretInForm = true
+  t.equal(await read(await cookieOf('pat@corp.example')), 200)
+})
 
 await t.test('the port closes when the cluster is no longer private', async (t) => {
   const events = await fetch(`${place.node}/events`)
