@@ -2,6 +2,7 @@
 import t from 'tap'
 import { features } from '../../../src/core/approval/bodies/features.js'
 import { decodeGenesis } from '../../../src/core/approval/index.js'
+import { createMachine } from '../../../src/domain/queries/machine.js'
 import { recordClaimed } from './record-claimed-at-16.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordEnded } from './record-ended-at-16.js'
@@ -36,7 +37,8 @@ import { recordMarked } from './record-marked-at-16.js'
 import { recordParts } from './record-parts-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { recordWhole } from './record-whole-at-16.js'
-import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
+import { applyLine, bytesOf, genesisOf, linesOf, replayed, textOf } from './recorded-logs.js'
+import { recordLogin } from './record-login-at-18.js'
 import { recordLevelEighteen, recordPrivateAtEighteen } from './record-level-18.js'
 import { recordLevelSeventeen } from './record-level-17.js'
 import { recordFoundedAtSeventeen } from './record-founded-at-17.js'
@@ -85,6 +87,7 @@ const logs = {
   'founded-at-17': recordFoundedAtSeventeen,
   'level-18': recordLevelEighteen,
   'private-at-18': recordPrivateAtEighteen,
+  'login-at-18': recordLogin,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {
@@ -150,6 +153,31 @@ await t.test('that story accepts other client data only from level 14 on', async
   const each = (count: number) => Object.keys(otherClientData).map(() => count)
   t.strictSame(decisionsUnder('/prod/').reverse(), [...each(0), ...each(1), 0])
   t.strictSame(decisionsUnder('/sys/keys/'), [0, 2, 2, 2, 2], 'the phone was proposed once')
+})
+
+await t.test('the story with a login delays what widens it, and nothing else', async (t) => {
+  const lines = linesOf('login-at-18')
+  const { genesis, clusterId } = genesisOf(lines)
+  const machine = createMachine(genesis, clusterId)
+  const outcomes: string[] = []
+  for (let index = 1; index < lines.length - 1; index++) {
+    const { result, events } = applyLine(machine, lines, index)
+    if (result?.kind === 'refused') outcomes.push(result.refusal.code)
+    for (const event of events) {
+      if (event.kind !== 'activated') continue
+      const { changeId, mode } = event.activation
+      const title = machine.reads.change(changeId)?.title ?? ''
+      outcomes.push(`${title} ${mode === 'tick' ? 'after the delay' : 'at once'}`)
+    }
+  }
+  t.strictSame(outcomes, [
+    'Add after the delay',
+    'Widen after the delay',
+    'Narrow at once',
+    'BODY_INVALID',
+    'BODY_INVALID',
+    'Join after the delay',
+  ])
 })
 
 function givesItsDigest(name: string): boolean {
