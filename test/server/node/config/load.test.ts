@@ -99,6 +99,19 @@ await t.test('sources of signals: their files are relative to the configuration'
   ])
 })
 
+const page = { listen: { page: '0.0.0.0:8443' }, advertise: { page: 'https://cs.example.com/' } }
+const pageTls = { ...least.tls, pageCertificateFile: 'page.pem', pageKeyFile: 'page.key.pem' }
+
+await t.test('the page port needs no certificate, and finds one beside the file', async (t) => {
+  const plain = await loadNodeConfig({ file: await fileOf({ ...least, ...page }) })
+  t.strictSame([plain.listen.page, plain.tls.pageCertificateFile], ['0.0.0.0:8443', undefined])
+  const { tls } = await loadNodeConfig({ file: await fileOf({ ...least, ...page, tls: pageTls }) })
+  t.strictSame(
+    [tls.pageCertificateFile, tls.pageKeyFile],
+    [join(base, 'page.pem'), join(base, 'page.key.pem')],
+  )
+})
+
 const incarnation = 'ab'.repeat(16)
 const member = { id: 'node-2', address: '10.0.0.2:7100', incarnation, nodeKey: 'MCow' }
 
@@ -130,6 +143,22 @@ const refused: readonly (readonly [name: string, content: unknown, message: RegE
     { ...least, join: true, incarnation: 'X'.repeat(32) },
     /`incarnation`.*32 hex digits/,
   ],
+  [
+    'a certificate of the page without its key',
+    { ...least, ...page, tls: { ...pageTls, pageKeyFile: undefined } },
+    /`tls\.pageKeyFile` must be set if/,
+  ],
+  [
+    'a key of the page without its certificate',
+    { ...least, ...page, tls: { ...pageTls, pageCertificateFile: undefined } },
+    /`tls\.pageKeyFile`.*and only then/,
+  ],
+  [
+    'a certificate of the page without its port',
+    { ...least, advertise: page.advertise, tls: pageTls },
+    /`listen\.page` is missing/,
+  ],
+  ['a page port without its URL', { ...least, listen: page.listen }, /`advertise\.page` must give/],
   ['members that are no list', { ...least, members: {} }, /`members`.*array/],
   ['a member without a key', { ...least, members: [{ ...member, nodeKey: undefined }] }, /nodeKey/],
   ['a member without a port', { ...least, members: [{ ...member, address: 'h' }] }, /address/],
