@@ -2,13 +2,14 @@
 import { bodyForms } from '../../../src/core/approval/bodies/decode-body.js'
 import { proposeBody } from '../../../src/core/approval/bodies/propose.js'
 import { policyDocument } from '../../../src/core/approval/documents/policy.js'
+import { readersRow } from '../../../src/core/approval/documents/readers.js'
 import { standingRow } from '../../../src/core/approval/documents/standing.js'
 import { listLeafFields, type Check } from '../../../src/core/approval/forms/shape.js'
 import { featureLevelMax } from '../../../src/core/approval/index.js'
 import type { Outcome, Step } from './history.js'
 import { exceptions, standingExceptions } from './model/exceptions.js'
 import type { Ledger } from './model/ledger.js'
-import type { Deed } from './model/terms.js'
+import { isChangePath, type Contents, type Deed } from './model/terms.js'
 
 const deeds: readonly Deed['what'][] = [
   'activate',
@@ -57,6 +58,28 @@ export const ofTrials: Goals = {
   excused: [],
 }
 
+export const ofReaders: Goals = {
+  shown: [
+    ...fieldsOf(readersRow.check(featureLevelMax), 'readers'),
+    ...['after approve', 'after stamp', 'after rollback'].map((when) => `login ${when}`),
+    'redaction after approve',
+    ...['SPLITS_CHANGE', 'TRANSITION_NOT_ALLOWED', 'UNKNOWN_CHANGE'].map(
+      (code) => `redaction ${code}`,
+    ),
+  ],
+  excused: [],
+}
+
+function listsIn(
+  contents: Contents,
+): readonly { readonly paths: readonly string[]; readonly login?: object }[] {
+  return Object.entries(contents).flatMap(([path, content]) =>
+    path.startsWith('/sys/readers/') && content && 'value' in content
+      ? (content.value as { paths: string[] })
+      : [],
+  )
+}
+
 const ofAllElse: Goals = {
   shown: [
     ...Object.keys(bodyForms).map((word) => `message ${word}`),
@@ -101,13 +124,23 @@ export class Coverage {
       if (outcome.deeds.length > 0)
         this.missing.delete(wasRestored ? 'trial after a restore' : 'trial that activates')
     }
-    for (const { what, change } of outcome.deeds) {
+    if (step.word === 'propose' && outcome.refusal) this.#noteLists(step.set, outcome.refusal.code)
+    for (const { what, change, written } of outcome.deeds) {
+      this.#noteLists(written, `after ${step.word}`)
+      for (const list of listsIn(written)) this.#noteFields('readers', list)
       const { proposal, activated, uses } = changes.get(change) ?? {}
       this.missing.delete(`deed ${what}`)
       this.missing.delete(`kind ${proposal?.kind ?? ''}`)
       this.missing.delete(`${what} after ${step.word}`)
       this.#noteFields('standing', uses?.terms)
       this.#noteFields('policy', { format: 1, rules: activated?.rules })
+    }
+  }
+
+  #noteLists(contents: Contents, how: string): void {
+    for (const { paths, login } of listsIn(contents)) {
+      if (login) this.missing.delete(`login ${how}`)
+      if (paths.some(isChangePath)) this.missing.delete(`redaction ${how}`)
     }
   }
 

@@ -24,7 +24,8 @@ export async function explore(
   { level, entries = entriesByDefault, coverage, variant }: Options,
 ): Promise<Run> {
   const dice = new Dice(seed, variant)
-  const first = variant !== 'trials' && dice.chance(0.15) ? levelMin : level
+  const mayBeRaised = variant === undefined || variant === 'standing'
+  const first = mayBeRaised && dice.chance(0.15) ? levelMin : level
   for (;;) {
     const founding = randomFounding(dice, first)
     const genesis = genesisFor(founding)

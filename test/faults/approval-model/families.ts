@@ -1,5 +1,5 @@
 /** The families of histories, as `npm run model` plays them. Each has seeds of its own. */
-import { Coverage, ofStanding, ofTrials } from './coverage.js'
+import { Coverage, ofReaders, ofStanding, ofTrials } from './coverage.js'
 import { entriesByDefault, explore, faultsAt, levelMin } from './explore.js'
 import type { Variant } from './generator/dice.js'
 import { shrink, tell } from './story.js'
@@ -45,6 +45,7 @@ const historiesOfModel = (coverage: Coverage, variant?: Variant): Family => ({
 const approvalHistories = historiesOfModel(new Coverage())
 const standingHistories = historiesOfModel(new Coverage(ofStanding), 'standing')
 const trialHistories = { ...historiesOfModel(new Coverage(ofTrials), 'trials'), levelMin: 16 }
+const readerHistories = { ...historiesOfModel(new Coverage(ofReaders), 'readers'), levelMin: 18 }
 
 const twinHistories: Family = {
   levelMin: twins.levelMin,
@@ -65,6 +66,7 @@ const twinHistories: Family = {
 /** Returns the family that one of the words names, or else the ordinary one. */
 export function familyNamedIn(words: readonly string[]): Family {
   if (words.includes('--twins')) return twinHistories
+  if (words.includes('--readers')) return readerHistories
   if (words.includes('--trials')) return trialHistories
   return words.includes('--standing') ? standingHistories : approvalHistories
 }

@@ -16,7 +16,7 @@ const {
 
 function failWithUsage(): never {
   console.error(
-    `Usage: npm run model -- [--standing | --trials | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
+    `Usage: npm run model -- [--standing | --trials | --readers | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
   )
   process.exit(2)
 }
@@ -28,6 +28,7 @@ function readOptions(): Readonly<Record<string, string | boolean | undefined>> {
       options: {
         standing: { type: 'boolean' },
         trials: { type: 'boolean' },
+        readers: { type: 'boolean' },
         twins: { type: 'boolean' },
         histories: text,
         from: text,

@@ -20,6 +20,20 @@ export const groups: Readonly<Record<string, readonly string[]>> = {
   couriers: ['courier'],
 }
 
+const provider = { issuer: 'https://login.example', clientId: 'countersign' }
+
+/** The second only spells out a default of the first. Each of the others differs from it in one field. */
+export const providers = [
+  provider,
+  { ...provider, groupsClaim: 'groups' },
+  { ...provider, groupsClaim: 'roles' },
+  { ...provider, clientId: 'wiki' },
+  { ...provider, issuer: 'https://other.example' },
+] as const
+
+/** One has the name of a group of the cluster, whose rights it must not get. */
+export const loginGroups = ['engineering', 'leads', 'sales']
+
 export const shopPaths = [
   '/prod/shop/db',
   '/prod/shop/db/port',

@@ -20,6 +20,7 @@ import type { Command } from '../../../../src/core/state-machine/index.js'
 import type { FleetInput } from '../../../../src/domain/queries/index.js'
 import { knownUnit } from '../../../support/adoptions.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
+import type { Login } from '../model/terms.js'
 import { tops } from '../world.js'
 import type { Cluster } from './cluster.js'
 import { idOf, messageCommand, unit } from './commands.js'
@@ -174,6 +175,7 @@ export function nodeSeenBy(
   { machine, index }: Cluster,
   caller: string | null,
   receipt?: NodePort['receipt'],
+  login?: Login,
 ): NodeReads {
   const port = {
     present: machine.reads,
@@ -186,7 +188,11 @@ export function nodeSeenBy(
   }
   // No token is checked here, and a server would not count that of a suspended person.
   const person = caller !== null && isActivePerson(machine.reads, caller) ? caller : null
-  return nodeFor(port as unknown as NodePort, { person, notCounted: () => null })
+  return nodeFor(port as unknown as NodePort, {
+    person,
+    ...(login && { login }),
+    notCounted: () => null,
+  })
 }
 
 export async function answersOn(
@@ -194,8 +200,9 @@ export async function answersOn(
   caller: string | null,
   route: RouteName,
   guesses: Guesses,
+  login?: Login,
 ): Promise<unknown> {
-  const node = nodeSeenBy(cluster, caller)
+  const node = nodeSeenBy(cluster, caller, undefined, login)
   if (route !== 'watch')
     return node.read('local', (reads) => attempt(() => routes[route](reads, guesses, cluster)))
   const batches: WatchBatch[] = []

@@ -9,7 +9,15 @@ import { anyMember } from '../model/government.js'
 import { otherPaths, scopedService, shopPaths } from '../world.js'
 import { Ledger } from '../model/ledger.js'
 import { Model } from '../model/model.js'
-import { isSame, isSystem, ms, type Contents, type Deed, type Sheet } from '../model/terms.js'
+import {
+  isSame,
+  isSystem,
+  ms,
+  type Contents,
+  type Deed,
+  type Login,
+  type Sheet,
+} from '../model/terms.js'
 import { Cluster, insideOf } from './cluster.js'
 import { idOf, messageCommand, tickCommand, unit } from './commands.js'
 import { keyDocument } from './keys.js'
@@ -246,23 +254,37 @@ export class Run {
     )
   }
 
-  /** The service or mallory asks if anything is hidden from them, and otherwise a caller without a key. */
+  /** The service or mallory asks if anything is hidden from them, and otherwise a caller without a key. So does one of those who can log in. */
   async #pry(routes: typeof routeNames): Promise<void> {
     const { secrecy, ledger } = this.model
     if (ledger.government.all('readers').length === 0) return
     const member = ledger.government.one('people', scopedService) ? scopedService : 'mallory'
     const caller = secrecy.hiddenFrom(ledger.government, member).length > 0 ? member : null
-    const hidden = secrecy.hiddenFrom(ledger.government, caller)
+    await this.#pryAs(routes, caller)
+    const { logins } = ledger.government
+    if (logins.length > 0)
+      await this.#pryAs(routes, null, logins[this.steps.length % logins.length])
+  }
+
+  async #pryAs(routes: typeof routeNames, caller: string | null, login?: Login): Promise<void> {
+    const { secrecy, ledger } = this.model
+    const hidden = secrecy.hiddenFrom(ledger.government, caller, login)
     if (hidden.length === 0) return
     const paths = [...this.#paths].filter((path) => !hidden.some((name) => path.includes(name)))
     // The notifications of a private cluster are for its members.
     const fromMembers = new Set(secrecy.hiddenFrom(ledger.government, anyMember))
     const unsent = hidden.filter((name) => fromMembers.has(name))
     for (const route of routes) {
-      const answer = await ask(this.#cluster, caller, route, {
-        paths,
-        changes: [...ledger.changes.keys()],
-      })
+      const answer = await ask(
+        this.#cluster,
+        caller,
+        route,
+        {
+          paths,
+          changes: [...ledger.changes.keys()],
+        },
+        login,
+      )
       this.model.object(secrecy.checkAnswer(route === 'notices' ? unsent : hidden, route, answer))
     }
   }

@@ -79,10 +79,13 @@ const trialShares = {
   restores: 0.04,
 }
 
-export type Feature = keyof typeof trialShares
+/** The histories of `--readers` have these shares. They have logins, redactions, or both. */
+const readerShares = { ...shares, access: 1, logins: 0.5, redactions: 0.5, autopilot: 0 }
+
+export type Feature = keyof typeof trialShares | keyof typeof readerShares
 
 /** Each variant has seeds of its own. */
-export type Variant = 'standing' | 'trials'
+export type Variant = 'standing' | 'trials' | 'readers'
 
 /** These features show nothing without the others. They take many steps, so some histories have one as their theme, and little else. */
 const needs: Partial<Record<string, readonly Feature[]>> = {
@@ -113,6 +116,7 @@ export class Dice extends SeededRandom {
   constructor(seed: number, variant?: Variant) {
     super(seed)
     if (variant === 'trials') this.#features = this.#draw(trialShares)
+    else if (variant === 'readers') this.#features = this.#readerFeatures()
     else this.#features = variant === 'standing' ? this.#standingFeatures() : this.#usualFeatures()
     const needsTwo = (['layouts', 'dependencies', 'requiredStages', 'overlaps'] as const).some(
       (one) => this.has(one),
@@ -151,6 +155,11 @@ export class Dice extends SeededRandom {
     // Only first keys have real signatures.
     const hasOtherKeys = drawn.includes('devices') || drawn.includes('newKeys')
     return drawn.filter((name) => name !== 'receipts' || !hasOtherKeys)
+  }
+
+  #readerFeatures(): readonly string[] {
+    const drawn = this.#draw(readerShares)
+    return drawn.includes('redactions') ? drawn : [...drawn, 'logins']
   }
 
   has(feature: Feature): boolean {

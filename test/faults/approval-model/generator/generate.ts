@@ -38,6 +38,7 @@ import {
 } from './contents.js'
 import type { Dice, Feature } from './dice.js'
 import type { Actions, Draft, Move } from './moves.js'
+import { ReaderMoves } from './readers.js'
 import { randomStages } from './rules.js'
 import { StandingMoves } from './standing.js'
 import { TrialMoves } from './trials.js'
@@ -66,6 +67,7 @@ export class Player {
   readonly #ledger: Ledger
   readonly #standing: StandingMoves
   readonly #trials: TrialMoves
+  readonly #readers: ReaderMoves
   #changes = 0
 
   constructor(dice: Dice, run: Run) {
@@ -80,6 +82,7 @@ export class Player {
     }
     this.#standing = new StandingMoves(dice, this.#ledger, actions)
     this.#trials = new TrialMoves(dice, run, actions)
+    this.#readers = new ReaderMoves(dice, this.#ledger, actions)
   }
 
   /** Goes on for about this many entries after its set-up. A cluster below `level` proposes to raise it on the way. */
@@ -101,6 +104,7 @@ export class Player {
         ...this.#moves(),
         ...this.#standing.list(),
         ...this.#trials.list(),
+        ...this.#readers.list(),
       ])()
     }
     const mayQueue = this.#dice.has('emergencies') || this.#dice.has('temporary')

@@ -21,11 +21,17 @@ function holderOf(government: Government, keyId: string): string | null {
 function* findGains({ ledger, government: before, written }: Case): Iterable<Gain> {
   if (!Object.keys(written).some(isSystem)) return
   const after = before.with(written)
+  const paths = [...ledger.paths, ...before.redactedPaths]
+  const logins = [undefined, ...after.logins]
   for (const { keyId, person } of [{ keyId: '', person: 'anybody' }, ...after.all('keys')]) {
-    for (const path of ledger.paths) {
-      const lists = before.listsAgainst(holderOf(before, keyId), path)
-      if (lists.length > 0 && after.mayRead(holderOf(after, keyId), path))
-        yield { what: `a key of ${person} can read ${path}`, lists }
+    for (const path of paths) {
+      // A key can pass one list, and a login the other.
+      for (const login of logins) {
+        const lists = before.listsAgainst(holderOf(before, keyId), path, login)
+        if (lists.length === 0 || !after.mayRead(holderOf(after, keyId), path, login)) continue
+        const how = login ? ` after a login with ${login.groups.join(' and ')}` : ''
+        yield { what: `a key of ${person} can read ${path}${how}`, lists }
+      }
     }
   }
   for (const { name, recipient } of after.all('services')) {

@@ -1,7 +1,7 @@
 /** The documents under /sys/ at one moment: who is who, and which rules and freezes hold. */
 import type { ExceptionName, Excuses } from './exceptions.js'
-import { isSystem, matches } from './terms.js'
-import type { Contents, Lines, Rule, RuleKind, Standing } from './terms.js'
+import { isChangePath, isSystem, matches } from './terms.js'
+import type { Contents, Lines, Login, Rule, RuleKind, Standing } from './terms.js'
 
 /** Stands for a member whom no list names. */
 export const anyMember = '*'
@@ -26,13 +26,22 @@ interface Documents {
   groups: { members: string[] }
   policies: { rules: Rule[] }
   freezes: { paths: string[]; from: number; until: number; stops?: RuleKind[] }
-  readers: { paths: string[]; people: string[]; groups: string[]; members?: true }
+  readers: { paths: string[]; people: string[]; groups: string[]; members?: true; login?: Login }
   services: { name: string; reads: string[]; oneWay?: string[]; recipient?: string }
   schemas: { paths: string[]; schema: { type: string[] } }
   standing: Standing
   nodes: { role: string }
   cluster: unknown
 }
+
+/** The same name of a group means other people at another issuer, for another client, or in another claim. */
+const groupsOf = ({ issuer, clientId, groupsClaim = 'groups', groups }: Login): readonly string[] =>
+  groups.map((group) => JSON.stringify([issuer, clientId, groupsClaim, group]))
+
+const sharesGroup = (one?: Login, other?: Login): boolean =>
+  one !== undefined &&
+  other !== undefined &&
+  groupsOf(one).some((group) => groupsOf(other).includes(group))
 
 export class Government {
   readonly documents: Contents
@@ -138,13 +147,27 @@ export class Government {
     return this.all('services').some(({ oneWay = [] }) => matches(oneWay, path))
   }
 
-  /** Null is a caller without a key. */
-  mayRead(person: string | null, path: string): boolean {
-    return this.listsAgainst(person, path).length === 0
+  /** The paths that stand for the redacted changes. */
+  get redactedPaths(): readonly string[] {
+    return this.all('readers').flatMap(({ paths }) => paths.filter(isChangePath))
   }
 
-  /** Returns the lists of readers that cover the path and do not name the person. A service has its scope instead of groups. */
-  listsAgainst(person: string | null, path: string): readonly string[] {
+  /** Somebody for each set of the groups that the lists name, at each provider that they name. */
+  get logins(): readonly Login[] {
+    const named = this.all('readers').flatMap(({ login }) => login ?? [])
+    let sets: readonly (readonly string[])[] = [[]]
+    for (const group of new Set(named.flatMap(({ groups }) => groups)))
+      sets = [...sets, ...sets.map((set) => [...set, group])]
+    return named.flatMap((provider) => sets.slice(1).map((groups) => ({ ...provider, groups })))
+  }
+
+  /** Null is a caller without a key. */
+  mayRead(person: string | null, path: string, login?: Login): boolean {
+    return this.listsAgainst(person, path, login).length === 0
+  }
+
+  /** Returns the lists of readers that cover the path and name neither the person nor a group of the login. A service has its scope instead of groups. */
+  listsAgainst(person: string | null, path: string, login?: Login): readonly string[] {
     const { id = '', kind, scope, status } = this.one('people', person ?? '') ?? {}
     const own = kind === 'service' ? scope : undefined
     const admits = ({ people, groups, members }: Documents['readers']): boolean =>
@@ -153,7 +176,8 @@ export class Government {
         : status === 'active' &&
           (people.includes(id) || (own ? matches(own, path) : (members ?? this.isIn(id, groups))))
     return this.all('readers')
-      .filter((list) => !isSystem(path) && matches(list.paths, path) && !admits(list))
+      .filter(({ paths }) => (isSystem(path) ? paths.includes(path) : matches(paths, path)))
+      .filter((list) => !admits(list) && !sharesGroup(list.login, login))
       .map((list) => this.#paths.get(list) ?? '')
   }
 }

@@ -9,7 +9,8 @@
  * 5. a rollback does only what was approved, and spares the changes of others (undoing.ts);
  * 6. a caller without the right learns no restricted name or value (secrecy.ts);
  * 7. a use of a standing approval sets only what its quorum signed, and enables no other (standing.ts, suspension.ts);
- * 8. no temporary value outlasts its end, and no end undoes a later write (temporary.ts).
+ * 8. no temporary value outlasts its end, and no end undoes a later write (temporary.ts);
+ * 9. a redaction hides no value in use and no change of rules, and only an auditor brings its values back (redactions.ts).
  *
  * That approved values reach their readers is checked in test/faults/simulation/units.
  *
@@ -21,6 +22,7 @@ import { findEffect, guards, type Readers } from './effect.js'
 import { checkEmergencies } from './emergencies.js'
 import { isRollingOut, type Case, type Change, type Ledger } from './ledger.js'
 import { approvals, checkPermission } from './quorum.js'
+import { checkRedactions } from './redactions.js'
 import { checkSeals } from './seals.js'
 import { Secrecy } from './secrecy.js'
 import { checkSender } from './senders.js'
@@ -162,6 +164,7 @@ export class Model {
     const tells = whatWasShown(it)
     if (what === 'activate') this.object(checkPermission(it, intrusions))
     this.object(carryOut(it, deed))
+    this.object(checkRedactions(it, deed))
     if (!Object.keys(written).some(isSetting)) return
     if (what === 'activate') this.object(this.#shown.checkDifferences(differences, tells))
     if (what !== 'widen') this.#outdateChecks(it)

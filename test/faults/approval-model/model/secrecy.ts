@@ -1,9 +1,9 @@
 /**
- * A caller without the right learns no restricted name or value. Histories mark some names, values
+ * A caller without the right learns no restricted name or value, and no redacted value or title. Histories mark some names, values
  * and titles with words like `qx12z`, so that one can be recognised in any answer.
  */
 import type { Government } from './government.js'
-import { isLayout, type Objections, type Proposal } from './terms.js'
+import { isLayout, pathOfChange, type Login, type Objections, type Proposal } from './terms.js'
 
 export const mark = (number: number): string => `qx${number}z`
 export const titleOf = (change: number): string => mark(9000 + change)
@@ -19,13 +19,13 @@ export class Secrecy {
   note({ change, set, plan = {}, asserts = [] }: Proposal, government: Government): void {
     // A layout is as open as the names in it, because readers of the open values need it.
     const paths = Object.keys(set).filter((path) => !isLayout(path))
-    this.#add('title', titleOf(change), paths)
+    this.#add('title', titleOf(change), [...paths, pathOfChange(change)])
     for (const path of asserts)
       if (government.excuses('a change shows the paths that it asserts'))
         this.#add('name', path, paths)
     for (const [path, content] of [...Object.entries(set), ...Object.entries(plan)]) {
       this.#add('name', path, [path])
-      if (!isLayout(path)) this.#add('value', JSON.stringify(content), [path])
+      if (!isLayout(path)) this.#add('value', JSON.stringify(content), [path, pathOfChange(change)])
       else if (government.excuses('a layout is served whole'))
         this.#add('name', JSON.stringify(content), [])
       // A layout repeats a name, which is as open as its path in that same environment.
@@ -41,9 +41,9 @@ export class Secrecy {
       this.#marks.set(one, { what, ways: [...(this.#marks.get(one)?.ways ?? []), paths] })
   }
 
-  hiddenFrom(government: Government, caller: string | null): readonly string[] {
+  hiddenFrom(government: Government, caller: string | null, login?: Login): readonly string[] {
     const isOpen = (paths: readonly string[]): boolean =>
-      paths.every((path) => government.mayRead(caller, path))
+      paths.every((path) => government.mayRead(caller, path, login))
     return [...this.#marks].filter(([, { ways }]) => !ways.some(isOpen)).map(([one]) => one)
   }
 

@@ -81,6 +81,14 @@ export interface Standing {
   readonly forms?: readonly Form[]
 }
 
+/** Groups at a provider: those that a list of readers names, or those of somebody who has logged in. */
+export interface Login {
+  readonly issuer: string
+  readonly clientId: string
+  readonly groupsClaim?: string
+  readonly groups: readonly string[]
+}
+
 export interface Proposal {
   readonly word: 'propose'
   readonly by: string
@@ -203,6 +211,10 @@ export type Objections = Iterable<Objection>
 export const isSame = (a: unknown, b: unknown): boolean => a === b || isDeepStrictEqual(a, b)
 export const isLayout = (path: string): boolean => path.endsWith('/~layout')
 export const isSystem = (path: string): boolean => path.startsWith('/sys/')
+/** A list of readers redacts a change by naming this path. */
+export const pathOfChange = (change: number): string =>
+  `/sys/changes/${change.toString(16).padStart(32, '0')}`
+export const isChangePath = (path: string): boolean => path.startsWith('/sys/changes/')
 export const isSetting = (path: string): boolean =>
   !isSystem(path) && !path.startsWith('/deployments/')
 export const isAtOrBelow = (path: string, top: string): boolean => `${path}/`.startsWith(`${top}/`)
