@@ -32,13 +32,17 @@ export function noticeOf(outcome: Outcome): Notice | undefined {
 
 /** Returns the error that a node's status port answers at this URL, or undefined on success. */
 export async function refusalAt(url: string): Promise<Notice | undefined> {
-  const answer = await fetch(url)
+  return refusalIn(await fetch(url), `GET ${url}`)
+}
+
+/** Returns the error in a node's answer over HTTP, or undefined on success. */
+export async function refusalIn(answer: Response, asked = answer.url): Promise<Notice | undefined> {
   if (answer.ok) return undefined
   const evidence = await answer.text()
   const { error } = JSON.parse(evidence) as {
     readonly error: { readonly code: string; readonly message: string }
   }
-  return { code: error.code, says: error.message, evidence: `GET ${url}\n${evidence}` }
+  return { code: error.code, says: error.message, evidence: `${asked}\n${evidence}` }
 }
 
 /** Parses a line of a node's log. `knownAs` is the code to use if the line has none. */

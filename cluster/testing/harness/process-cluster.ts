@@ -40,6 +40,8 @@ export interface ProcessClusterOptions {
   readonly initOptions?: (folder: string) => Promise<readonly string[]>
   /** Environment variables for every node. */
   readonly environment?: Readonly<Record<string, string>>
+  /** The person whose key signs the reads of `client`. By default they are anonymous. */
+  readonly readAs?: string | undefined
   /** Called after `init`, before the nodes first start. */
   readonly prepare?: (directory: string) => Promise<void>
 }
@@ -63,7 +65,13 @@ export class ProcessCluster {
   readonly client: CountersignClient
   readonly #typed: (command: string) => void
 
-  private constructor(directory: string, cluster: RunningCluster, options: ProcessClusterOptions) {
+  private constructor(
+    directory: string,
+    cluster: RunningCluster,
+    options: ProcessClusterOptions,
+    reader: Signer | undefined,
+  ) {
+    const { readAs: person } = options
     this.directory = directory
     this.cluster = cluster
     this.#typed = options.typed ?? (() => undefined)
@@ -71,6 +79,10 @@ export class ProcessCluster {
       addresses: cluster.file.nodes.map((node) => node.client),
       // A test may replace the CA while the cluster runs.
       ca: currentCa(path.join(directory, 'ca.pem'), cluster.file.ca),
+      ...(reader &&
+        person !== undefined && {
+          readAs: { clusterId: cluster.file.clusterId, person, signer: reader },
+        }),
     })
   }
 
@@ -84,7 +96,9 @@ export class ProcessCluster {
     const made = await runProgram(['init', ...initOptions, '--dir', directory, ...places])
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     await options.prepare?.(directory)
-    return new ProcessCluster(directory, await launch({ directory, environment }), options)
+    const reader =
+      options.readAs === undefined ? undefined : await signerIn(directory, options.readAs)
+    return new ProcessCluster(directory, await launch({ directory, environment }), options, reader)
   }
 
   async close(): Promise<void> {
@@ -101,7 +115,7 @@ export class ProcessCluster {
 
   /** The example keeps the keys of all people in one folder. */
   signerOf(person: string): Promise<Signer> {
-    return readKeyFile(path.join(this.directory, 'people', `${person}.key.pem`), {})
+    return signerIn(this.directory, person)
   }
 
   /** Has alice propose a change, and bob and carol approve it, through the client library. Returns its id. */
@@ -237,5 +251,8 @@ export async function countersignIn(
 export function sameDigest(views: readonly NodeView[]): boolean {
   return new Set(views.map((view) => view.stateDigest)).size === 1
 }
+
+const signerIn = (directory: string, person: string): Promise<Signer> =>
+  readKeyFile(path.join(directory, 'people', `${person}.key.pem`), {})
 
 const quoted = (word: string) => (/^[\w./:=@-]+$/.test(word) ? word : JSON.stringify(word))

@@ -20,6 +20,7 @@ import { gateStarter, otherArtifact, unapprovedImage } from './deployments.js'
 import { editedRecord } from './edited-record.js'
 import { filteredExport } from './filtered-export.js'
 import { forgedApproval } from './forged-approval.js'
+import { falseLogin } from './login.js'
 import { loneLeader } from './lone-leader.js'
 import {
   earlyActivation,
@@ -57,6 +58,7 @@ const all: readonly Attack[] = [
   hiddenPlan,
   falseRollback,
   coverUp,
+  falseLogin,
   foreignChange,
   reservedId,
   gateStarter,
