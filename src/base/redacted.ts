@@ -15,3 +15,6 @@ export function isRedactedContent(
 ): boolean {
   return content?.kind === 'sealed' && content.ciphertext === ''
 }
+
+/** Stands for a title or a path that the reader may not see. */
+export const restrictedText = '(restricted)'

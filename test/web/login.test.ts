@@ -54,9 +54,10 @@ async function changeOf(person: string, ...words: readonly string[]): Promise<st
   return found
 }
 
-async function carry(...words: readonly string[]): Promise<void> {
+async function carry(...words: readonly string[]): Promise<string> {
   const changeId = await changeOf('alice', ...words)
   for (const person of ['bob', 'carol']) await changeOf(person, 'approve', changeId)
+  return changeId
 }
 
 const document = { ...privacy.document, login: provider.readers('engineering') }
@@ -156,9 +157,9 @@ await t.test(
     await desk.waitForURL(/#\/changes\/\w{32}$/)
     const adding = desk.url().slice(-32)
     await desk
-      .getByText(`${provider.issuer} vouches that erin.lee@corp.example logged in`)
+      .getByText(`${provider.issuer} confirms that erin.lee@corp.example logged in`)
       .waitFor()
-    await desk.getByText('The login vouches for it. It claims to be device-bound.').waitFor()
+    await desk.getByText('The login confirms it. It claims to be device-bound.').waitFor()
     t.notMatch(await desk.locator('main').innerText(), /Check the fingerprint|ID token/)
     await picture(desk, 'login-review')
     for (const person of ['bob', 'carol']) await changeOf(person, 'approve', adding)
@@ -173,7 +174,9 @@ await t.test(
     await heading(page, 'My first')
 
     await carry('person', 'remove', 'erin')
-    await heading(page, 'This cluster is private')
+    await page.getByText('erin is removed').waitFor()
+    await page.reload()
+    await button(page, 'Read with your passkey').waitFor()
     await button(page, 'Log in').click()
     await t.resolves(page.getByText('belongs to erin, who is removed').waitFor())
   },
@@ -193,6 +196,15 @@ await t.test(
     await t.resolves(heading(page, 'This cluster is private'))
   },
 )
+
+await t.test('the overview names a paused rollout to those who may read it', async (t) => {
+  const stages = ['--stage=10%:1h', '--stage=100%:1h', '--title=Slowly']
+  const changeId = await carry('propose', '--set=/prod/slow=1', ...stages)
+  await changeOf('bob', 'stage', 'pause', changeId)
+  const page = await browse(t)
+  await logIn(page, 'dana@corp.example')
+  await t.resolves(page.getByText('Slowly is paused').waitFor())
+})
 
 await t.test('while the provider is down, sessions last and keys work', async (t) => {
   const reader = await browse(t, `/changes/${open}`)

@@ -11,7 +11,7 @@ import { loadLoginCheck } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { plainCode } from './invited.js'
 
-export interface VouchedRequest extends OpenedLoginRequest {
+export interface ConfirmedRequest extends OpenedLoginRequest {
   readonly email: string
 }
 
@@ -20,25 +20,25 @@ export async function findLoggedIn(
   session: Session,
   id: string,
   code: string | undefined,
-): Promise<VouchedRequest | undefined> {
+): Promise<ConfirmedRequest | undefined> {
   const waiting = (await requestsOf(session, id)).filter(
     ({ shortCode }) => code === undefined || plainCode(shortCode) === plainCode(code),
   )
   if (waiting.length === 0) return undefined
   const { verifyLogin } = await loadLoginCheck()
-  const vouched = new Map<string, VouchedRequest>()
+  const confirmed = new Map<string, ConfirmedRequest>()
   let refusal: CountersignError | undefined
   for (const request of waiting) {
     try {
       const { email } = await verifyLogin(session, request.signed.idToken, request)
-      vouched.set(`${request.keyId} ${email}`, { ...request, email })
+      confirmed.set(`${request.keyId} ${email}`, { ...request, email })
     } catch (thrown) {
       // One node's forgery must not hide a true request.
       refusal = CountersignError.from(thrown)
       if (refusal.code !== 'LOGIN_REFUSED') throw refusal
     }
   }
-  const found = [...vouched.values()]
+  const found = [...confirmed.values()]
   if (found.length === 0 && refusal !== undefined) throw refusal
   if (found.length === 1) return found[0]
   const lines = found.map(({ shortCode, email }) => `  ${shortCode}  logged in as ${email}`)

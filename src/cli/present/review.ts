@@ -163,13 +163,13 @@ export function fact(name: string, value: string): string[] {
   return [`  ${name.padEnd(11)} ${value}`]
 }
 
-function newKeyLines({ path, before, after }: DiffView, vouchedKeyId?: string): string[] {
+function newKeyLines({ path, before, after }: DiffView, confirmedKeyId?: string): string[] {
   const recipient = newRecipientCheck(path, before, after)
   if (recipient !== undefined) return [recipient]
   if (before !== undefined) return []
   const node = newNodeCheck(path, after)
   if (node !== undefined) return [node]
-  const key = newKeyCheck(path, after, vouchedKeyId)
+  const key = newKeyCheck(path, after, confirmedKeyId)
   if (key === undefined) return []
   return [`New key of ${key.owner}: its fingerprint is ${key.code}. ${key.check}`]
 }

@@ -1,7 +1,7 @@
 import type { ClusterAccess, Reviewed } from './verified-diff.js'
 
 /** Few changes have an ID token, so the packages that check one are loaded on demand. */
-export const loadLoginCheck = () => import('./vouched-login.js')
+export const loadLoginCheck = () => import('./verify-login.js')
 
 export async function withLoginVerdict(
   access: ClusterAccess,
@@ -9,5 +9,5 @@ export async function withLoginVerdict(
 ): Promise<Reviewed> {
   const { body, idToken } = reviewed
   if (idToken === undefined) return reviewed
-  return { ...reviewed, login: await (await loadLoginCheck()).judgeLogin(access, body, idToken) }
+  return { ...reviewed, login: await (await loadLoginCheck()).checkLogin(access, body, idToken) }
 }

@@ -1,4 +1,4 @@
-/** Joining without an invitation: make a key, and let the provider vouch for it. */
+/** Joining without an invitation: make a key, and let the provider confirm it. */
 import { useState } from 'preact/hooks'
 import { isId } from '../../core/approval/index.js'
 import { nonceOf } from '../../client/api/invitations/index.js'
@@ -89,7 +89,7 @@ function ChooseId({ email, status }: { readonly email: string; readonly status: 
 function Request({ signer }: { readonly signer: Signer }) {
   const { failure } = useLogin()
   const idToken = keptIdToken(nonceOf(signer))
-  const vouch = (
+  const logInButton = (
     <>
       {failure !== undefined && <FailureNote failure={failure} />}
       <p class="buttons">
@@ -99,13 +99,13 @@ function Request({ signer }: { readonly signer: Signer }) {
       </p>
     </>
   )
-  if (idToken === undefined) return vouch
+  if (idToken === undefined) return logInButton
   return (
     <HandIn
       signer={signer}
       requestOf={(key) => ({ idToken, key })}
       rivalText="Another key has asked to join with your address or id"
-      whenExpired={vouch}
+      whenExpired={logInButton}
     />
   )
 }

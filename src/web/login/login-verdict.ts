@@ -2,10 +2,10 @@
 import type { ProposeBody } from '../../core/approval/index.js'
 import {
   loginKeyIn,
-  unvouchedVerdict,
-  vouchedVerdict,
+  unconfirmedVerdict,
+  confirmedVerdict,
   type LoginVerdict,
-  type Vouched,
+  type Confirmed,
 } from '../../domain/wording/review/index.js'
 import { postJson } from '../http.js'
 import { useSettled } from '../values/node-values.js'
@@ -15,24 +15,24 @@ export function useLoginVerdict(
   idToken: string | undefined,
 ): LoginVerdict | undefined {
   const version = `${body.changeId} ${body.revision} ${idToken ?? ''}`
-  const judged = useSettled(
+  const checked = useSettled(
     async () => ({
       version,
-      verdict: idToken === undefined ? undefined : await judge(body, idToken),
+      verdict: idToken === undefined ? undefined : await checkLogin(body, idToken),
     }),
     version,
   )
-  return judged.kind === 'ready' && judged.value.version === version
-    ? judged.value.verdict
+  return checked.kind === 'ready' && checked.value.version === version
+    ? checked.value.verdict
     : undefined
 }
 
-async function judge(body: ProposeBody, idToken: string): Promise<LoginVerdict> {
+async function checkLogin(body: ProposeBody, idToken: string): Promise<LoginVerdict> {
   const key = loginKeyIn(body)
-  if (key === undefined) return unvouchedVerdict()
+  if (key === undefined) return unconfirmedVerdict()
   const { person, keyId } = key
-  const answer = await postJson<Vouched>('/login/vouch', { idToken, person, keyId })
+  const answer = await postJson<Confirmed>('/login/verify', { idToken, person, keyId })
   return answer.kind === 'ready'
-    ? vouchedVerdict(body, key, answer.value)
-    : unvouchedVerdict(answer.failure.message)
+    ? confirmedVerdict(body, key, answer.value)
+    : unconfirmedVerdict(answer.failure.message)
 }

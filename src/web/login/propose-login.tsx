@@ -7,7 +7,7 @@ import { Notice } from '../parts/layout.js'
 import { editOf } from '../values/edits.js'
 import { firstEntries, useSettled } from '../values/node-values.js'
 import { ProposalForm } from '../values/proposal-form.js'
-import { VouchedKey } from './vouched-key.js'
+import { ConfirmedKey } from './confirmed-key.js'
 
 interface Props {
   readonly request: OpenedLoginRequest
@@ -23,7 +23,7 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
   const intro = (
     <>
       <p>
-        {issuer} vouches that <strong>{email}</strong> logged in and asks to join as{' '}
+        {issuer} confirms that <strong>{email}</strong> logged in and asks to join as{' '}
         <strong>{request.person}</strong>. Go on only if you expect that colleague.
       </p>
       {isContested && (
@@ -58,11 +58,11 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
           )
         }
         return isDone ? (
-          <VouchedKey.Provider value={request.keyId}>
+          <ConfirmedKey.Provider value={request.keyId}>
             <ProposalForm {...{ fixed, edits }} isFixed>
               {intro}
             </ProposalForm>
-          </VouchedKey.Provider>
+          </ConfirmedKey.Provider>
         ) : (
           <div class="panel stack">
             {intro}

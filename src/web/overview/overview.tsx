@@ -1,3 +1,4 @@
+import { useOwnStatus } from './own-status.js'
 import { useRef } from 'preact/hooks'
 import { cellsOf, isUnwellCell } from '../../domain/wording/review/index.js'
 import type { ServiceList } from '../../domain/queries/index.js'
@@ -30,8 +31,8 @@ const waitingShown = 3
 const decidedShown = 3
 
 export function Overview({ query }: { readonly query: Query }) {
-  const status = useLive(({ nodeState }) => nodeState?.status)
   const version = useLive(({ nodeState }) => nodeState?.version) ?? 0
+  const status = useOwnStatus(version)
   const signer = useSigner()
   const isAll = query['show'] === 'all'
   // A deadline can pass while `version` stays the same, so also refetch when log time advances.

@@ -1,5 +1,5 @@
 /** The diff of one path: exact, in canonical order, and with each risk finding beside its line. */
-import { VouchedKey } from '../login/vouched-key.js'
+import { ConfirmedKey } from '../login/confirmed-key.js'
 import type { ComponentChildren } from 'preact'
 import { useContext, useMemo, useState } from 'preact/hooks'
 import type { Sentence } from '../../domain/wording/documents/index.js'
@@ -133,9 +133,9 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
   const deployment = useMemo(() => deploymentOf(sides), [sides])
   const isKnown = deployment !== undefined || sentences !== undefined
   const row = isKnown || props.delivery !== undefined ? undefined : oneRowOf(difference, sides)
-  const vouchedKeyId = useContext(VouchedKey)
+  const confirmedKeyId = useContext(ConfirmedKey)
   const isNew = before === undefined && unverified === undefined
-  const key = isNew ? newKeyCheck(path, after, vouchedKeyId) : undefined
+  const key = isNew ? newKeyCheck(path, after, confirmedKeyId) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
   const codeCheck =
     newRecipientCheck(path, before, after) ??
@@ -162,7 +162,7 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
           {key !== undefined && (
             <div class="diff-key">
               <code>{key.code}</code>
-              <Remark text={key.isVouched ? key.check : `Check the fingerprint. ${key.check}`} />
+              <Remark text={key.isConfirmed ? key.check : `Check the fingerprint. ${key.check}`} />
             </div>
           )}
           <RiskFindings

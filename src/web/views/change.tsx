@@ -1,6 +1,6 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useLoginVerdict } from '../login/login-verdict.js'
-import { VouchedKey } from '../login/vouched-key.js'
+import { ConfirmedKey } from '../login/confirmed-key.js'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOpen } from '../../core/approval/index.js'
 import {
@@ -134,7 +134,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   )
   const login = useLoginVerdict(body, isOpen(change) ? opened.idToken : undefined)
   return (
-    <VouchedKey.Provider value={login?.keyId}>
+    <ConfirmedKey.Provider value={login?.keyId}>
       <article class={isReview ? 'change in-review' : 'change'} data-checked={shown.isChecked}>
         <ChangeHeader shown={shown} />
         <aside class="change-side" aria-label="State and signing">
@@ -178,7 +178,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           <Discussion shown={shown} />
         </div>
       </article>
-    </VouchedKey.Provider>
+    </ConfirmedKey.Provider>
   )
 }
 

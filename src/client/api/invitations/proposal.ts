@@ -82,7 +82,7 @@ export function proposalOfRequest(
   }
 }
 
-/** `email` is the address that the provider has vouched for. The proposer chooses the groups. */
+/** `email` is the address that the provider has confirmed. The proposer chooses the groups. */
 export function proposalOfLogin(
   { person: id, signed }: OpenedLoginRequest,
   email: string,

@@ -20,7 +20,7 @@ import {
   type Restriction,
 } from '../../../core/approval/index.js'
 import type { Refusal } from '../../../base/errors.js'
-import { redactedContent, redactedText } from '../../../base/redacted.js'
+import { redactedContent, redactedText, restrictedText } from '../../../base/redacted.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { WrittenPath } from '../../../core/state-machine/events.js'
 import { areAllRedacted } from '../../../core/state-machine/readers/redactions.js'
@@ -51,7 +51,7 @@ export interface FilteredState extends WrittenTree {
 }
 
 /**
- * Returns the filter of a person. Null is a reader without a key. `login` has the groups that a provider has vouched for.
+ * Returns the filter of a person. Null is a reader without a key. `login` has the groups that a provider has confirmed.
  * It passes only the documents that name one of them, so that the provider cannot pose as a member.
  */
 export function filterOf(
@@ -72,8 +72,7 @@ export function namesLogin({ login: named }: Readers, login: LoginReaders | unde
 /** What a private cluster shows to everybody, as `/status` does. */
 const clusterState = /^\/sys\/(cluster|nodes)(\/|$)/
 
-/** Stands for a title or a path. */
-export const restrictedText = '(restricted)'
+export { restrictedText }
 
 /** Also matches globs, so that a part of one is not taken for a path. A final period ends the sentence. */
 const pathInText = /(?<![\w.~*/-])(?:\/[\w.~*-]*[\w~*-])+/g

@@ -51,9 +51,9 @@ function isTexts(value: Json | undefined): value is readonly string[] {
 export function newKeyCheck(
   path: string,
   content: WrittenContent | undefined,
-  vouchedKeyId?: string,
+  confirmedKeyId?: string,
 ):
-  | (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string; readonly isVouched: boolean })
+  | (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string; readonly isConfirmed: boolean })
   | undefined {
   const key = keyIn(path, content)
   if (key === undefined) return undefined
@@ -61,16 +61,16 @@ export function newKeyCheck(
   const { deviceBound } = description.authenticator ?? {}
   // A key that can neither approve nor propose may be a node's service key, which `key new` does not create.
   const mayBeOfNode = !uses.includes('approve') && !uses.includes('propose')
-  const isVouched = path === `/sys/keys/${vouchedKeyId ?? ''}`
+  const isConfirmed = path === `/sys/keys/${confirmedKeyId ?? ''}`
   const compared = mayBeOfNode
     ? 'If `key new` or `join` created it, check that it showed the same.'
     : `Ask ${owner} whether they were shown the same.`
-  const check = isVouched ? 'The login vouches for it.' : compared
+  const check = isConfirmed ? 'The login confirms it.' : compared
   const claim =
     deviceBound === 'yes'
       ? ' It claims to be device-bound. Nothing proves that, so ask which device holds it.'
       : ''
-  return { owner, code, check: check + claim, isVouched }
+  return { owner, code, check: check + claim, isConfirmed }
 }
 
 /** Lists the facts of a value that a gate would accept as a deployment approval. */

@@ -150,12 +150,12 @@ export {
   hasEmail,
   loginKeyIn,
   ownersOfEmail,
-  unvouchedVerdict,
-  vouchedBy,
-  vouchedVerdict,
+  unconfirmedVerdict,
+  confirmedBy,
+  confirmedVerdict,
   type LoginKey,
   type LoginVerdict,
-  type Vouched,
+  type Confirmed,
 } from './login-verdict.js'
 export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
 export {

@@ -18,7 +18,7 @@ export interface LoginKey {
 }
 
 /** What a verified ID token says. */
-export interface Vouched {
+export interface Confirmed {
   readonly issuer: string
   /** In lower case. */
   readonly email: string
@@ -31,7 +31,7 @@ export interface Vouched {
 }
 
 export interface LoginVerdict {
-  /** Absent unless the provider vouches for it, which saves comparing its fingerprint. */
+  /** Absent unless the provider confirms it, which saves comparing its fingerprint. */
   readonly keyId?: Hex32
   /** Safe to print. */
   readonly text: string
@@ -46,11 +46,11 @@ export const ownersOfEmail = (people: Iterable<Person>, email: string): readonly
 export const hasEmail = ({ accounts = [] }: Person): boolean =>
   accounts.some((one) => one.startsWith(accountOfEmail('')))
 
-export function vouchedBy(
+export function confirmedBy(
   issuer: string,
   { email, issuedAtMs }: { readonly email: string; readonly issuedAtMs: number },
   people: readonly Person[],
-): Vouched {
+): Confirmed {
   const humans = people.filter(({ kind, status }) => kind === 'human' && status !== 'removed')
   return {
     issuer,
@@ -76,27 +76,27 @@ export function loginKeyIn({ clusterId, ops, base }: ProposeBody): LoginKey | un
   return { clusterId, person: person.id, keyId: key.keyId }
 }
 
-export function vouchedVerdict(
+export function confirmedVerdict(
   { ops }: ProposeBody,
   { person, keyId }: LoginKey,
-  { issuer, email, owners, unlinked, day }: Vouched,
+  { issuer, email, owners, unlinked, day }: Confirmed,
 ): LoginVerdict {
   if (owners.some((id) => id !== person)) {
-    return unvouchedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)
+    return unconfirmedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)
   }
   const added = ops.flatMap((op) => documentPutBy('person', op) ?? [])
   if (ownersOfEmail(added, email).length === 0) {
-    return unvouchedVerdict(`${person} would not get the account ${accountOfEmail(email)}`)
+    return unconfirmedVerdict(`${person} would not get the account ${accountOfEmail(email)}`)
   }
   const doubt =
     unlinked.length === 0
       ? ''
       : ` It could belong to a member who wants a second vote, because these have no address in the cluster: ${firstFew(unlinked, 5)}.`
-  const text = `${issuer} vouches that ${email} logged in on ${day} to add the key of ${person}. Approve only if that is the address of a new colleague whom you expect.${doubt}`
+  const text = `${issuer} confirms that ${email} logged in on ${day} to add the key of ${person}. Approve only if that is the address of a new colleague whom you expect.${doubt}`
   return { keyId, text: escapeLine(text) }
 }
 
-export function unvouchedVerdict(
+export function unconfirmedVerdict(
   why = 'the change does not add one new person with one key',
 ): LoginVerdict {
   const text = `The login that comes with this change proves nothing: ${why.replace(/\.$/, '')}. Approve only after you have compared the key's fingerprint with its holder.`

@@ -4,7 +4,7 @@ import { isLoopback } from '../../../base/address.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { LoginStart } from '../../../client/login/index.js'
-import type { LoginKey, Vouched } from '../../../domain/wording/review/index.js'
+import type { LoginKey, Confirmed } from '../../../domain/wording/review/index.js'
 import { refuseOtherPages, senderOf, type RouteRow } from '../http/index.js'
 import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../login/index.js'
 
@@ -80,13 +80,13 @@ export function addLoginRoutes(
     return reply.header('set-cookie', cookie('', 0, false)).send({})
   })
   server.post<{ Body: Omit<LoginKey, 'clusterId'> & LoggedIn }>(
-    '/login/vouch',
+    '/login/verify',
     withTexts(['idToken', 'person', 'keyId']),
-    async (request): Promise<Vouched> => {
+    async (request): Promise<Confirmed> => {
       admitReader(request)
       const { idToken, person, keyId } = request.body
       const key = { clusterId: logins.clusterId, person, keyId }
-      return logins.vouch(idToken, key)
+      return logins.verify(idToken, key)
     },
   )
 }

@@ -243,7 +243,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     if (status.ready) return { ready: true, role: status.raft.role }
     return answerError(reply, explainNotReady(statusView(status, clock())))
   })
-  server.get('/status', () => statusView(node.status(), clock(), parts))
+  server.get('/status', (request) => statusView(readerOf(request).node.status(), clock(), parts))
   server.get<{ Querystring: ChangesQuery }>('/changes', withQuery(changesQuery), (request, reply) =>
     readChanges(readerOf(request).node, filterOf(node, request.query), reply),
   )

@@ -8,5 +8,5 @@ export const sessionBytesMax = 3900
 export const loginBodyBytesMax = 32 * 1024
 /** Logins that a node finishes at once. Each is a request to the provider. Exceeded: `BUSY`. Unlisted. */
 export const loginsAtOnceMax = 64
-/** Failed logins from one address. A provider may ban a node that passes on many bad codes. Exceeded: `RATE_LIMITED`. Unlisted. */
-export const failedLogins = { burst: 10, perSecond: 0.2 } as const
+/** Failed logins from one address, before it gets only one in five seconds. A provider may ban a node that passes on many bad codes. Exceeded: `RATE_LIMITED`. Unlisted. */
+export const failedLoginsMax = 10

@@ -18,13 +18,13 @@ import type { Signer } from '../../../core/signing/index.js'
 import { namesLogin } from '../../../domain/queries/index.js'
 import {
   ownersOfEmail,
-  vouchedBy,
+  confirmedBy,
   type LoginKey,
-  type Vouched,
+  type Confirmed,
 } from '../../../domain/wording/review/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { governedIn } from '../invitations/index.js'
-import { failedLogins, loginsAtOnceMax, sessionBytesMax, sessionLifeMs } from './limits.js'
+import { failedLoginsMax, loginsAtOnceMax, sessionBytesMax, sessionLifeMs } from './limits.js'
 import { openSession, signSession, type SessionBody } from './session-token.js'
 
 export interface LoginsOptions {
@@ -47,7 +47,7 @@ export class Logins {
   readonly #options: LoginsOptions
   #provider: Provider | undefined
   #finishing = 0
-  readonly #attempts = new RateLimit(failedLogins)
+  readonly #attempts = new RateLimit({ burst: failedLoginsMax, perSecond: 1 / 5 })
 
   constructor(options: LoginsOptions) {
     this.#options = options
@@ -113,12 +113,12 @@ export class Logins {
   }
 
   /** Checks that the provider has issued the token for this key. Throws LOGIN_REFUSED or PROVIDER_UNAVAILABLE. */
-  async vouch(idToken: string, key: LoginKey): Promise<Vouched & Pick<Identity, 'issuedAtMs'>> {
+  async verify(idToken: string, key: LoginKey): Promise<Confirmed & Pick<Identity, 'issuedAtMs'>> {
     const provider = await this.#currentProvider()
     const identity = await provider.verify(idToken, nonceOf(key))
     const people = [...governedIn(this.#options.present).people()]
     return {
-      ...vouchedBy(provider.login.issuer, identity, people),
+      ...confirmedBy(provider.login.issuer, identity, people),
       issuedAtMs: identity.issuedAtMs,
     }
   }

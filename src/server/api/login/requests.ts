@@ -89,7 +89,7 @@ class LoginRequests {
 
   async #verified(request: OpenedLoginRequest): Promise<Kept> {
     const { node, logins, wallMs } = this.#options
-    const { issuer, email, owners, issuedAtMs } = await logins.vouch(
+    const { issuer, email, owners, issuedAtMs } = await logins.verify(
       request.signed.idToken,
       request,
     )

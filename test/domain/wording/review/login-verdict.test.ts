@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Op, ProposeBody } from '../../../../src/core/approval/index.js'
 import type { Json } from '../../../../src/core/signing/index.js'
-import { loginKeyIn, vouchedVerdict } from '../../../../src/domain/wording/review/index.js'
+import { loginKeyIn, confirmedVerdict } from '../../../../src/domain/wording/review/index.js'
 
 const [clusterId, keyId] = ['c'.repeat(64), 'a'.repeat(64)]
 const put = (path: string, value: Json): Op => ({ action: 'put', path: `/sys/${path}`, value })
@@ -36,18 +36,18 @@ await t.test('a login stands only for one new human with one key', async (t) => 
     t.equal(loginKeyIn(body), undefined, name)
 })
 
-await t.test('the key is vouched for only if its holder gets the address, alone', async (t) => {
-  const vouched = {
+await t.test('the key is confirmed only if its holder gets the address, alone', async (t) => {
+  const confirmed = {
     issuer: 'https://login.example',
     email: 'dana@corp.example',
     owners: [],
     unlinked: [],
     day: '2026-03-09',
   }
-  t.match(vouchedVerdict(usual, asked, vouched), { keyId, text: /vouches that dana@corp/ })
-  t.notMatch(vouchedVerdict(usual, asked, vouched).text, 'second vote')
-  const twice = vouchedVerdict(usual, asked, { ...vouched, owners: ['bob'] })
+  t.match(confirmedVerdict(usual, asked, confirmed), { keyId, text: /confirms that dana@corp/ })
+  t.notMatch(confirmedVerdict(usual, asked, confirmed).text, 'second vote')
+  const twice = confirmedVerdict(usual, asked, { ...confirmed, owners: ['bob'] })
   t.match(twice, { keyId: undefined, text: /belongs to bob, who would count twice/ })
   const unlinked = bodyOf([person('dana', { accounts: [] }), key('dana')])
-  t.match(vouchedVerdict(unlinked, asked, vouched), { keyId: undefined, text: /would not get/ })
+  t.match(confirmedVerdict(unlinked, asked, confirmed), { keyId: undefined, text: /would not get/ })
 })

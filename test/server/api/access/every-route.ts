@@ -130,7 +130,7 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
           'POST /login',
           'DELETE /login',
           'POST /login/start',
-          'POST /login/vouch',
+          'POST /login/verify',
           'GET /join-requests',
           'POST /join-requests',
           'POST /messages',

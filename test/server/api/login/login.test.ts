@@ -190,7 +190,7 @@ await t.test('a member proposes a request in the terminal, and approvers check i
   )
   const changeId = await propose('person', 'add', 'frank', '--group=operators')
   const review = await printed('show', changeId, '--as=bob')
-  t.match(review, `${provider.issuer} vouches that frank@corp.example logged in`)
+  t.match(review, `${provider.issuer} confirms that frank@corp.example logged in`)
   t.match(review, `logged in on ${new Date(iat * 1000).toISOString().slice(0, 10)}`)
   t.match(review, /second vote, because these have no address in the cluster: alice,? (and )?carol/)
   t.notMatch(review, /whether they were shown|eyJ|github|credentials/)

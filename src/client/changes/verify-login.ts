@@ -4,12 +4,12 @@ import { CountersignError, messageOf } from '../../base/errors.js'
 import {
   claimOf,
   loginKeyIn,
-  unvouchedVerdict,
-  vouchedBy,
-  vouchedVerdict,
+  unconfirmedVerdict,
+  confirmedBy,
+  confirmedVerdict,
   type LoginKey,
   type LoginVerdict,
-  type Vouched,
+  type Confirmed,
 } from '../../domain/wording/review/index.js'
 import { nonceOf } from '../api/invitations/index.js'
 import { Provider } from '../login/index.js'
@@ -21,7 +21,7 @@ export async function verifyLogin(
   access: ClusterAccess,
   idToken: string,
   key: LoginKey,
-): Promise<Vouched> {
+): Promise<Confirmed> {
   const [client, { genesis }] = await Promise.all([access.client(), access.cluster()])
   const { path } = privacy
   const { value: entry } = await client.get(path)
@@ -32,19 +32,19 @@ export async function verifyLogin(
   if (login === undefined) throw new CountersignError('LOGIN_REFUSED', 'This cluster has no login.')
   const identity = await new Provider(login).verify(idToken, nonceOf(key))
   const { governed } = await readGovernance(client, genesis)
-  return vouchedBy(login.issuer, identity, [...governed.people()])
+  return confirmedBy(login.issuer, identity, [...governed.people()])
 }
 
 /** Never throws: while the provider is down, approvers compare the fingerprint instead. */
-export async function judgeLogin(
+export async function checkLogin(
   access: ClusterAccess,
   body: Reviewed['body'],
   idToken: string,
 ): Promise<LoginVerdict> {
   const key = loginKeyIn(body)
-  if (key === undefined) return unvouchedVerdict()
+  if (key === undefined) return unconfirmedVerdict()
   return verifyLogin(access, idToken, key).then(
-    (vouched) => vouchedVerdict(body, key, vouched),
-    (thrown: unknown) => unvouchedVerdict(messageOf(thrown)),
+    (confirmed) => confirmedVerdict(body, key, confirmed),
+    (thrown: unknown) => unconfirmedVerdict(messageOf(thrown)),
   )
 }
