@@ -35,7 +35,7 @@ export function possibleSecretsIn(path: Path, value: Json | undefined): Readonly
 
 /**
  * Returns true if writing the value would put a secret into the log. Two kinds of possible secrets pass: those that
- * are in the `active` value already, and identifiers such as the hash of a commit.
+ * are in the `active` value already, and identifiers such as the hash of a commit or a short word.
  */
 export function addsSecret(path: Path, value: Json, active?: Json): boolean {
   if (isSystemPath(path)) return documentAddsSecret(path, value, active)
@@ -92,6 +92,8 @@ function comparedWith(path: Path, earlier: Json | undefined): (scalar: Scalar) =
 
 function withoutIdentifier({ path, scalar }: Field): Scalar {
   if (typeof scalar === 'number' || hasTokenFormat(scalar)) return scalar
+  // A word such as `old` selects a secret, and is too short to be one.
+  if (/^[a-z]{1,3}$/i.test(scalar)) return ''
   const name = nameOf(path)
   // `existingSecret` mostly has the name of a Kubernetes Secret, and `proxy_pass` that of a server.
   const isPointer = isSealedName(name, scalar) && !isSecretName(name, scalar)

@@ -51,6 +51,7 @@ await t.test('identifiers and references pass', async (t) => {
     PASSWORD_FILE: '/run/secrets/db-1',
     DB_PASSWORD: '${DB_PASSWORD}',
     existingSecret: 'shop-db-v2',
+    TOKEN: 'old',
     TOKEN_TTL: 3600,
     tenant: '3f2b8c1e-7a4d-4e9b-8c21-5d6e7f8a9b0c',
   }
