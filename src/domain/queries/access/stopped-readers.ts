@@ -61,9 +61,11 @@ const changesNamedMax = 3
 
 function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReaders | null {
   const { state } = context
-  // It waits for its rewrites, and the nodes activate it only if it splits nothing then. A report would outlast the wait.
-  const awaited = (body.dependsOn ?? []).flatMap((id) => state.changes.get(id) ?? [])
-  if (hasFeature(state.governance, 'redactions') && awaited.some(isOpen)) return null
+  // A report would outlast the wait for rewrites, so it leaves out what these will cure.
+  const awaited = (hasFeature(state.governance, 'redactions') ? (body.dependsOn ?? []) : [])
+    .flatMap((id) => state.changes.get(id) ?? [])
+    .filter(isOpen)
+  const rewritten = new Set(awaited.flatMap(({ paths }) => paths))
   const [before, after] = [readershipOf(state), readershipOf(state, body.ops)]
   const unrestricted = new Readership([], [])
   const splitNow = findSplits(context, unrestricted, before)
@@ -72,11 +74,12 @@ function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReader
     servicesStopped(context, body, after, splits).filter((id) => !stoppedNow.includes(id))
   // A change that is split already counts if it stops a further service.
   const known = new Map(splitNow.map(({ changeId, paths }) => [changeId, new Set(paths)]))
-  const splits = findSplits(context, unrestricted, after).filter(
-    (split) =>
-      split.paths.some((path) => known.get(split.changeId)?.has(path) !== true) ||
-      newlyStopped([split]).length > 0,
-  )
+  const splits = findSplits(context, unrestricted, after).filter((split) => {
+    // The nodes activate no change that makes a new split, so one that waits needs no warning of it.
+    const isNew = split.paths.some((path) => known.get(split.changeId)?.has(path) !== true)
+    if (isNew) return awaited.length === 0
+    return !split.paths.some((path) => rewritten.has(path)) && newlyStopped([split]).length > 0
+  })
   if (splits.length === 0) return null
   const changeIds = splits.map(({ changeId }) => changeId)
   const named = changeIds
