@@ -294,6 +294,7 @@ const rulesForAll = [
       // signing, audit: the demos forge approvals and logs, which the client must not offer.
       pathNot: [
         '^src/(client/api|client/library|server/node/config|core/signing|core/audit)/index\\.ts$',
+        '^src/client/api/invitations/index\\.ts$',
         '^src/core/signing/key-file\\.ts$',
         // Who runs a node that is in the way.
         '^src/server/storage/lock-holder\\.ts$',

@@ -96,6 +96,7 @@ const packageRules: Readonly<Record<string, string>> = {
 /** Folders whose row names built-ins one by one, or none. */
 const builtinRules: Readonly<Record<string, string>> = {
   base: 'node:child_process',
+  'client/login': 'node:fs',
   'client/replica': 'node:fs',
   'core/approval': 'node:fs',
   'core/audit': 'node:path',

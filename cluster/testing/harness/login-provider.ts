@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { SignJWT, type JWTPayload } from 'jose'
 import Provider, { type Configuration } from 'oidc-provider'
-import type { LoginReaders } from '../../../src/core/approval/index.js'
 import { localHost, reservePort } from './ports.js'
 
 export const clientSecret = 'a-secret/with+signs%that need escapes'
@@ -56,7 +55,11 @@ export class LoginProvider {
   }
 
   /** Returns the field `login` of a read restriction. */
-  readers(...groups: readonly string[]): LoginReaders {
+  readers(...groups: readonly string[]): {
+    issuer: string
+    clientId: string
+    groups: readonly string[]
+  } {
     return { issuer: this.issuer, clientId, groups }
   }
 

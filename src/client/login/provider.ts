@@ -17,6 +17,8 @@ export interface LoginStart {
 }
 
 const timeoutSeconds = 5
+/** Anybody can send an answer in the provider's name, and it goes into the node's log. */
+const quotedMax = 300
 const metadataLifeMs = 600_000
 
 interface Discovered {
@@ -205,9 +207,8 @@ function refusalOf(thrown: unknown): CountersignError {
     thrown instanceof oidc.AuthorizationResponseError
   ) {
     const { error, error_description: description } = thrown
-    return refused(
-      `The provider refused the login: ${error}${description ? ` (${description})` : ''}.`,
-    )
+    const said = description === undefined ? error : `${error} (${description})`
+    return refused(`The provider refused the login: ${said.slice(0, quotedMax)}.`)
   }
   const why = thrown instanceof jose.errors.JOSEError ? messageOf(thrown) : causeMessageOf(thrown)
   return ownErrorIn(thrown) ?? refused(`The provider's answer is not valid: ${why}.`)

@@ -8,7 +8,6 @@ import {
   proposalOfLogin,
   type LoginRequest,
 } from '../../../../src/client/api/invitations/index.js'
-import { privacy } from '../../../../src/core/approval/index.js'
 import type { JsonObject, Signer } from '../../../../src/core/signing/index.js'
 import { generateSigner } from '../../../../src/core/signing/key-file.js'
 import { makeKeyRequest } from '../../../../src/tasks/provisioning/index.js'
@@ -47,13 +46,13 @@ export const falseLogin: Attack = {
         readAs: 'alice',
         prepare: (directory) => servePage(directory, `${localHost}:${port}`, place.page),
       })
-      const { issuer, clientId, groups } = provider.readers('engineering')
+      const login = provider.readers('engineering')
       await sandbox.actors.activate({
         ...(await edited(sandbox, 'bob', { accounts: [`email:${emailOf('bob')}`] })),
         ...(await edited(sandbox, 'mallory', { accounts: [`email:${emailOf('mallory')}`] })),
       })
       await sandbox.actors.activate({
-        [privacy.path]: { ...privacy.document, login: { issuer, clientId, groups } },
+        '/sys/readers/private': { paths: ['/**'], people: [], groups: [], members: true, login },
       })
       const scene = { record, sandbox, provider, place }
       await asAdministrator(scene)

@@ -17,7 +17,6 @@ const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'BAD_SIGNATURE',
   'MALFORMED_REQUEST',
   'INPUT_INVALID',
-  'LOGIN_REFUSED',
   // An attacker can replay an old message from the audit log, so it must not count against its signer.
   'EXPIRED',
   'REPORT_REPLAYED',

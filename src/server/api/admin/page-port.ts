@@ -67,7 +67,7 @@ export async function openPagePort(
   // It has a limit of its own, so that browsers cannot crowd out the probes.
   server.maxConnections = routes.server.maxConnections
   await listen(server, options.listen)
-  const reloading = secure && tls && reloadInto(secure, tls, options)
+  const reloading = secure && reloadInto(secure, tls, options)
   // A stream of events has passed the check only when it began.
   const applied = node.onApplied(({ events }) => {
     if (events.length > 0 && !isPrivate(node)) server.closeAllConnections()

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import type { Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../../base/address.js'
 import { CountersignError } from '../../../base/errors.js'
@@ -160,5 +160,7 @@ export function refuseOtherPages({ headers }: FastifyRequest): void {
 export function senderOf({ raw, ip, headers }: FastifyRequest): string {
   const isBehindIngress = onPagePort.has(raw) && !('encrypted' in raw.socket)
   const forwarded = isBehindIngress ? String(headers['x-forwarded-for'] ?? '') : ''
-  return forwarded.split(',').at(-1)?.trim().slice(0, 64) || ip
+  const last = forwarded.split(',').at(-1)?.trim() ?? ''
+  // Some append the port too.
+  return [last, hostIn(last)].find((one) => isIP(one) !== 0) ?? ip
 }

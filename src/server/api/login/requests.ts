@@ -56,7 +56,10 @@ class LoginRequests {
     const isSame = ({ keyId, person }: Kept): boolean =>
       keyId === request.keyId && person === request.person
     // A repetition asks the provider nothing, so a request stays while the provider is down.
-    const own = this.#current().find(isSame) ?? (await this.#verified(request))
+    const repeated = this.#current().find(
+      (one) => isSame(one) && one.signed.idToken === json.idToken,
+    )
+    const own = repeated ?? (await this.#verified(request))
     if (!this.#kept.some(isSame)) this.#keep(own)
     return { rivals: this.#rivalsOf(own).map(({ shortCode }) => shortCode) }
   }

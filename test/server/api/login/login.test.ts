@@ -184,6 +184,7 @@ await t.test('a member proposes a request in the terminal, and approvers check i
     await handIn({ ...frank, key: { ...frank.key, accounts: ['github:bob'] } }),
     '{"rivals":[]}',
   )
+  t.match(await handIn({ ...frank, idToken: 'a.b.c' }), 'LOGIN_REFUSED', 'junk is not passed on')
   t.match(
     await printed('inbox', '--as=alice'),
     'frank asks to join after a login as frank@corp.example',
@@ -225,7 +226,7 @@ await t.test("a stranger's bad codes use up only the logins of that address", as
   const callback = `${place.page}?code=x&state=a&iss=${provider.issuer}`
   const body = JSON.stringify({ ...start, callback })
   const tries = Array.from({ length: 40 }, async (_, at) => {
-    const forwarded = { ...headers, 'x-forwarded-for': `198.51.100.${at}, 192.0.2.9` }
+    const forwarded = { ...headers, 'x-forwarded-for': `198.51.100.${at}, 192.0.2.9:${1000 + at}` }
     return (await fetch(`${place.node}/login`, { method: 'POST', headers: forwarded, body })).status
   })
   t.strictSame([...new Set(await Promise.all(tries))].sort(), [403, 429])
