@@ -29,7 +29,7 @@ interface Scene {
 }
 
 /** What a review says after an address that the provider has confirmed. */
-const confirmation = 'logged in to add the key'
+const confirmation = 'logged in on'
 
 const emailOf = (person: string): string => `${person}@corp.example`
 
