@@ -6,8 +6,8 @@
 const wings = {
   base: [],
   core: ['raft', 'signing', 'approval', 'audit', 'state-machine'],
-  domain: ['kubernetes', 'deployments', 'wording/documents', 'risk', 'rollouts', 'incidents', 'queries', 'formats',
-    'wording/review'],
+  domain: ['kubernetes', 'deployments', 'flags', 'wording/documents', 'risk', 'rollouts', 'incidents', 'queries',
+    'formats', 'wording/review'],
   wire: [],
   client: ['api', 'replica', 'library', 'login', 'changes'],
   server: ['storage', 'node', 'api', 'start'],

@@ -6,6 +6,7 @@ export const renamedOptions: readonly string[] = []
 
 /** The beginnings of the last release's paths under src/, each with its place in this build. The first match counts. */
 export const movedPaths: readonly (readonly [old: string, now: string])[] = [
+  ['library/openfeature/evaluate-flag.', 'domain/flags/evaluate.'],
   ['incidents/units/', 'domain/rollouts/'],
   ['provisioning/restore/', 'tasks/backups/'],
   ['auditing/evidence-folder.', 'tasks/evidence/evidence-folder.'],

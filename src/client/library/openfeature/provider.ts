@@ -9,8 +9,8 @@ import {
   type ResolutionDetails,
 } from '@openfeature/server-sdk'
 import { nameOfSegment, segmentsOfName } from '../../../core/approval/index.js'
+import { evaluateFlag } from '../../../domain/flags/index.js'
 import type { Config, LiveConfig } from '../config.js'
-import { evaluateFlag } from './evaluate-flag.js'
 
 /**
  * An OpenFeature provider. Flags are the values under a prefix, and a flag's key is its name in the imported file,

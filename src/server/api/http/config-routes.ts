@@ -1,9 +1,8 @@
 /**
  * Serves the configuration over HTTP, for services without a client library: a value, a list, a long poll and a stream
- * of changes (docs/guides/reading-configuration.md#read-settings-over-http). Nodes and edge caches use the same routes.
+ * of changes (docs/guides/reading-configuration.md#read-settings-over-http). Nodes, edges and a replica's local port use the same routes.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { configFor, everybody, type Callers } from '../access/index.js'
 import {
   isId,
   isPath,
@@ -11,16 +10,14 @@ import {
   parseDuration,
   type Reader,
 } from '../../../core/approval/index.js'
-import type { ConfigCallers } from '../../node/config/index.js'
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { ConfigPort, EntryReads, LocalRead } from '../../node/ports/index.js'
-import { isIdentityRequired, readerHeader, writeNotCounted } from '../../../wire/index.js'
+import type { EntryReads } from '../../node/ports/index.js'
+import { readerHeader } from '../../../wire/index.js'
 import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
-import type { Guests, ReportIntake } from '../reports/index.js'
 import { answerError, securityHeaders } from './server.js'
 import { Encoded, sendJson } from './send-json.js'
-import { admit, readFor } from './requests.js'
+import { readFor } from './requests.js'
 import {
   bodyOf,
   ConfigStreams,
@@ -92,26 +89,23 @@ interface Answer {
   readonly discard: () => void
 }
 
-export function addConfigRoutes(
-  server: FastifyInstance,
-  options: {
-    readonly source: ConfigPort
-    readonly callers: ConfigCallers
-    /** Tells the operator how to admit other callers. The default describes the setting of a node. */
-    readonly remedy?: string
-    /** Authentication and rate limits, shared by all ports of the process. */
-    readonly access: Callers
-    readonly limits: ConfigHttpLimits
-    /** Throws if readers should use another node. */
-    readonly refuse?: (read?: LocalRead) => void
-    /** Ends all streams and long polls. */
-    readonly removal?: AbortSignal
-    /** Is told of named readers. */
-    readonly reports?: ReportIntake | undefined
-    readonly guests?: Guests | undefined
-  },
-): ConfigRoutes {
-  const { callers, access, limits, refuse = () => undefined } = options
+/** What differs between the ports that have these routes. */
+export interface ConfigReaders {
+  readonly limits: ConfigHttpLimits
+  /** Throws if readers should use another node. */
+  readonly refuse?: () => void
+  /** Ends all streams and long polls. */
+  readonly removal?: AbortSignal | undefined
+  /** Throws unless the caller may read. `parse` says what it asks for, and `waits` whether that is a stream or long poll. */
+  admit(reply: FastifyReply, parse: () => ConfigSelection, waits: boolean): ConfigRequest
+  /** Called when the request has got its first answer. */
+  noteReader?(request: ConfigRequest, reply: FastifyReply): void
+}
+
+export type ConfigSelection = Omit<ConfigRequest, 'source' | 'identity'>
+
+export function serveConfig(server: FastifyInstance, options: ConfigReaders): ConfigRoutes {
+  const { limits, refuse = () => undefined } = options
   const streams = new ConfigStreams(limits, refuse)
   options.removal?.addEventListener('abort', () => streams.endAll())
 
@@ -138,27 +132,8 @@ export function addConfigRoutes(
   )
 
   function admitted(request: Request, reply: FastifyReply): ConfigRequest {
-    admit(request, callers, 'http.config', options.remedy)
     const waits = wantsEvents(request) || request.query.wait !== undefined
-    refuse(waits ? {} : { path: request.url.slice(routePrefix.length) })
-    const isRequired = isIdentityRequired(request.headers[readerHeader])
-    const reader = access.reader(request.headers.authorization, isRequired)
-    const problem = reader.notCounted()
-    if (problem !== null) void reply.header(readerHeader, writeNotCounted(problem))
-    const selection = parseRequest(request)
-    const caller = { host: request.ip, ...(reader.person !== null && { person: reader.person }) }
-    const end = options.guests?.reading(options.source.present, caller, [selection.prefix])
-    if (waits && end !== undefined && !reply.raw.destroyed) reply.raw.once('close', end)
-    else end?.()
-    return { ...selection, source: configFor(options.source, reader), identity: reader }
-  }
-
-  function noteReader(
-    { reader, prefix, identity = everybody }: ConfigRequest,
-    { raw }: FastifyReply,
-  ): void {
-    if (reader === undefined || options.reports === undefined || raw.destroyed) return
-    raw.once('close', options.reports.reading(reader, prefix, identity))
+    return options.admit(reply, () => parseRequest(request), waits)
   }
 
   /**
@@ -194,7 +169,7 @@ export function addConfigRoutes(
       gone.abort()
     })
     let answer = await look(request, reply, selection)
-    noteReader(selection, reply)
+    options.noteReader?.(selection, reply)
     while (isTagKnown(request, answer.tag)) {
       // Drop the body: the reader already has it, and thousands of readers may be waiting.
       answer.discard()
@@ -231,7 +206,7 @@ export function addConfigRoutes(
       })
       reply.raw.write(`retry: ${limits.retryMs}\n${positionEvent(start)}`)
     })
-    noteReader(selection, reply)
+    options.noteReader?.(selection, reply)
   }
 
   return {
@@ -322,9 +297,19 @@ const streamHeaders = { 'content-type': 'text/event-stream; charset=utf-8' } as 
 /** A path without a value has revision 0, so a reader can wait for its first value. */
 const absentTag = '"0"'
 
-/** Parses the raw URL, so that percent-encoding cannot give a path a second name. Throws INPUT_INVALID. */
-function parseRequest({ url, query }: Request): Omit<ConfigRequest, 'source'> {
-  const prefix = url.slice(routePrefix.length).split('?')[0] ?? ''
+/**
+ * Returns the path or prefix that a request names. A client that takes it for one parameter escapes its slashes, also the
+ * first, and some escape "~". No client escapes other characters of a path, so they stay and are refused.
+ */
+export function prefixIn({ url }: FastifyRequest): string {
+  const [escaped = ''] = url.slice(routePrefix.length).split('?')
+  return escaped.replace(/^\/%2f/i, '/').replace(/%(2f|7e)/gi, decodeURIComponent)
+}
+
+/** Throws INPUT_INVALID. */
+function parseRequest(request: Request): ConfigSelection {
+  const { query } = request
+  const prefix = prefixIn(request)
   if (prefix !== '/' && !isPath(prefix.endsWith('/') ? prefix.slice(0, -1) : prefix)) {
     const problem = 'is neither a path such as /prod/timeout_ms nor a prefix that ends in "/"'
     throw invalid(prefix, problem)

@@ -21,9 +21,11 @@ export interface StreamPosition {
   readonly taken: number
 }
 
+/** The values that one reader may see. */
+export type ConfigSource = Pick<ReaderPort, 'read' | 'watch' | 'whyWatchEnds' | 'status'>
+
 export interface ConfigRequest extends Omit<WatchRequest, 'afterRevision'> {
-  /** The node or edge, restricted to what this reader may see. */
-  readonly source: ReaderPort
+  readonly source: ConfigSource
   readonly identity?: ReaderIdentity
 }
 

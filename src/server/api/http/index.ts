@@ -1,4 +1,6 @@
-export { addConfigRoutes } from './config-routes.js'
+export { addConfigRoutes } from './cluster-config-routes.js'
+export { serveConfig } from './config-routes.js'
+export type { ConfigSource } from './config-streams.js'
 export { addReportRoute } from './report-route.js'
 export {
   admit,

@@ -7,7 +7,7 @@ import {
   workOfEntry,
   type ValueSchema,
 } from '../../../../src/core/approval/index.js'
-import { evaluateFlag } from '../../../../src/client/library/openfeature/evaluate-flag.js'
+import { evaluateFlag } from '../../../../src/domain/flags/index.js'
 import type { Json } from '../../../../src/core/signing/index.js'
 import { readRepositoryFile } from '../../../support/repository.js'
 

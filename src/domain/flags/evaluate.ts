@@ -1,13 +1,7 @@
-/**
- * Evaluates a flag. A flag is any value. An object with `variants` differs by user: the first matching rule chooses
- * the variant, else `otherwise` does.
- *
- *     { "variants": { "on": true, "off": false }, "otherwise": "off",
- *       "rules": [{ "match": { "country": ["de", "at"] }, "percent": 10, "variant": "on" }] }
- */
-import { maxOf } from '../../../base/lists.js'
-import { isObject } from '../../../base/unknown-json.js'
-import { sha256, type Json, type JsonObject } from '../../../core/signing/index.js'
+/** Chooses a flag's value for one user. */
+import { maxOf } from '../../base/lists.js'
+import { sha256, type Json } from '../../core/signing/index.js'
+import { hasVariants, readTargeted, type Rule } from './flag.js'
 
 export type Evaluated =
   /** `variant` is null for a flag without variants. */
@@ -23,29 +17,13 @@ export type Evaluated =
       readonly why: string
     }
 
-interface Rule {
-  readonly variant: string
-  /** Conditions that must all hold: an attribute and its accepted values. */
-  readonly match: readonly (readonly [attribute: string, accepted: readonly unknown[]])[]
-  /** The share of matching users that get the variant. Undefined means all. */
-  readonly percent: number | undefined
-}
-
-interface Targeted {
-  readonly variants: JsonObject
-  readonly otherwise: string
-  readonly rules: readonly Rule[]
-}
-
 /** `context` has the attributes of the user, including `targetingKey`. */
 export function evaluateFlag(
   key: string,
   flag: Json,
   context: Readonly<Record<string, unknown>>,
 ): Evaluated {
-  if (!isObject(flag) || !Object.hasOwn(flag, 'variants')) {
-    return { kind: 'value', value: flag, variant: null, reason: 'STATIC' }
-  }
+  if (!hasVariants(flag)) return { kind: 'value', value: flag, variant: null, reason: 'STATIC' }
   const targeted = readTargeted(flag)
   if (typeof targeted === 'string') return { kind: 'error', code: 'PARSE_ERROR', why: targeted }
   const { variants, rules, otherwise } = targeted
@@ -99,6 +77,7 @@ interface Assignment {
 type Share = readonly [variant: string, percent: number]
 
 const wholeHash = 2 ** 32
+const utf8 = new TextEncoder()
 
 /**
  * Returns each variant's share: the largest that a matching rule gives it. The order comes from all rules, so that a
@@ -123,7 +102,8 @@ function assign(reader: string, shares: readonly Share[]): Assignment {
   let left = 100
   for (let pair = 0; 2 * pair < shares.length && left > 0; pair++) {
     const text = pair === 0 ? reader : `${reader}\0${pair}`
-    const hash = Buffer.from(sha256(Buffer.from(text))).readUInt32BE(0)
+    const { buffer, byteOffset } = sha256(utf8.encode(text))
+    const hash = new DataView(buffer, byteOffset).getUint32(0)
     const ends = [hash, wholeHash - 1 - hash]
     const two = shares.slice(2 * pair, 2 * pair + 2)
     for (const [end, [variant, percent]] of two.entries()) {
@@ -133,42 +113,4 @@ function assign(reader: string, shares: readonly Share[]): Assignment {
     left -= two.reduce((sum, [, percent]) => sum + percent, 0)
   }
   return { variant: null, depth: 0 }
-}
-
-/** Returns an error message if the flag is malformed. */
-function readTargeted({
-  variants,
-  otherwise,
-  rules = [],
-  ...others
-}: JsonObject): Targeted | string {
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) return `Unknown field "${unknown}" in a flag with variants.`
-  if (!isObject(variants)) return '"variants" must be an object that maps names to values.'
-  const isVariant = (name: Json | undefined): name is string =>
-    typeof name === 'string' && Object.hasOwn(variants, name)
-  if (!isVariant(otherwise)) return '"otherwise" must name one of the variants.'
-  if (!Array.isArray(rules)) return '"rules" must be a list.'
-  const read: Rule[] = []
-  for (const [n, rule] of (rules as readonly Json[]).entries()) {
-    if (!isObject(rule)) return `rules[${n}] must be an object.`
-    const { variant, match = {}, percent, ...more } = rule
-    const [unknownField] = Object.keys(more)
-    if (unknownField !== undefined) return `Unknown field "${unknownField}" in rules[${n}].`
-    if (!isVariant(variant)) return `"variant" of rules[${n}] must name one of the variants.`
-    if (!isObject(match))
-      return `"match" of rules[${n}] must be an object that maps attributes to values.`
-    if (percent !== undefined && !isPercent(percent)) {
-      return `"percent" of rules[${n}] must be a number from 0 to 100.`
-    }
-    const accepted = Object.entries(match).map(
-      ([attribute, value]) => [attribute, Array.isArray(value) ? value : [value]] as const,
-    )
-    read.push({ variant, percent, match: accepted })
-  }
-  return { variants, otherwise, rules: read }
-}
-
-function isPercent(value: Json): value is number {
-  return typeof value === 'number' && value >= 0 && value <= 100
 }

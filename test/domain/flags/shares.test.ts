@@ -1,9 +1,9 @@
 /** Whom the shares of a flag take: as many as they say, and as far as possible always the same ones. */
 import fc from 'fast-check'
 import t from 'tap'
-import { evaluateFlag } from '../../../../src/client/library/openfeature/evaluate-flag.js'
-import type { Json } from '../../../../src/core/signing/index.js'
-import '../../../support/property-seed.js'
+import { evaluateFlag } from '../../../src/domain/flags/index.js'
+import type { Json } from '../../../src/core/signing/index.js'
+import '../../support/property-seed.js'
 
 const readers = Array.from({ length: 2000 }, (_, n) => `user-${n}`)
 const names = ['a', 'b', 'c', 'd', 'e']

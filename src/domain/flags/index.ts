@@ -1,0 +1,3 @@
+/** Feature flags: their form, and their value for a user. */
+export { evaluateFlag, type Evaluated } from './evaluate.js'
+export { flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
