@@ -77,7 +77,7 @@ const inner = Object.entries({
   'server/api': ['access', 'admin', 'grpc', 'http', 'reading', 'invitations', 'login', 'maintenance', 'reports', 'trials'],
   tasks: ['pull-requests/forge', 'provisioning/launcher'],
   daemons: ['edge', 'file-agent', 'kubernetes/admission', 'kubernetes/apply', 'made-up', 'mcp', 'witness', 'exec', 'trial',
-    'check', 'runner', 'sandbox'],
+    'check', 'runner', 'sandbox', 'local-port', 'ofrep'],
 }).flatMap(([parent, names]) => names.map((name) => `${parent}/${name}`))
 
 const innerDoors = [
@@ -88,8 +88,8 @@ const innerDoors = [
   '^src/client/api/follow/kept-nodes\\.ts$',
   // Commands and nodes load this file on demand. Through the index they would load all that composes a change.
   '^src/client/api/client\\.ts$',
-  // `exec` needs more of the library than the package exports through the index.
-  '^src/client/library/open-config\\.ts$',
+  // `exec` and the ports that serve flags need more of the library than the package exports through the index.
+  '^src/client/library/(config|open-config)\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
   '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.

@@ -23,6 +23,8 @@ const sections = {
     'A node serves its status, its metrics and the web page on this port, over plain HTTP.',
   'Configuration over HTTP':
     'On the status port of a node and on the port of an edge. See [HTTP](docs/guides/reading-configuration.md#read-settings-over-http).',
+  'Flags over OFREP':
+    'On a local port, and on the port of an edge for browsers. See [Feature flags](docs/guides/flags.md).',
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
   'Reports of replicas': 'On all ports of a node or an edge together.',
   'Known replicas': 'A replica counts once more for each 512 bytes of its name, labels and paths.',

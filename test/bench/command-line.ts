@@ -17,6 +17,7 @@ const options = {
   units: { type: 'boolean' },
   fleet: { type: 'boolean' },
   admission: { type: 'boolean' },
+  flags: { type: 'boolean' },
   agent: { type: 'boolean' },
   'fan-out': { type: 'boolean' },
   stalls: { type: 'boolean' },

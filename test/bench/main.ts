@@ -19,6 +19,7 @@ async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.units) return (await import('./units/report.js')).runUnits
   if (flags.fleet) return (await import('./fleet/report.js')).runFleet
   if (flags.admission) return (await import('./admission/report.js')).runAdmission
+  if (flags.flags) return (await import('./flags/report.js')).runFlags
   if (flags.agent) return (await import('./agent/report.js')).runAgent
   if (flags['fan-out']) return (await import('./fan-out/report.js')).runFanOut
   if (flags.stalls) return (await import('./stalls/report.js')).runStalls

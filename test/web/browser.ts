@@ -78,7 +78,11 @@ export async function pageHarness(t: Test, options: PageOptions = {}): Promise<P
 export async function visit(
   t: Test,
   url: string,
-  options: Pick<PageOptions, 'width' | 'dark'> & { readonly trustsAnyCertificate?: boolean } = {},
+  options: Pick<PageOptions, 'width' | 'dark'> & {
+    readonly trustsAnyCertificate?: boolean
+    /** True for a site that is not the status page. */
+    readonly isForeign?: boolean
+  } = {},
 ): Promise<Pick<PageHarness, 'page' | 'complaints'>> {
   const page = await browser.newPage({ ignoreHTTPSErrors: options.trustsAnyCertificate === true })
   t.teardown(() => page.close())
@@ -124,7 +128,7 @@ export async function visit(
   await page.setViewportSize({ width: options.width ?? 1200, height: 900 })
   await page.emulateMedia({ colorScheme: options.dark === true ? 'dark' : 'light' })
   await page.goto(url)
-  await page.locator('[data-connection="live"]').waitFor()
+  if (options.isForeign !== true) await page.locator('[data-connection="live"]').waitFor()
   return { page, complaints }
 }
 

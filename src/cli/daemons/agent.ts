@@ -8,6 +8,7 @@ import {
   openStampKey,
   readPlan,
   runAgent,
+  templatesOf,
   type AgentEvent,
   type Plan,
 } from '../../daemons/file-agent/index.js'
@@ -63,7 +64,7 @@ export function define(command: Command, open: OpenSession): void {
       if (plan.release !== undefined && !reload) {
         throw usage('--no-reload is for files, and this plan applies a release.', 'Leave it out.')
       }
-      const reads = plan.files.flatMap(({ template }) => template.reads)
+      const reads = templatesOf(plan).flatMap((template) => template.reads)
       const { joined, startWithinMs } = await (forTrials ? findService : actAsService)(session, {
         reads: reads.length > 0 ? reads : [plan.prefix],
         name: plan.service,

@@ -6,11 +6,14 @@ import type { OpenSession } from '../command-module.js'
 import { addCopyOptions, copyOptionsOf, followCertificate, type CopyFlags } from './copy-options.js'
 import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
+import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 
 interface Options extends CopyFlags {
   readonly http: string
   readonly open?: true
+  readonly flags?: string
+  readonly origin?: readonly string[]
   readonly grpc?: string
   readonly certificate?: string
   readonly certificateKey?: string
@@ -20,6 +23,8 @@ export function define(command: Command, open: OpenSession): void {
   addCopyOptions(command, 'edge')
     .option('--http <host:port>', 'address to serve HTTP on', '127.0.0.1:7500')
     .option('--open', 'let other machines read over HTTP')
+    .option('--flags <host:port>', 'address to serve browsers and phones the public flags on')
+    .option('--origin <url>', 'a site whose pages may ask for them, or *; repeatable', gather)
     .option('--grpc <host:port>', 'address to serve clients and other edges on (default: no gRPC)')
     .option('--certificate <file>', 'certificate of the gRPC port (PEM)')
     .option('--certificate-key <file>', 'private key of that certificate (PEM)')
@@ -39,6 +44,7 @@ More: docs/operating/edge.md`
 
 async function runEdge(session: Session, options: Options): Promise<void> {
   const { output, environment } = session
+  const flags = flagsOf(options)
   environment.runAs('daemon')
   const { stop, done } = session.abortOnInterrupt()
   // Imported lazily, because the server code is large.
@@ -48,6 +54,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
     ...(await copyOptionsOf(session, options, 'edge')),
     ...(session.options.audience !== undefined && { audience: session.options.audience }),
     http: { listen: options.http, callers: options.open === true ? 'open' : 'loopback' },
+    flags,
     grpc:
       options.grpc === undefined
         ? null
@@ -70,6 +77,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
     const facts = {
       url: edge.url,
       grpc: edge.grpcAddress,
+      ...(edge.flagsUrl !== null && { flags: edge.flagsUrl }),
       ready,
       revision,
       paths,
@@ -77,6 +85,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
     }
     output.result({ event: 'started', ...facts }, () => [
       `edge at ${edge.url}/config/${edge.grpcAddress === null ? '' : `, gRPC at ${edge.grpcAddress}`}`,
+      ...(edge.flagsUrl === null ? [] : [`  public flags at ${edge.flagsUrl}/PREFIX`]),
       ready ? `  ${servingText({ revision, paths })}` : '  waiting for the full configuration',
       `  ${reportingText(reports.as)}`,
     ])
@@ -92,6 +101,24 @@ async function runEdge(session: Session, options: Options): Promise<void> {
   }
   if (stop.signal.reason instanceof CountersignError) throw stop.signal.reason
   output.result({ event: 'stopped' }, () => ['stopped'])
+}
+
+function flagsOf({ flags: listen, origin = [] }: Options): EdgeOptions['flags'] {
+  if (listen !== undefined) return { listen, origins: origin.map(parseOrigin) }
+  if (origin.length > 0) throw usage('--origin needs --flags.', 'Add --flags 0.0.0.0:7501.')
+  return undefined
+}
+
+/** Returns it as browsers send it. An app in a web view has a scheme of its own, such as capacitor://localhost. */
+function parseOrigin(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url !== undefined && /^[^*@?#]+:\/\/[^*@?#/]+\/?$/.test(text))
+    return `${url.protocol}//${url.host}`
+  if (text === '*') return text
+  throw usage(
+    `"${text}" is not an origin.`,
+    'Give the scheme and the whole host, without a path: --origin https://shop.example.com',
+  )
 }
 
 function printReady({ output }: Session, { revision, paths }: ServedState): void {

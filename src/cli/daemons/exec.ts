@@ -10,6 +10,7 @@ import {
   checkMsMax,
   findInheritedDescriptors,
   parseHealthUrl,
+  parseServeAddress,
   runProgram,
   shellWords,
   usualStopMs,
@@ -38,6 +39,7 @@ interface Options extends ReaderOptions {
   readonly service?: string
   readonly identity?: string
   readonly allow?: readonly string[]
+  readonly serve?: string
   readonly onChange: string
   readonly stopTimeout: string
   readonly health?: string
@@ -73,7 +75,15 @@ export function define(command: Command, open: OpenSession): void {
       'identity file of the service (default: $COUNTERSIGN_IDENTITY, or that of `join`)',
     )
     .option('--allow <name>', 'let a setting have this name that can run code; repeatable', gather)
-    .option('--on-change <action>', 'restart, or a signal to send, e.g. SIGHUP', 'restart')
+    .option(
+      '--serve <address>',
+      'serve the program its flags and values, live, at a loopback host:port or unix:PATH',
+    )
+    .option(
+      '--on-change <action>',
+      'restart, a signal to send, e.g. SIGHUP, or with --serve none',
+      'restart',
+    )
     .option(
       '--stop-timeout <time>',
       'time between SIGTERM and SIGKILL at a restart',
@@ -132,6 +142,10 @@ export function define(command: Command, open: OpenSession): void {
         throw usage('--trial-request needs --trial.', 'Add --trial.')
       if (!tries && options.trialCopy !== undefined)
         throw usage('--trial-copy needs --trial.', 'Add --trial.')
+      const serveAt =
+        options.serve === undefined
+          ? undefined
+          : parseServeAddress('--serve', options.serve, environment.workingDirectory)
       const dev =
         options.dev && (await (await import('./dev-run.js')).planDevRun(session, given, options))
       const { joined, startWithinMs } = dev
@@ -151,6 +165,7 @@ export function define(command: Command, open: OpenSession): void {
         prefix,
         shared,
         command: program,
+        serveAt,
         allowed: options.allow ?? [],
         startMs: parseTimer(options.startTimeout),
         health: parseHealth(options, environment),
@@ -172,11 +187,11 @@ export function define(command: Command, open: OpenSession): void {
         const ending = await runProgram({
           ...described,
           descriptors,
-          onChange: actionOf(options.onChange),
+          onChange: dev && serveAt ? 'none' : actionOf(options),
           stopMs: parseTime(options.stopTimeout),
           spreadMs: parseTimer(options.spread),
           readyAt: options.ready === undefined ? undefined : splitAddress(options.ready),
-          isJob: options.once === true || dev !== undefined,
+          isJob: options.once === true || (dev !== undefined && serveAt === undefined),
           needsCurrentValues: options.once === true,
           leftOut: dev?.leftOut,
           follows: given.length === 0 ? joined?.id : undefined,
@@ -222,6 +237,7 @@ The program gets only verified values: db/host becomes db_host. Signals and the
 exit status are passed on. A change that cannot become an environment is refused,
 and the program keeps running. After \`invite NAME --reads PREFIX\` and \`join\`, it
 needs no options to open secrets and to report what it has applied or refused.
+With --serve, a flag is no variable and restarts nothing: see docs/guides/flags.md.
 See docs/guides/reading-configuration.md and docs/guides/trials.md`
 
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
@@ -277,8 +293,14 @@ function plainWords(option: string, line: string): readonly string[] {
   )
 }
 
-function actionOf(text: string): RunOptions['onChange'] {
-  if (text === 'restart') return text
+function actionOf({ onChange: text, serve }: Options): RunOptions['onChange'] {
+  if (text === 'none' && serve === undefined) {
+    throw usage(
+      'With --on-change none, only a local port can bring the program new values.',
+      'Add --serve 127.0.0.1:0.',
+    )
+  }
+  if (text === 'restart' || text === 'none') return text
   const signal = text.toUpperCase().replace(/^(SIG)?/, 'SIG')
   if (Object.hasOwn(constants.signals, signal)) return signal as NodeJS.Signals
   throw usage(`--on-change takes restart or a signal such as SIGHUP, and not "${text}".`)

@@ -84,7 +84,7 @@ export interface Role {
 
 interface Supervised {
   readonly takesTurns: boolean
-  /** False if the program only gets a signal when its values change. */
+  /** False if new values do not reach the program, which only gets a signal. */
   readonly restarts: boolean
   /** A job uses its key only to read. */
   readonly isJob: boolean

@@ -15,6 +15,7 @@ import { Sightings } from '../../server/api/reports/index.js'
 import { DiskWatch } from '../../server/storage/index.js'
 import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
+import { createFlagsServer } from './flags-server.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
 import { edgeApiLimits, httpConnectionsMax } from './limits.js'
 import { EdgeReports, type ReportsOptions } from './reports.js'
@@ -29,6 +30,8 @@ export interface EdgeOptions extends CopyOptions, ReportsOptions {
     readonly listen: string
     readonly tls: ServerIdentity | 'plaintext'
   } | null
+  /** The port for browsers and phones, if it has one. */
+  readonly flags?: { readonly listen: string; readonly origins: readonly string[] } | undefined
   /** The edge accepts reader tokens that were issued for this name. */
   readonly audience?: string
 }
@@ -38,6 +41,7 @@ const fewReaders = 1000
 export interface Edge {
   readonly url: string
   readonly grpcAddress: string | null
+  readonly flagsUrl: string | null
   /** The limit on concurrent HTTP readers if the open-file limit makes it low, and otherwise null. */
   readonly readersMax: number | null
   status(): EdgeStatus
@@ -46,21 +50,27 @@ export interface Edge {
 
 /** The edge serves its stored copy at once. Throws CONFIG_INVALID, FILE_LIMIT and the errors of {@link openCopy}. */
 export async function startEdge(options: EdgeOptions): Promise<Edge> {
-  const { wallMs, level, http, grpc, failed } = options
+  const { wallMs, level, http, grpc, flags, failed } = options
   const { connectionsMax } = edgeApiLimits
-  const share = fittingShare(openFilesMax(), httpConnectionsMax + connectionsMax)
+  // Browsers have connections of their own, so that they cannot take those of the services.
+  const httpPorts = flags === undefined ? 1 : 2
+  const share = fittingShare(openFilesMax(), httpPorts * httpConnectionsMax + connectionsMax)
   const httpMax = Math.floor(httpConnectionsMax * share)
   const copy = await openCopy(options, {
     activated: (batches) => {
       unreadable.activated(batches)
       port.activated(batches)
       receipts.activated(batches)
+      forBrowsers?.changed()
     },
   })
   const { replica, follower, clusterId } = copy
   const isReady = (): boolean => copy.status().ready
   const receipts = new ServedReceipts(copy)
   const port = new EdgePort({ receipts, replica, level, wallMs, clusterId, isReady })
+  const forBrowsers =
+    flags &&
+    createFlagsServer({ ...flags, replica, isReady, connectionsMax: httpMax, unexpected: failed })
   const reports = new EdgeReports(copy, port.present, options)
   const unreadable = new UnreadablePaths(copy, options)
   const undo: (() => unknown)[] = [
@@ -108,6 +118,9 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     })
     const url = await listenOn(server, http.listen, 'configuration')
     undo.push(() => server.close())
+    const flagsUrl =
+      flags && forBrowsers ? await listenOn(forBrowsers.server, flags.listen, 'flags') : null
+    undo.push(() => forBrowsers?.server.close())
     const disk = new DiskWatch(options.directory)
     undo.push(() => disk.stop())
     follower.readers = () => [
@@ -142,7 +155,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     )
     const readers = readersWithin(httpMax)
     const readersMax = readers < fewReaders ? readers : null
-    return { url, grpcAddress: api?.address ?? null, readersMax, status, stop }
+    return { url, grpcAddress: api?.address ?? null, flagsUrl, readersMax, status, stop }
   } catch (thrown) {
     await stop()
     throw thrown

@@ -1,6 +1,6 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
 import { badInput } from '../../base/failures.js'
-import { SecretOpener } from '../../client/api/secrets/secret-opener.js'
+import { SecretOpener, type OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import { isUnset } from '../../client/replica/index.js'
 import { deliver, type Environment } from '../../domain/formats/settings/deliver.js'
 import type { Json } from '../../core/signing/index.js'
@@ -26,6 +26,8 @@ export interface EnvironmentOptions {
   readonly identityOption?: string
   /** If set, a secret that does not open is left to the inherited environment, and named here. */
   readonly leftOut?: ((secret: ClosedSecret) => void) | undefined
+  /** What tells the program of its local port, if it has one. No setting replaces these. */
+  readonly portVariables?: Readonly<Record<string, string>> | undefined
 }
 
 export class Environments {
@@ -53,8 +55,13 @@ export class Environments {
     return this.#latest.environment
   }
 
+  open(values: Values): Promise<OpenedValues> {
+    return this.#opener.open(values)
+  }
+
   async #make(values: Values): Promise<Environment> {
     const { prefix, shared = [], allowed, command, systemBytesMax, leftOut } = this.#options
+    const { portVariables } = this.#options
     const prefixes = [prefix, ...shared]
     if (isUnset(values)) {
       throw badInput(`Nothing that this reader may read is set under ${prefixes.join(' or ')}.`)
@@ -64,7 +71,7 @@ export class Environments {
       // The program gets its secrets, and has no need to find the key to all others.
       if (text !== undefined && name !== 'COUNTERSIGN_IDENTITY') inherited.set(name, text)
     }
-    const opened = await this.#opener.open(values)
+    const opened = await this.open(values)
     const reading = {
       from: prefix,
       shared,
@@ -73,9 +80,11 @@ export class Environments {
       inherited,
       command,
       systemBytesMax,
+      hasPort: portVariables !== undefined,
     } as const
     const given = leftOut ? withoutClosedSecrets(prefixes, opened, leftOut) : opened.values
-    return deliver(reading, given, opened.secrets)
+    const environment = deliver(reading, given, opened.secrets)
+    return portVariables ? new Map([...environment, ...Object.entries(portVariables)]) : environment
   }
 }
 

@@ -5,6 +5,9 @@ import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../client/library/open-config.js'
 import { freshText, isOutage } from '../../client/api/follow/index.js'
+import { flagFoldersOf, liveInputsOf } from '../../domain/flags/index.js'
+import type { LocalPort } from '../local-port/index.js'
+import { newToken, variablesOfPort, type ServeAddress } from '../serve-address.js'
 import { Bystanders } from './bystanders.js'
 import { Environments, type EnvironmentOptions } from './environments.js'
 import { ProcessTree } from './process-tree.js'
@@ -19,7 +22,9 @@ export const usualStopMs = 10_000
 export interface RunOptions
   extends
     EnvironmentOptions,
-    Omit<SupervisorOptions, 'prefixes' | 'tree' | 'bystanders' | 'ignored' | 'reportsAs'> {
+    Omit<SupervisorOptions, 'prefixes' | 'tree' | 'bystanders' | 'ignored' | 'reportsAs' | 'port'> {
+  /** Where the program gets its local port. */
+  readonly serveAt?: ServeAddress | undefined
   readonly reading: Omit<UnitOptions, 'prefix' | 'identity'>
   /** True if the prefixes that it follows are only the last known ones. */
   readonly isUnconfirmed?: boolean
@@ -29,6 +34,17 @@ export interface RunOptions
 
 /** Resolves when the program has ended and the cluster has been told. */
 export async function runProgram(options: RunOptions): Promise<Ending> {
+  const { serveAt, prefix, shared = [], problem: unexpected } = options
+  if (serveAt === undefined) return supervise(options, undefined)
+  // Without a port, exec does not pay for a server.
+  const { openLocalPort } = await import('../local-port/index.js')
+  const token = newToken()
+  const port = await openLocalPort(serveAt, { token, prefixes: [prefix, ...shared], unexpected })
+  const portVariables = variablesOfPort(port.url, token)
+  return supervise({ ...options, portVariables }, port).finally(() => port.close())
+}
+
+async function supervise(options: RunOptions, port: LocalPort | undefined): Promise<Ending> {
   const { reading, prefix, shared = [], follows, onChange, isJob, note } = options
   const prefixes = [prefix, ...shared]
   const isUnconfirmed = follows !== undefined && options.isUnconfirmed === true
@@ -44,7 +60,13 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
     service: reading.service,
     systemBytesMax: findStartBytesMax(options.command, options.inherited),
   })
-  const isDelivered = onChange === 'restart' || onChange === 'SIGKILL' || asksToEnd(onChange)
+  const restarts = onChange === 'restart'
+  const isDelivered =
+    restarts ||
+    onChange === 'none' ||
+    onChange === 'SIGKILL' ||
+    asksToEnd(onChange) ||
+    port !== undefined
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')
   const source = await openUnit(
@@ -62,13 +84,14 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
         // A job would never get the values of an added prefix.
         readBefore: isUnconfirmed && !isJob ? options.readBefore : undefined,
         isUnnamed: options.leftOut !== undefined,
-        restarts: onChange === 'restart',
+        restarts: restarts || port !== undefined,
         takesTurns: options.spreadMs !== 0,
         labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
         readMode: {
           kind: 'environment',
           hasIdentity: options.identity !== undefined,
           allowed: options.allowed,
+          ...(port && { inputs: liveInputsOf(restarts ? flagFoldersOf(prefixes) : prefixes) }),
         },
       },
     },
@@ -100,7 +123,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   const tree = new ProcessTree()
   await bystanders.catchUp()
   return new Supervisor(
-    { ...options, prefixes, tree, bystanders, ignored, reportsAs },
+    { ...options, prefixes, tree, bystanders, ignored, reportsAs, port },
     source,
     environments,
   )

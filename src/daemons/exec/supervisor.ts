@@ -17,6 +17,7 @@ import {
   type Values,
 } from '../../client/replica/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
+import type { LocalPort } from '../local-port/index.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
@@ -34,7 +35,9 @@ export interface SupervisorOptions extends Launch {
   readonly prefixes: readonly string[]
   /** The service, if the prefixes are those of its record and not of the command line. */
   readonly follows?: string | undefined
-  readonly onChange: 'restart' | NodeJS.Signals
+  readonly onChange: 'restart' | 'none' | NodeJS.Signals
+  /** Serves the program its values. What has got there has reached the program, unless it takes a restart. */
+  readonly port?: LocalPort | undefined
   readonly health: HealthCheck | undefined
   /** Where readiness probes are answered. */
   readonly readyAt: HostPort | undefined
@@ -177,9 +180,12 @@ export class Supervisor implements UnitProgram {
   }
 
   async apply({ values, reason, outdated }: Step): Promise<'taken' | 'later'> {
-    const { onChange, reportsAs, isJob, needsCurrentValues, note } = this.#options
+    const { onChange, reportsAs, isJob, needsCurrentValues, note, port } = this.#options
     const { revision } = values
     const environment = isUnset(values) ? undefined : await this.#environments.of(values.plain())
+    // Nothing may be awaited between the look at the program's state and what follows from it.
+    const opened = port && (await this.#environments.open(values.plain()))
+    const serve = (): void => opened && port.serve(values, opened)
     const run = this.#run
     if (needsCurrentValues && run === undefined) this.#fatal ??= outdated
     if ((this.#early ?? this.#busy ?? this.#endedBy ?? this.#fatal ?? run?.ending) !== undefined)
@@ -189,22 +195,31 @@ export class Supervisor implements UnitProgram {
       const mayBeStaged = reportsAs !== undefined && !isJob && this.#selection.isOver !== true
       if (mayBeStaged) return this.#after(this.#awaitSelection(values))
       if (this.#former === undefined) this.#warnOfEmptyPrefixes(values)
+      serve()
       return this.#start(revision, environment)
     }
     const changed = `The change at index ${revision} changes the environment.`
-    if (onChange !== 'restart' && !isSameEnvironment(environment, run.told)) {
-      note(`${changed} Sending ${onChange}. The program keeps its values until it starts again.`)
-      run.told = environment
-      this.#sent.add(onChange)
-      run.program.signal(onChange)
-    }
-    if (isSameEnvironment(environment, run.environment) && run.isSpent !== true)
-      run.latest = revision
-    else if (onChange === 'restart') {
+    // Only a restart cures some harm, such as a leak, so both attempts of a comparison get one.
+    const isSpent = run.isSpent === true || (reason === 'comparison' && port !== undefined)
+    const isSame = isSameEnvironment(environment, run.environment) && !isSpent
+    if (onChange === 'restart' && !isSame) {
       // A new program would not know that its pod is to stop.
       if (this.#health.mayBeStopping) return this.#after(pause(askAgainMs, run.over.signal))
       if (reason !== 'comparison') note(`${changed} Restarting the program.`)
       return this.#after(this.#drainAndStop(run))
+    }
+    serve()
+    if (isSame || port !== undefined) run.latest = revision
+    if (
+      onChange !== 'restart' &&
+      onChange !== 'none' &&
+      !isSameEnvironment(environment, run.told)
+    ) {
+      const kept = port ? '' : ' The program keeps its values until it starts again.'
+      note(`${changed} Sending ${onChange}.${kept}`)
+      run.told = environment
+      this.#sent.add(onChange)
+      run.program.signal(onChange)
     }
     return 'taken'
   }

@@ -46,6 +46,7 @@ export class FileCheck {
     try {
       const opened = await openValues(plan, configurationOf(values))
       const files = renderFiles(plan, opened)
+      plan.serve?.template.render(opened.values, undefined, opened.secrets, '')
       for (const { to, template } of files.filter(isEmptyByMistake)) {
         const former = await readFile(to).catch(() => memory.taken(to))
         if (former?.toString().trim())

@@ -1,5 +1,6 @@
 /** The service of a file agent, as the program of its unit: checks files, installs them, and probes the service. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { limits } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { steadyNow } from '../../base/steady-time.js'
@@ -62,6 +63,7 @@ export class FileInstaller implements Installer, Program {
   #isInstalled = false
   #unloaded: Unloaded | undefined
   #secrets: readonly string[] = []
+  #served: { readonly values: Values; readonly opened: OpenedValues } | undefined
   /** The first failure, with which a single run ends. */
   #failure: CountersignError | undefined
   #drifting: Promise<void> | undefined
@@ -105,7 +107,7 @@ export class FileInstaller implements Installer, Program {
       // Files that nothing reloads or checks would show nothing in a turn.
       askTurn:
         !isOnce && (plan.reload ?? plan.health) ? reporter?.turnsAt(client, false) : undefined,
-      askOrder: !isOnce && plan.reload ? reporter?.ordersAt(client) : undefined,
+      askOrder: !isOnce && takesValues(plan) ? reporter?.ordersAt(client) : undefined,
       contact: contactOf(aside, isOnce ? undefined : plan.revertAfterMs),
       restarts: true,
       isBlind: plan.reload === undefined,
@@ -179,6 +181,19 @@ export class FileInstaller implements Installer, Program {
 
   forgetChecks(): void {
     this.#check.forget()
+  }
+
+  /** What changes only the local port needs no turn, so that a kill switch reaches all replicas at once. */
+  async interrupts(values: Values): Promise<boolean> {
+    const { plan, port } = this.#options
+    const { running } = this.#unit.record
+    if (port === undefined || running === undefined) return true
+    const render = async (some: Values): Promise<readonly Buffer[]> =>
+      renderFiles(plan, await openValues(plan, configurationOf(some))).map(contentOf)
+    return Promise.all([render(running.values), render(values)]).then(
+      ([before, after]) => !isDeepStrictEqual(before, after),
+      () => true,
+    )
   }
 
   async apply(step: Step): Promise<'taken' | Rejection> {
@@ -330,7 +345,7 @@ export class FileInstaller implements Installer, Program {
   async #install(step: Pick<Step, 'values'> & Partial<Step>, isInPlace = false): Promise<void> {
     const { values, wasRejected = false, isMakeshift = false } = step
     const { revision } = values
-    const { plan, memory, isOnce, onInterrupt, report, warn } = this.#options
+    const { plan, memory, port, isOnce, onInterrupt, report, warn } = this.#options
     const run = this.#proof.reload.bind(this.#proof)
     const open = (some: Values): Promise<OpenedValues> => openValues(plan, configurationOf(some))
     const done = onInterrupt(() => {
@@ -341,7 +356,14 @@ export class FileInstaller implements Installer, Program {
     try {
       const opened = await open(values)
       this.#secrets = secretsIn(opened)
-      const fallback = step.fallback && renderFiles(plan, await open(step.fallback))
+      const former = step.fallback && { values: step.fallback, opened: await open(step.fallback) }
+      const fallback = former && renderFiles(plan, former.opened)
+      const previous = former ?? this.#served
+      // A service that starts anew in its reload reads the port once, and must find there what its files have.
+      const serve = (isNew: boolean): void => {
+        this.#served = isNew ? { values, opened } : previous
+        if (this.#served !== undefined) port?.serve(this.#served.values, this.#served.opened)
+      }
       if (fallback !== undefined) memory.learnFallback(fallback)
       // The files of an interrupted update may have been rolled back since, so this comes after the fallback.
       await this.#recover()
@@ -356,7 +378,12 @@ export class FileInstaller implements Installer, Program {
       // The service may have ended since its last check. One that is known to be down is not asked, so no fix waits.
       const isHealthy = async (): Promise<boolean> => !this.#watch.isDown && (await this.#answers())
       const how = { plan, memory, run, beforeWrite, fallback, isHealthy, isInPlace, wasRejected }
-      const { files, unloaded } = await putInPlace(how, opened, this.#check.warnOnce)
+      const { files, unloaded } = await putInPlace(
+        { ...how, beforeReload: serve },
+        opened,
+        this.#check.warnOnce,
+      )
+      serve(true)
       // The memory is no guide here, because it does not record files that had the right content already.
       const contents = new Map(rendered.map((file) => [file.to, contentOf(file)]))
       this.#drift.expect((file) => (memory.mayBeBehind ? null : (contents.get(file) ?? null)))
@@ -378,6 +405,10 @@ export class FileInstaller implements Installer, Program {
     }
   }
 }
+
+/** True if new values reach the running service for sure, as a comparison needs. */
+const takesValues = ({ reload, serve, files }: Plan): boolean =>
+  reload !== undefined || (serve !== undefined && files.length === 0)
 
 function secretsIn({ values, secrets }: OpenedValues): readonly string[] {
   return [...secrets].flatMap(([path, { kind }]) =>

@@ -19,6 +19,7 @@ import { markPlan } from './mark-plan.js'
 import { Memory } from './memory.js'
 import { recover } from './put-in-place.js'
 import { readModeOf, type Plan } from './read-plan.js'
+import { openToken } from './serve-plan.js'
 
 interface AgentOptions extends InstallerOptions {
   /** It must verify what it reads. */
@@ -45,6 +46,17 @@ export async function openMemory(
 
 /** Resolves after one update with `isOnce`, and otherwise after an interrupt. */
 export async function runAgent(options: AgentOptions): Promise<void> {
+  const { plan, isOnce, warn: unexpected } = options
+  // A single run makes the token too, so that an init container can prepare it for the program.
+  const token = plan.serve && (await openToken(plan.serve))
+  if (plan.serve === undefined || token === undefined || isOnce) return follow(options)
+  const { openLocalPort } = await import('../local-port/index.js')
+  const { address, prefixes } = plan.serve
+  const port = await openLocalPort(address, { token, prefixes, unexpected })
+  return follow({ ...options, port }).finally(() => port.close())
+}
+
+async function follow(options: AgentOptions): Promise<void> {
   const { plan, memory, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
   const { range, listing, outage } = await readFirst(options)
   const stop = new AbortController()

@@ -18,6 +18,7 @@ export {
   hasStamp,
   linkFor,
   readPlan,
+  templatesOf,
   type ArgoApplication,
   type Check,
   type CheckPlan,

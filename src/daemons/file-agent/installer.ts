@@ -5,6 +5,7 @@ import type { CountersignClient, ReadAs } from '../../client/api/index.js'
 import { Reporter, withoutSecrets, type Snapshot } from '../../client/replica/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { askHealth, checkMsMax } from '../health.js'
+import type { LocalPort } from '../local-port/index.js'
 import type { Memory } from './memory.js'
 import type { Plan } from './read-plan.js'
 
@@ -29,6 +30,7 @@ export interface InstallerOptions {
   /** Without a key the agent does not report. */
   readonly key: ReadAs<AsyncSigner> | undefined
   readonly isOnce: boolean
+  readonly port?: LocalPort | undefined
   /** True if `--no-reload` has taken the reload out of the plan. */
   readonly skipsReload?: boolean
   readonly variables: Readonly<NodeJS.ProcessEnv>

@@ -8,7 +8,7 @@ import { prefixesIn, rangeOf, watchedIn, withoutCovered, type Range } from '../.
 import { valueOf, type CountersignClient } from '../../client/api/index.js'
 import { gapsIn, layoutPathsOver, listOfPart } from '../../domain/formats/index.js'
 import type { Json } from '../../core/signing/index.js'
-import type { Plan } from './read-plan.js'
+import { templatesOf, type Plan } from './read-plan.js'
 
 /** What a program reads. The range covers all of `reads`. */
 export interface Reading extends Range {
@@ -17,22 +17,24 @@ export interface Reading extends Range {
   readonly usesLayouts?: boolean
 }
 
-type Planned = Pick<Plan, 'files' | 'prefix' | 'scope'>
+type Planned = Pick<Plan, 'files' | 'serve' | 'prefix' | 'scope'>
 type Get = (path: string) => ReturnType<CountersignClient['get']>
 
 export function readingOf(plan: Planned): Reading {
-  const { files, prefix } = plan
-  const reads = files.flatMap(({ template }) => template.reads)
-  const usesLayouts = files.some(({ template }) => template.laidOut.length > 0)
+  const { prefix } = plan
+  const reads = templatesOf(plan).flatMap((template) => template.reads)
+  const usesLayouts = templatesOf(plan).some(({ laidOut }) => laidOut.length > 0)
   return { prefix, within: separatePrefixesOf(plan, reads), reads, usesLayouts }
 }
 
 /** The folder above a service's own and shared prefixes has the values of other services, which it may not even read. */
 function separatePrefixesOf(
-  { files, scope = [] }: Planned,
+  { scope = [], ...plan }: Planned,
   reads: readonly string[],
 ): Range['within'] {
-  const joined = files.flatMap(({ template }) => template.inputs).filter(({ shared }) => shared)
+  const joined = templatesOf(plan)
+    .flatMap(({ inputs }) => inputs)
+    .filter(({ shared }) => shared)
   const known = [...scope, ...joined.flatMap(placesOf)]
   if (known.length < 2) return undefined
   const prefixes = withoutCovered(

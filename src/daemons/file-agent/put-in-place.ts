@@ -24,6 +24,8 @@ export interface InstallOptions {
   readonly run: (reload: Reload) => Promise<CommandFailure | null>
   /** Called before the first file is replaced. */
   readonly beforeWrite?: () => void
+  /** Called before each reload, with whether that is to load the new values or the previous ones. */
+  readonly beforeReload?: (isNew: boolean) => void
   /** Resolves to true only if a health check passes. */
   readonly isHealthy?: () => Promise<boolean>
   /** True in a retry with values that are installed. It leaves edits by hand, and only writes missing files. */
@@ -69,9 +71,11 @@ export async function putInPlace(
   if (reload !== undefined && fallback !== undefined) memory.learnReloadDue(true)
   options.beforeWrite?.()
   await write(memory, changed)
+  options.beforeReload?.(true)
   const failure = reload === undefined ? null : await run(reload)
   if (mayRestore && failure !== null) {
     await putBack(memory)
+    options.beforeReload?.(false)
     const second = await run(reload)
     if (second === null) memory.learnReloadDue(false)
     const error = reloadFailed(plan, failure.how, restoredText(plan, second?.how ?? null))

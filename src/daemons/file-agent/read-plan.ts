@@ -22,6 +22,7 @@ import { parseHealthUrl, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { escapeNames } from './escape-names.js'
+import { liveInputsIn, readServe, type ServePlan } from './serve-plan.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
 import { notAList, programIn, resolvePath, wordsOf } from './plan-fields.js'
@@ -33,6 +34,7 @@ const usualRolloutWaitMs = 600_000
 export interface Plan {
   readonly service: string
   readonly files: readonly PlannedFile[]
+  readonly serve?: ServePlan
   /** Absent if the service watches its files itself. */
   readonly reload?: Reload
   /** The command or URL that says whether the service is healthy. Its result goes into the agent's reports. */
@@ -68,8 +70,17 @@ export interface StampQuery {
 export const hasStamp = ({ files }: Pick<Plan, 'files'>): boolean =>
   files.some(({ template }) => template.hasStamp === true)
 
-export function readModeOf({ service, identities, files }: Plan): ReadMode {
-  const inputs = files.flatMap(({ template }) => template.inputs)
+/** Returns all that reads values: the templates of the files, and the local port. */
+export const templatesOf = ({ files, serve }: Pick<Plan, 'files' | 'serve'>): readonly Template[] =>
+  [...files, ...(serve ? [serve] : [])].map(({ template }) => template)
+
+export function readModeOf(plan: Plan): ReadMode {
+  const { service, identities, files, serve } = plan
+  const ofFiles = files.flatMap(({ template }) => template.reads)
+  const inputs = [
+    ...templatesOf(plan).flatMap((template) => template.inputs),
+    ...(serve ? liveInputsIn(serve, ofFiles) : []),
+  ]
   return {
     kind: 'files',
     service,
@@ -159,14 +170,22 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
     [memory, "the file agent's memory file"],
     ...(identityFile === undefined ? [] : [[identityFile, 'the identity file'] as const]),
   ])
-  const planned = fields
-    .list('files')
-    .map((item, index) => entryOf(new Fields(item, `files[${index}]`), folder))
+  const serve = fields.has('serve')
+    ? readServe(new Fields(fields.any('serve'), 'serve'), folder)
+    : undefined
+  if (serve !== undefined) {
+    const owner = taken.get(serve.tokenFile)
+    if (owner !== undefined) throw badInput(`serve.tokenFile is ${owner}.`, 'Choose another file.')
+    taken.set(serve.tokenFile, 'the token file')
+  }
+  const planned = (serve && !fields.has('files') ? [] : fields.list('files')).map((item, index) =>
+    entryOf(new Fields(item, `files[${index}]`), folder),
+  )
   for (const { source } of planned) if ('file' in source) taken.set(source.file, 'a template')
   const checkGiven = fields.any('check')
   const trialGiven = fields.any('trial')
   fields.end()
-  if (planned.length === 0)
+  if (planned.length === 0 && serve === undefined)
     throw badInput('files must name at least one template, or one prefix with from.')
   const targets = planned.map(({ to }) => to)
   const hasCheck = checkGiven !== undefined
@@ -199,8 +218,13 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
     service,
     files,
     memory,
-    prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
-    ...definedFields({ identityFile, trial }),
+    prefix: commonPrefix(
+      templatesOf({ files, ...definedFields({ serve }) }).flatMap(({ reads, mayMean }) => [
+        ...reads,
+        ...mayMean,
+      ]),
+    ),
+    ...definedFields({ identityFile, trial, serve }),
     ...(opensSecrets && { identities: await readTextFile(identityFile) }),
     ...running,
     ...(checkGiven !== undefined && {
@@ -270,6 +294,7 @@ function fromOf(fields: Fields, to: string): FileEntry['source'] {
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */
 const fieldsForFiles = [
   'files',
+  'serve',
   'identity',
   'check',
   'trial',

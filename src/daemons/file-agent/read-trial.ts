@@ -58,7 +58,14 @@ export function readTrial(given: Json | undefined, around: Around): TrialPlan | 
       `Write trial: {start: ${example}}.`,
     )
   }
-  return { start, requests, copies, memoryBytes, planFolder, folder: commonFolderOf(targets) }
+  return {
+    start,
+    requests,
+    copies,
+    memoryBytes,
+    planFolder,
+    folder: targets.length === 0 ? planFolder : commonFolderOf(targets),
+  }
 }
 
 function commandOf(fields: Fields, name: string, folder: string, sample: string): Words {

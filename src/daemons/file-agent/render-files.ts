@@ -5,7 +5,7 @@ import { badInput } from '../../base/failures.js'
 import type { SealedContent } from '../../client/api/index.js'
 import { SecretOpener, type OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import type { Configuration } from './memory.js'
-import type { Plan, PlannedFile } from './read-plan.js'
+import { templatesOf, type Plan, type PlannedFile } from './read-plan.js'
 import { blankStamp, stampOf } from './stamp.js'
 
 export type { OpenedValues }
@@ -23,10 +23,10 @@ export interface RenderedFile extends PlannedFile {
  * rendering: the memory file keeps them sealed.
  */
 export function openValues(
-  { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,
+  { identities, service, ...plan }: Pick<Plan, 'identities' | 'service' | 'files' | 'serve'>,
   configuration: Configuration,
 ): Promise<OpenedValues> {
-  const reads = files.flatMap(({ template }) => template.reads)
+  const reads = templatesOf(plan).flatMap((template) => template.reads)
   const whyClosed = (path: string, sealed: SealedContent): CountersignError | null =>
     identities !== undefined && isFor(sealed, service)
       ? null

@@ -1,5 +1,6 @@
 /** The program inside the sandbox that starts commands and sends requests. It reads and writes lines of JSON. */
-import type { Command } from './types.js'
+import type { Socket } from 'node:net'
+import type { Command, ListenAddress } from './types.js'
 
 export type Order =
   | { readonly kind: 'ping' }
@@ -7,6 +8,10 @@ export type Order =
   | { readonly kind: 'kill'; readonly started: number }
   | { readonly kind: 'request'; readonly url: string }
   | { readonly kind: 'read'; readonly path: string }
+  | { readonly kind: 'listen'; readonly address: ListenAddress }
+  /** Waits for bytes from any connection. Here and in `send`, a connection ends where `data` is absent. */
+  | { readonly kind: 'receive' }
+  | { readonly kind: 'send'; readonly connection: number; readonly data?: string }
 
 /** Output, a file or a body is cut to about this many characters. */
 export const textLengthMax = 65_536
@@ -19,6 +24,9 @@ function drive(lengthMax: number): void {
   const gap = '\n[...]\n'
   const enders = new Map<number, () => void>()
   const unsent = new Map<number, object>()
+  const sockets: Socket[] = []
+  const received: { readonly connection: number; readonly data?: string }[] = []
+  let onReceived = (): void => undefined
 
   const send = (message: object): boolean => process.stdout.write(`${JSON.stringify(message)}\n`)
   const cut = (text: string): string =>
@@ -112,10 +120,44 @@ function drive(lengthMax: number): void {
     }
   }
 
+  function listen(address: ListenAddress): Promise<object> {
+    const server = process.getBuiltinModule('node:net').createServer((socket) => {
+      const connection = sockets.push(socket) - 1
+      const note = (bytes?: Buffer): void => {
+        received.push({ connection, ...(bytes && { data: bytes.toString('base64') }) })
+        socket.pause()
+        onReceived()
+      }
+      socket.on('data', note).on('error', () => undefined)
+      socket.on('close', () => note())
+    })
+    return new Promise((resolve, reject) => {
+      server.on('error', reject).listen(address, () => resolve({}))
+    })
+  }
+
+  async function receive(): Promise<object> {
+    if (received.length === 0) await new Promise<void>((resolve) => (onReceived = resolve))
+    const [next = { connection: -1 }] = received.splice(0, 1)
+    sockets[next.connection]?.resume()
+    return next
+  }
+
+  function sendTo(socket: Socket | undefined, data: string | undefined): Promise<object> {
+    return new Promise((resolve) => {
+      if (data === undefined) socket?.end()
+      if (data === undefined || socket === undefined) resolve({})
+      else socket.write(data, 'base64', () => resolve({}))
+    })
+  }
+
   async function obey(id: number, order: Order): Promise<object> {
     if (order.kind === 'start') return start(id, order.command)
     if (order.kind === 'request') return request(id, order.url)
     if (order.kind === 'read') return read(order.path)
+    if (order.kind === 'listen') return listen(order.address)
+    if (order.kind === 'receive') return receive()
+    if (order.kind === 'send') return sendTo(sockets[order.connection], order.data)
     if (order.kind === 'kill') enders.get(order.started)?.()
     return {}
   }

@@ -1,4 +1,5 @@
 /** Opens a sandbox, and runs commands in it. */
+import type { Duplex } from 'node:stream'
 import { definedFields } from '../../base/defined-fields.js'
 import { Bubblewrap } from './bubblewrap.js'
 import { commandLineOf, type Tools } from './command-line.js'
@@ -10,7 +11,17 @@ import { layoutOf, writeLayout } from './files/layout.js'
 import { allowanceOf, type Allowance } from './limits/allowance.js'
 import { listProcesses } from './limits/processes.js'
 import { watch, type Watcher } from './limits/watcher.js'
-import type { Answer, Command, Ending, Limit, Running, Sandbox, SandboxSpec } from './types.js'
+import { relayConnections } from './relay.js'
+import type {
+  Answer,
+  Command,
+  Ending,
+  Limit,
+  ListenAddress,
+  Running,
+  Sandbox,
+  SandboxSpec,
+} from './types.js'
 
 export interface ReadyIsolation {
   readonly kind: 'ready'
@@ -118,6 +129,12 @@ class OpenSandbox implements Sandbox {
         contentType: optionalTextOf(contentType),
       }),
     }
+  }
+
+  async listen(address: ListenAddress, accept: (connection: Duplex) => void): Promise<void> {
+    const { error } = await this.#link.call({ kind: 'listen', address }).result
+    if (error !== undefined) throw new Error(boundedTextOf(error))
+    void relayConnections(this.#link, accept)
   }
 
   async read(path: string): Promise<string | undefined> {

@@ -1,4 +1,8 @@
 /** What a trial asks of its sandbox. */
+import type { Duplex } from 'node:stream'
+
+export type ListenAddress =
+  { readonly host: string; readonly port: number } | { readonly path: string }
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
@@ -72,6 +76,8 @@ export interface Sandbox {
   start(command: Command): Running
   /** Sends a GET from inside. It accepts any certificate, and cuts a long body. */
   request(url: URL, timeoutMs: number): Promise<Answer>
+  /** Listens inside, and hands each connection out. It may be called once. */
+  listen(address: ListenAddress, accept: (connection: Duplex) => void): Promise<void>
   /** Reads a regular file inside. A long one loses its middle. */
   read(path: string): Promise<string | undefined>
   /** Whether any process that a command started still runs, such as a daemon. */

@@ -3,8 +3,10 @@ import { badInput } from '../../base/failures.js'
 import { rangeOf } from '../../base/prefixes.js'
 import { isUnset } from '../../client/replica/index.js'
 import { deliver } from '../../domain/formats/settings/deliver.js'
+import { urlOf, variablesOfPort, type ServeAddress } from '../serve-address.js'
 import { programIdOf, trialMemoryBytes, trialStartMs, type TriedProgram } from './program.js'
 import { inheritedStandIns } from './stand-ins/index.js'
+import { triedToken } from './tried-port.js'
 
 interface ExecTrial extends Pick<TriedProgram, 'service' | 'health' | 'requests'> {
   readonly prefix: string
@@ -14,6 +16,7 @@ interface ExecTrial extends Pick<TriedProgram, 'service' | 'health' | 'requests'
   readonly inherited: Readonly<NodeJS.ProcessEnv>
   readonly workingDirectory: string
   readonly startMs: number | undefined
+  readonly serveAt?: ServeAddress | undefined
   /** The identity file and the cache, if options name them. */
   readonly hidden: readonly string[]
   readonly copies: readonly string[]
@@ -24,11 +27,13 @@ export function programOfExec(exec: ExecTrial): TriedProgram {
   const { workingDirectory: folder, startMs: timeoutMs = trialStartMs } = exec
   const [program = '', ...parameters] = command
   const reads = [prefix, ...shared]
+  const address = exec.serveAt && addressInside(exec.serveAt)
   return {
     service,
     id: programIdOf('exec', reads.join(' '), command),
     reading: { ...rangeOf(reads), reads },
-    render: ({ values, secrets }) => {
+    render: (opened) => {
+      const { values, secrets } = opened
       if (isUnset([...values])) throw badInput(`Nothing is set under ${reads.join(' or ')}.`)
       const inherited = new Map(Object.entries(inheritedStandIns(exec.inherited)))
       const reading = {
@@ -38,8 +43,17 @@ export function programOfExec(exec: ExecTrial): TriedProgram {
         allowed,
         inherited,
         command,
+        hasPort: address !== undefined,
       } as const
-      return { files: [], variables: Object.fromEntries(deliver(reading, values, secrets)) }
+      const variables = {
+        ...Object.fromEntries(deliver(reading, values, secrets)),
+        ...(address && variablesOfPort(urlOf(address), triedToken)),
+      }
+      return {
+        files: [],
+        variables,
+        ...(address && { port: { address, prefixes: reads, opened } }),
+      }
     },
     validator: undefined,
     start: { program, parameters, folder, timeoutMs },
@@ -49,4 +63,10 @@ export function programOfExec(exec: ExecTrial): TriedProgram {
     view: { folders: [folder], hidden, copies: exec.copies.map((from) => ({ from, to: from })) },
     memoryBytes: trialMemoryBytes,
   }
+}
+
+/** The variables are made before the sandbox, so a free port cannot be asked for. No program is likely to want this one. */
+function addressInside(live: ServeAddress): ServeAddress {
+  if ('path' in live) return { path: '/tmp/countersign.sock' }
+  return { host: live.host, port: live.port === 0 ? 29_731 : live.port }
 }

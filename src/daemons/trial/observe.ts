@@ -7,6 +7,7 @@ import type { Rendering, TriedProgram } from './program.js'
 import { findSettings, isVisible, openSandbox, type ReadyIsolation } from '../sandbox/index.js'
 import { findStandIns, type StandIns } from './stand-ins/index.js'
 import { Steps } from './steps.js'
+import { serveInside } from './tried-port.js'
 import { hostViewOf } from './host-view.js'
 
 export interface Run extends Observation {
@@ -58,13 +59,16 @@ export function observerOf(
     const files = [...standIns.files, ...tried.files]
     const spec = { ...view, files, scratch, hosts, addresses, memoryBytes, signal }
     const sandbox = await openSandbox(isolation, spec)
+    let stopServing: (() => Promise<void>) | undefined
     try {
+      stopServing = tried.port && (await serveInside(sandbox, tried.port))
       const variables = { ...tried.variables, HOME: '/tmp', TMPDIR: '/tmp' }
       const seen = await new Steps(sandbox, { program, variables, logs, signal, waiting }).run(last)
       signal.throwIfAborted()
       return { ...seen, standIns, lacksForeignFiles: foreign.length > 0 }
     } finally {
       await sandbox.close()
+      await stopServing?.()
     }
   }
 }

@@ -7,6 +7,7 @@ import type { Reading } from '../file-agent/index.js'
 import type { HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import type { HostView } from '../sandbox/index.js'
+import type { TriedPort } from './tried-port.js'
 
 /** Default time for a tried program to become healthy. Exceeded: the trial fails. See docs/reference/limits.md#trials. */
 export const trialStartMs = 30_000
@@ -34,6 +35,7 @@ export interface TriedProgram {
 export interface Rendering {
   readonly files: readonly TriedFile[]
   readonly variables: Readonly<Record<string, string>>
+  readonly port?: TriedPort | undefined
 }
 
 export interface TriedFile {

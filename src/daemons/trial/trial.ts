@@ -185,6 +185,7 @@ function uncomparedPair(
 function isSameRendering(one: Rendering, other: Rendering | undefined): boolean {
   return (
     isDeepStrictEqual(one.variables, other?.variables) &&
+    isDeepStrictEqual(one.port?.opened.values, other?.port?.opened.values) &&
     one.files.every(({ content }, at) => other?.files[at]?.content.equals(content) === true)
   )
 }

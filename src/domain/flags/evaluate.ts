@@ -1,7 +1,7 @@
 /** Chooses a flag's value for one user. */
 import { maxOf } from '../../base/lists.js'
 import { sha256, type Json } from '../../core/signing/index.js'
-import { hasVariants, readTargeted, type Rule } from './flag.js'
+import { hasVariants, readTargeted, type Rule, type Targeted } from './flag.js'
 
 export type Evaluated =
   /** `variant` is null for a flag without variants. */
@@ -10,6 +10,8 @@ export type Evaluated =
       readonly value: Json
       readonly variant: string | null
       readonly reason: 'STATIC' | 'TARGETING_MATCH' | 'SPLIT' | 'DEFAULT'
+      /** False if all users get this value. */
+      readonly hasRules: boolean
     }
   | {
       readonly kind: 'error'
@@ -17,30 +19,74 @@ export type Evaluated =
       readonly why: string
     }
 
-/** `context` has the attributes of the user, including `targetingKey`. */
-export function evaluateFlag(
-  key: string,
-  flag: Json,
-  context: Readonly<Record<string, unknown>>,
-): Evaluated {
-  if (!hasVariants(flag)) return { kind: 'value', value: flag, variant: null, reason: 'STATIC' }
+/** The attributes of a user, including `targetingKey`. */
+export type Context = Readonly<Record<string, unknown>>
+
+/** A context whose attributes are read once, however many rules and flags ask for them. */
+export class User {
+  readonly targetingKey: unknown
+  readonly #context: Context
+  readonly #items = new Map<string, ReadonlySet<unknown>>()
+
+  constructor(context: Context) {
+    this.targetingKey = context['targetingKey']
+    this.#context = context
+  }
+
+  /** An attribute that is a list, such as a user's roles, needs one accepted item. */
+  has(attribute: string, accepted: ReadonlySet<unknown>): boolean {
+    const given = this.#context[attribute]
+    if (!Array.isArray(given)) return accepted.has(comparable(given))
+    const items = this.#items.get(attribute) ?? new Set(given.map(comparable))
+    this.#items.set(attribute, items)
+    const [few, many] = items.size < accepted.size ? [items, accepted] : [accepted, items]
+    return [...few].some((item) => many.has(item))
+  }
+}
+
+export type Evaluator = (user: User) => Evaluated
+
+export const evaluateFlag = (key: string, flag: Json, context: Context): Evaluated =>
+  evaluatorOf(key, flag)(new User(context))
+
+/** Reads the flag once, so that an evaluation takes no longer for a rule with many customers. */
+export function evaluatorOf(key: string, flag: Json): Evaluator {
+  if (!hasVariants(flag))
+    return () => ({ kind: 'value', value: flag, variant: null, reason: 'STATIC', hasRules: false })
   const targeted = readTargeted(flag)
-  if (typeof targeted === 'string') return { kind: 'error', code: 'PARSE_ERROR', why: targeted }
-  const { variants, rules, otherwise } = targeted
+  if (typeof targeted === 'string')
+    return () => ({ kind: 'error', code: 'PARSE_ERROR', why: targeted })
+  const rules = targeted.rules.map((rule) => ({
+    ...rule,
+    conditions: rule.match.map(
+      ([name, values]) => [name, new Set(values.map(comparable))] as const,
+    ),
+  }))
+  return (user) => {
+    const matching = rules.filter(({ conditions }) =>
+      conditions.every(([name, accepted]) => user.has(name, accepted)),
+    )
+    return chooseVariant(key, targeted, matching, user)
+  }
+}
+
+function chooseVariant(
+  key: string,
+  { variants, rules, otherwise }: Targeted,
+  matching: readonly Rule[],
+  { targetingKey }: User,
+): Evaluated {
   const of = (variant: string, reason: 'TARGETING_MATCH' | 'SPLIT' | 'DEFAULT'): Evaluated => ({
     kind: 'value',
     value: variants[variant] ?? null,
     variant,
     reason,
+    hasRules: rules.length > 0,
   })
-  const matching = rules.filter(({ match }) =>
-    match.every(([attribute, accepted]) => isAccepted(context[attribute], accepted)),
-  )
   let assignment: Assignment | undefined
   for (const { percent = 100, variant } of matching) {
     if (percent === 100) return of(variant, 'TARGETING_MATCH')
     if (percent === 0) continue
-    const { targetingKey } = context
     if (typeof targetingKey !== 'string' || targetingKey === '') {
       const why = 'This flag has a percentage rule, so the context needs a targetingKey.'
       return { kind: 'error', code: 'TARGETING_KEY_MISSING', why }
@@ -50,12 +96,6 @@ export function evaluateFlag(
       return of(variant, 'SPLIT')
   }
   return of(otherwise, 'DEFAULT')
-}
-
-/** An attribute that is a list, such as a user's roles, needs one accepted item. */
-function isAccepted(attribute: unknown, accepted: readonly unknown[]): boolean {
-  const given: readonly unknown[] = Array.isArray(attribute) ? attribute : [attribute]
-  return given.map(comparable).some((item) => accepted.some((one) => comparable(one) === item))
 }
 
 /**

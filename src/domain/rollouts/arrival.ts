@@ -1,9 +1,11 @@
 /** Says how long a change without stages will take to reach the units that read it. */
-import { readModeTextIn } from '../../core/approval/index.js'
+import { parseReadMode, readModeTextIn } from '../../core/approval/index.js'
 import { groupInSteps } from '../../base/lists-in-steps.js'
+import { covers } from '../../base/prefixes.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { lengthText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
+import { livePlacesOf } from '../flags/index.js'
 import { isOnlyWritten, isRestartDue, roleOf, serviceOf } from './own-labels.js'
 import type { TurnTimes } from './turn-times.js'
 import type { KnownUnit } from './types.js'
@@ -12,6 +14,7 @@ const servicesNamedMax = 3
 
 const withoutTurns = {
   'in place': (units: string) => `It reaches ${units} within seconds, through the library.`,
+  live: (units: string) => `It reaches ${units} within seconds, without a restart.`,
   'at a restart': (units: string) =>
     `For ${units} the time is not known: the program may take it only when somebody restarts or reloads it.`,
   unknown: (units: string) =>
@@ -24,14 +27,15 @@ interface Estimate {
   readonly text: string
 }
 
-/** `readers` are the units that read one of its paths. The slowest services come first. */
+/** `readers` are the units that read one of the `paths`. The slowest services come first. */
 export function* explainArrival(
   readers: readonly KnownUnit[],
   msOfTurn: TurnTimes['msOf'],
+  paths: readonly string[] = [],
 ): Steps<readonly string[]> {
   if (readers.length === 0)
     return ['No replica reports on these paths, so it is not known when programs get it.']
-  const byWay = yield* groupInSteps(readers, wayOf)
+  const byWay = yield* groupInSteps(readers, (unit) => wayOf(unit, paths))
   const services = yield* groupInSteps(byWay.get('in turns') ?? [], serviceOf)
   const estimates = yield* mapInSteps([...services.values()], (units) =>
     estimateOf(units, msOfTurn),
@@ -49,12 +53,19 @@ export function* explainArrival(
   ]
 }
 
-function wayOf(unit: KnownUnit): keyof typeof withoutTurns | 'in turns' {
+function wayOf(unit: KnownUnit, paths: readonly string[]): keyof typeof withoutTurns | 'in turns' {
   if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return 'unknown'
+  if (!isRestartDue(unit) && takesLive(unit, paths)) return 'live'
   if (isRestartDue(unit) || isOnlyWritten(unit)) return 'at a restart'
   const [kind] = readModeTextIn(unit.labels).split(' ', 1)
   if (kind === 'library') return 'in place'
   return kind === 'environment' || kind === 'files' ? 'in turns' : 'unknown'
+}
+
+function takesLive({ labels, reads }: KnownUnit, paths: readonly string[]): boolean {
+  const live = livePlacesOf(parseReadMode(readModeTextIn(labels)))
+  const own = live.length === 0 ? [] : paths.filter((path) => covers(reads, path))
+  return own.length > 0 && own.every((path) => covers(live, path))
 }
 
 function estimateOf(units: readonly KnownUnit[], msOfTurn: TurnTimes['msOf']): Estimate {

@@ -75,3 +75,16 @@ await t.test(
     t.strictSame(await of({ N: 1, '~layout': layout }, { identity }), { N: '1' })
   },
 )
+
+await t.test(
+  'beside a local port, flags are no variables and no setting replaces its own',
+  async (t) => {
+    const portVariables = { OFREP_ENDPOINT: 'ours' }
+    const flags = { 'flags/a': 'x'.repeat(variableBytesMax), 'public-flags/a': true }
+    const made = await of({ ...flags, flagship: 1, OFREP_ENDPOINT: 'theirs' }, { portVariables })
+    t.strictSame(made, { flagship: '1', OFREP_ENDPOINT: 'ours' })
+    await t.rejects(of({ ...flags, 'flags/a/b': 1 }, { portVariables }), {
+      message: /value and a folder/,
+    })
+  },
+)

@@ -196,6 +196,7 @@ await t.test('only a few logs are read, and those of errors first', async (t) =>
       kill: () => undefined,
     }),
     request: async () => ({ error: 'refused' }),
+    listen: () => Promise.resolve(),
     read: async (log) => log,
     hasProcesses: async () => false,
     starvedMs: () => 0,

@@ -6,6 +6,7 @@ import {
   type UnitReport,
 } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
+import { flagFoldersOf, liveInputsOf } from '../../../src/domain/flags/index.js'
 import {
   explainArrival,
   Reach,
@@ -92,4 +93,17 @@ await t.test('the number of rounds is that of the real queue', async (t) => {
     }
     t.equal(roundsOf(size), rounds, `${size} replicas`)
   }
+})
+
+await t.test('what a local port serves needs no turn, unless a variable comes with it', (t) => {
+  const inputs = liveInputsOf(flagFoldersOf(['/shop/']))
+  const { labels = [] } = withReadMode(
+    { unit: 'a', run: '0'.repeat(32), reads: ['/shop/'], revision: 5 },
+    { kind: 'environment', hasIdentity: false, inputs },
+  )
+  const saidOf = (...paths: readonly string[]): string =>
+    atOnce(explainArrival([{ ...unitOf('a'), labels }], new TurnTimes().msOf, paths)).join()
+  t.match(saidOf('/shop/flags/a', '/mail/POOL'), 'within seconds, without a restart')
+  t.match(saidOf('/shop/flags/a', '/shop/POOL'), 'restarts or reloads for it')
+  t.end()
 })

@@ -6,6 +6,7 @@ import { isLayoutPath, pathOfName, placesOf } from '../../../core/approval/index
 import { badInput } from '../../../base/failures.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Json } from '../../../core/signing/index.js'
+import { flagFoldersOf } from '../../flags/index.js'
 import { canRunCode } from './code-names.js'
 import type { SettingsFormat } from './formats.js'
 import type { RawValue } from './raw-value.js'
@@ -52,6 +53,8 @@ export interface EnvironmentReading {
   readonly command?: readonly string[]
   /** What this system allows for all variables and arguments. If it is known, inherited ones count only towards it. */
   readonly systemBytesMax?: number | undefined
+  /** True if the program gets its flags from a local port, so that they become no variables. */
+  readonly hasPort?: boolean
 }
 
 export interface FileReading {
@@ -195,10 +198,20 @@ export function startBytesOf(
   return texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
 }
 
+function withoutFlags(prefixes: readonly string[], values: Values): Values {
+  const folders = flagFoldersOf(prefixes)
+  return new Map([...values].filter(([path]) => !covers(folders, path)))
+}
+
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
   const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
-  for (const { name, text, place } of placedVariablesOf(joinedTreeOf(placesOf(reading), values))) {
+  const settings = reading.hasPort === true ? withoutFlags(placesOf(reading), values) : values
+  // The port serves all values as one tree, so the flags must fit into it too.
+  if (reading.hasPort === true) joinedTreeOf(placesOf(reading), values)
+  for (const { name, text, place } of placedVariablesOf(
+    joinedTreeOf(placesOf(reading), settings),
+  )) {
     if (canRunCode(name) && !allowed.includes(name)) {
       const message = `The variable ${name} can make a program run other code. Rename the setting, or add --allow ${name}.`
       throw new Unwritable(badInput(message), [place])

@@ -366,7 +366,7 @@ function isAnyKnown({ headers }: FastifyRequest): boolean {
   return headers['if-none-match']?.trim() === '*'
 }
 
-function isTagKnown({ headers }: FastifyRequest, tag: string): boolean {
+export function isTagKnown({ headers }: FastifyRequest, tag: string): boolean {
   const known: readonly string[] = headers['if-none-match']?.match(/"[^"]*"/g) ?? []
   return known.includes(tag.replace(/^W\//, ''))
 }

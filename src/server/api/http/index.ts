@@ -1,5 +1,5 @@
 export { addConfigRoutes } from './cluster-config-routes.js'
-export { serveConfig } from './config-routes.js'
+export { isTagKnown, serveConfig } from './config-routes.js'
 export type { ConfigSource } from './config-streams.js'
 export { addReportRoute } from './report-route.js'
 export {

@@ -22,5 +22,5 @@ export function* arrivalAt(
   // The page would move its buttons with each turn, so only a preview says this.
   if (isPreview && readers.some((unit) => turnOf(unit) !== undefined))
     doubt.push('The rolling restart for an earlier change is not over, which can delay it.')
-  return { arrival: [...(yield* explainArrival(readers, port.turnTimes.msOf)), ...doubt] }
+  return { arrival: [...(yield* explainArrival(readers, port.turnTimes.msOf, paths)), ...doubt] }
 }

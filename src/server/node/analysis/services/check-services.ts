@@ -12,10 +12,12 @@ import {
 import { eachInSteps } from '../../../../base/lists-in-steps.js'
 import { pushAll } from '../../../../base/lists.js'
 import { paced } from '../../../../base/pacing.js'
+import { isLiveInput, livePlacesOf } from '../../../../domain/flags/index.js'
 import type { ChangeScene, Writes } from '../../../../domain/queries/index.js'
 import { checkParts } from './check-parts.js'
 import { findLockOut, findStrandedSecrets, findUnverifiable, isRetired } from './check-rights.js'
 import { checkUnplacedSecret } from './check-secrets.js'
+import { environmentBesidePort } from './dry-run.js'
 import type { Fault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
 import { findLaterValues } from './later-values.js'
@@ -153,12 +155,13 @@ function inputsOf(
   { mode, reads, person, gained }: KnownReader,
   { after }: ChangeScene,
 ): readonly FileInput[] {
-  if (mode?.kind === 'files') return mode.inputs ?? []
+  if (mode?.kind === 'files') return (mode.inputs ?? []).filter((input) => !isLiveInput(input))
   if (mode === undefined && after.services.get(person ?? '')?.status !== 'active') return []
   const settings = reads.filter((from) => mode !== undefined || !from.startsWith(deploymentsPrefix))
+  const environment = livePlacesOf(mode).length > 0 ? environmentBesidePort : 'environment'
   const inputs = settings.map((from) => ({
     from,
-    as: mode?.kind === 'library' || !from.endsWith('/') ? 'any' : 'environment',
+    as: mode?.kind === 'library' || !from.endsWith('/') ? 'any' : environment,
     isOptional: mode === undefined && !from.endsWith('/'),
   }))
   const [first, ...shared] = inputs.filter(({ from }) => from.endsWith('/'))

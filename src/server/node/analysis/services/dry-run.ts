@@ -25,8 +25,11 @@ import { checkClashes, type ChangedValues, type Switch, type Values } from './cl
 import type { Cause } from './faults.js'
 import { flatWeightOf, type Contents } from './stored-values.js'
 
+/** The environment of a program that gets its flags from a local port. */
+export const environmentBesidePort = 'environment-beside-port'
+
 interface Demand {
-  /** `as` may also be `environment`. */
+  /** `as` may also be `environment`, or {@link environmentBesidePort}. */
   readonly input: FileInput
   readonly allowed: readonly string[]
 }
@@ -167,7 +170,11 @@ function findFault(
   if (value === undefined && !from.endsWith('/')) return undefined
   const isText = input.as.startsWith('text-or-') && typeof value === 'string'
   const name = isText ? 'text' : input.as.replace(/^text-or-/, '')
-  const as = name === 'environment' ? name : settingsFormats.find((format) => format === name)
+  const hasPort = name === environmentBesidePort
+  const as =
+    name === 'environment' || hasPort
+      ? 'environment'
+      : settingsFormats.find((format) => format === name)
   if (as === undefined) {
     const misfit = value === undefined ? undefined : findTagMisfit(input, value)
     if (misfit === undefined) return undefined
@@ -175,7 +182,7 @@ function findFault(
     return { paths: [from], why, advice: 'Change the value, or first change the template.' }
   }
   const fault = findUndeliverable(
-    as === 'environment' ? { from, shared, as, allowed } : { from, shared, as },
+    as === 'environment' ? { from, shared, as, allowed, hasPort } : { from, shared, as },
     withStandIns(values),
   )
   if (fault === null) return undefined

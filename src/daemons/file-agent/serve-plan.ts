@@ -1,0 +1,73 @@
+/** The `serve` section of a plan: a local port beside the files, or instead of them. */
+import { readFile } from 'node:fs/promises'
+import { systemCodeOf } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
+import { replaceFile } from '../../base/replace-file.js'
+import { isAtOrBelow, type FileInput } from '../../core/approval/index.js'
+import { flagFoldersOf, liveInputsOf } from '../../domain/flags/index.js'
+import type { Fields } from '../../domain/formats/index.js'
+import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
+import { newToken, parseServeAddress, type ServeAddress } from '../serve-address.js'
+import { escapeNames } from './escape-names.js'
+import { resolvePath } from './plan-fields.js'
+import type { Template } from './template.js'
+import { wholeFile } from './whole-file.js'
+
+const tokenLengthMin = 16
+
+export interface ServePlan {
+  readonly address: ServeAddress
+  readonly tokenFile: string
+  readonly prefixes: readonly string[]
+  /** The port reads what a JSON file of its prefixes would, and refuses the same values. */
+  readonly template: Template
+}
+
+export function readServe(fields: Fields, folder: string): ServePlan {
+  const address = parseServeAddress(fields.place('listen'), fields.text('listen'), folder)
+  const tokenFile = resolvePath(folder, fields.place('tokenFile'), fields.text('tokenFile'))
+  const given = Array.isArray(fields.any('from')) ? fields.texts('from') : [fields.text('from')]
+  fields.end()
+  if ('port' in address && address.port === 0)
+    throw badInput(`${fields.place('listen')} needs a port that the program knows, and not 0.`)
+  const prefixes = given.map(escapeNames)
+  checkPrefixes(prefixes)
+  const [from = '', ...shared] = prefixes
+  const file = { from, ...(shared.length > 0 && { shared }), to: 'the local port' }
+  const template = wholeFile({ ...file, format: 'json', allowEmpty: false })
+  return { address, tokenFile, prefixes, template }
+}
+
+/** Returns what reaches the program without a reload: all that is served, or at least the flags, unless a file has it too. */
+export function liveInputsIn(
+  { prefixes }: ServePlan,
+  ofFiles: readonly string[],
+): readonly FileInput[] {
+  const isLive = (place: string): boolean =>
+    !ofFiles.some((read) => isAtOrBelow(read, place) || isAtOrBelow(place, read))
+  return liveInputsOf(
+    prefixes.flatMap((prefix) =>
+      isLive(prefix) ? prefix : flagFoldersOf([prefix]).filter(isLive),
+    ),
+  )
+}
+
+/** Creates the file if it is missing. The token outlasts the agent, because the program reads it only once. */
+export async function openToken({ tokenFile }: ServePlan): Promise<string> {
+  const next = 'Correct serve.tokenFile in the plan, or delete the file to get a new token.'
+  const fail = (thrown: unknown): never => {
+    const cause = systemCodeOf(thrown) ?? 'unknown cause'
+    throw badInput(`Cannot keep the token in ${tokenFile} (${cause}).`, next)
+  }
+  const text = await readFile(tokenFile, 'utf8').catch(async (thrown: unknown) => {
+    if (systemCodeOf(thrown) !== 'ENOENT') fail(thrown)
+    const token = newToken()
+    await replaceFile(tokenFile, token, 0o600).catch(fail)
+    return token
+  })
+  if (new RegExp(`^[!-~]{${tokenLengthMin},}$`).test(text.trim())) return text.trim()
+  throw badInput(
+    `${tokenFile} must hold one word of at least ${tokenLengthMin} ASCII characters.`,
+    next,
+  )
+}
