@@ -36,7 +36,7 @@ export function useFollowedLogin(refusals: number): void {
 
 const askEveryMs = 10_000
 
-const attemptItem = 'countersign login'
+const attemptItem = 'countersign-login'
 
 interface Attempt extends Omit<LoginStarted, 'url'> {
   /** The view to return to. */
@@ -76,7 +76,7 @@ async function finish(callback: URL, { state, nonce, verifier, isForKey }: Attem
   else if (isForKey) localStorage.setItem(tokenItem, `${nonce} ${answer.value.idToken}`)
 }
 
-const tokenItem = 'countersign id token'
+const tokenItem = 'countersign-id-token'
 
 export function keptIdToken(keyNonce: string): string | undefined {
   const [nonce, idToken] = localStorage.getItem(tokenItem)?.split(' ') ?? []

@@ -16,12 +16,12 @@ const name = text(limits.loginNameBytesMax, { min: 1 })
 
 /** Plain HTTP cannot show who answers, so it is only for a provider on the node's own machine. */
 const issuerForm =
-  /^(https:\/\/[a-z0-9.-]+|http:\/\/(localhost|127\.0\.0\.1))(:\d{1,5})?(\/[\w.~%/-]*)?$/
+  /^http(s:\/\/[a-z0-9.-]+|:\/\/(localhost|127\.0\.0\.1))(:\d{1,5})?(\/[\w.~%/-]*)?$/
 
 const issuer: Check = (value, at) =>
   typeof value === 'string' && issuerForm.test(value)
     ? name(value, at)
-    : invalid(at, 'must be an https URL without a query, such as https://login.example.com')
+    : invalid(at, 'must be the https URL of the provider, without a query')
 
 export const loginReaders = object<LoginReaders>({
   issuer: required(issuer),
