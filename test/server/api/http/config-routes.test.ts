@@ -161,6 +161,22 @@ await t.test('If-None-Match takes lists, weak tags and "*"', async (t) => {
   }
 })
 
+await t.test('a client may escape the slashes of a path, as generated ones do', async (t) => {
+  const on = await setup(t)
+  const revision = on.write({ '/prod/x/a': 1, '/prod/x/b': 2, '/prod/x/~layout': {} })
+  const read = async (path: string): Promise<unknown> => (await on.get(`/config/${path}`)).json()
+  for (const path of ['prod%2Fx%2Fa', '%2Fprod%2Fx%2Fa', '%2fprod/x%2fa'])
+    t.equal(await read(path), 1, path)
+  t.strictSame(await read('prod%2Fx%2F%7Elayout'), {})
+  t.strictSame(await read('%2Fprod%2Fx%2F?tree'), { a: 1, b: 2 })
+  t.match(await read('prod%2Fx/?after=%2Fprod%2Fx%2Fa&limit=1'), {
+    entries: [{ path: '/prod/x/b', revision, value: 2 }],
+  })
+  t.strictSame(await read('%2F'), await read(''))
+  for (const path of ['%2F%2Fprod%2Fx%2Fa', 'prod%252Fx%252Fa', 'prod%2Fy%2F..%2Fx%2Fa'])
+    t.match(await read(path), { error: { code: 'INPUT_INVALID' } }, path)
+})
+
 await t.test('what cannot be answered has a code', async (t) => {
   const on = await setup(t)
   on.write({ '/prod/x/a': 1 })
