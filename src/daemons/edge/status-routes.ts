@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import { Gauge, type Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
-import { answerError } from '../../server/api/http/index.js'
+import { addProbes } from '../../server/api/http/index.js'
 import type { CopyStatus } from './copy.js'
 
 interface StatusRoutes {
@@ -47,14 +47,19 @@ export function addStatusRoutes(
       this.set({ why: why?.code ?? '' }, Number(isFresh))
     },
   })
-  server.get('/healthz', () => ({ status: 'ok' }))
-  server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs, stuck, freshness } = status()
+  addProbes(server, {
     // A stale copy stays ready: a probe must not take the last source of values out of service.
-    if (ready) return { ready, viewAgeMs, freshness }
-    const message = stuck ? `${notReady.stuck} ${stuck.message}` : notReady.loading
-    const details = { freshness: { ...freshness } }
-    return answerError(reply, new CountersignError('NODE_STARTING', message, { details }))
+    isReady: () => status().ready,
+    whileReady() {
+      const { viewAgeMs, freshness } = status()
+      return { viewAgeMs, freshness }
+    },
+    whyNotReady() {
+      const { stuck, freshness } = status()
+      const message = stuck ? `${notReady.stuck} ${stuck.message}` : notReady.loading
+      const details = { freshness: { ...freshness } }
+      return new CountersignError('NODE_STARTING', message, { details })
+    },
   })
   server.get('/status', status)
   server.get('/metrics', async (_request, reply) =>

@@ -36,7 +36,7 @@ const isPrivate = (node: NodePort): boolean => node.present.filterFor(null).isOu
 
 /** An operator who has set up a login would not expect that strangers read. */
 export function refuseUnlessPrivate(node: NodePort, { raw, routeOptions }: FastifyRequest): void {
-  if (!onPagePort.has(raw) || routeOptions.url === '/healthz' || isPrivate(node)) return
+  if (!onPagePort.has(raw) || routeOptions.config.probe === 'liveness' || isPrivate(node)) return
   const message =
     'This port serves only a private cluster. To make this one private: countersign propose --private'
   throw new CountersignError('CALLER_REFUSED', message, { details: { setting: 'listen.page' } })

@@ -2,7 +2,7 @@
 import Fastify from 'fastify'
 import { CountersignError } from '../../../base/errors.js'
 import type { RepairFacts } from '../../node/ports/index.js'
-import { answerError, listenOn, addSecurityHeaders } from '../http/index.js'
+import { addProbes, answerError, listenOn, addSecurityHeaders } from '../http/index.js'
 import { bodyBytesMax, connectionsMax, requestTimeoutMs } from './limits.js'
 import { createRepairMetrics } from './metrics.js'
 import type { StatusServer } from './server.js'
@@ -24,7 +24,13 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
   })
   server.server.maxConnections = connectionsMax
   addSecurityHeaders(server)
-  server.get('/healthz', () => ({ status: 'ok' }))
+  const whyNotReady = (): CountersignError => {
+    const [damage] = facts().damages
+    const what = damage === undefined ? '' : `: ${damage.file}, ${damage.key}`
+    const message = `The node is repairing its log from the other nodes${what}. GET /status shows the progress.`
+    return new CountersignError('NODE_STARTING', message)
+  }
+  addProbes(server, { isReady: () => false, whyNotReady })
   const text = `${nodeId} is repairing its log.`
   const reasons = [{ kind: 'repairing', text, detail: 'Keep the other nodes running.' }]
   server.get('/status', () => ({
@@ -41,12 +47,7 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
     metrics.close()
     done()
   })
-  server.setNotFoundHandler((_request, reply) => {
-    const [damage] = facts().damages
-    const what = damage === undefined ? '' : `: ${damage.file}, ${damage.key}`
-    const message = `The node is repairing its log from the other nodes${what}. GET /status shows the progress.`
-    return answerError(reply, new CountersignError('NODE_STARTING', message))
-  })
+  server.setNotFoundHandler((_request, reply) => answerError(reply, whyNotReady()))
   const url = await listenOn(server, listen, 'status')
   return { url, close: () => server.close() }
 }

@@ -10,7 +10,7 @@ import type {
   SignalsPort,
 } from '../../node/ports/index.js'
 import { servesLogToAll, type NodeReads } from '../access/index.js'
-import { answerError, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
+import { addProbes, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
 import type { Maintenance } from '../maintenance/index.js'
 import { incidentsPage, readInSlices, type ViewClock } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
@@ -237,11 +237,12 @@ interface ChangesQuery {
 export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   const { node, readerOf, signals, units, metrics, live, clock } = parts
 
-  server.get('/healthz', () => ({ status: 'ok', ...(node.status().removed && { removed: true }) }))
-  server.get('/readyz', (_request, reply) => {
-    const status = node.status()
-    if (status.ready) return { ready: true, role: status.raft.role }
-    return answerError(reply, explainNotReady(statusView(status, clock())))
+  addProbes(server, {
+    isReady: () => node.status().ready,
+    whileAlive: () => (node.status().removed ? { removed: true } : {}),
+    whileReady: () => ({ role: node.status().raft.role }),
+    whyNotReady: () => explainNotReady(statusView(node.status(), clock())),
+    hasPage: true,
   })
   server.get('/status', (request) => statusView(readerOf(request).node.status(), clock(), parts))
   server.get<{ Querystring: ChangesQuery }>('/changes', withQuery(changesQuery), (request, reply) =>

@@ -223,12 +223,11 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
 }
 
 /** The page, and what tells of the node itself. `/config/*` refuses by itself, because a stream needs an event. */
-const routesOfRemovedNode =
-  /^\/(|verify|page\/.*|genesis|healthz|readyz|status|metrics|events|config\/\*)$/
+const routesOfRemovedNode = /^\/(|verify|page\/.*|genesis|status|metrics|events|config\/\*)$/
 
 function refuseOnRemovedNode(node: NodePort, { routeOptions, params }: FastifyRequest): void {
-  const { url = '' } = routeOptions
-  if (routesOfRemovedNode.test(url)) return
+  const { url = '', config } = routeOptions
+  if (config.probe !== undefined || routesOfRemovedNode.test(url)) return
   const { changeId } = params as { readonly changeId?: string }
   node.refuseClients(url === '/receipts/:changeId' ? { receiptOf: changeId } : {})
 }

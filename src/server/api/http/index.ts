@@ -1,6 +1,7 @@
 export { addConfigRoutes } from './cluster-config-routes.js'
 export { serveConfig } from './config-routes.js'
 export type { ConfigSource } from './config-streams.js'
+export { addProbes } from './probes.js'
 export { addReportRoute } from './report-route.js'
 export {
   admit,

@@ -85,16 +85,15 @@ export function followRequests(server: FastifyInstance, tracing?: Tracing): void
   })
 }
 
-/** A late answer to these would have a busy node restarted, or taken out of service. */
-const probes: ReadonlySet<string> = new Set(['/healthz', '/readyz'])
-
 /**
  * Begins reads only while the time slice has budget left. Hundreds of cheap ones in a single time slice would cost a leader its
- * heartbeats. Signed messages and reports do not wait behind them.
+ * heartbeats. Signed messages and reports do not wait behind them. Neither do health checks, because a late answer
+ * would have a busy node restarted, or taken out of service.
  */
 export function paceReads(server: FastifyInstance): void {
-  server.addHook('onRequest', ({ method, url, socket }, _reply, done) => {
-    if (method === 'POST' || probes.has(url) || !arrivals.http.isSpent()) {
+  server.addHook('onRequest', (request, _reply, done) => {
+    const { method, socket } = request
+    if (method === 'POST' || !arrivals.http.isSpent() || request.routeOptions.config.probe) {
       done()
       return
     }

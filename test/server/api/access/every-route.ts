@@ -46,8 +46,8 @@ export function noteWhatIsServed(): void {
     const { fastify } = message as { readonly fastify: FastifyInstance }
     fastify.addHook('onRoute', ({ method, url }) => {
       // The page's files are the same in every cluster.
-      if (method !== 'HEAD' && !url.startsWith('/page/'))
-        routesServed.add(`${String(method)} ${url}`)
+      if (url.startsWith('/page/')) return
+      for (const one of [method].flat()) if (one !== 'HEAD') routesServed.add(`${one} ${url}`)
     })
   }
   routesServed.clear()
@@ -115,8 +115,11 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
         [
           'GET /',
           'GET /verify',
-          'GET /healthz',
-          'GET /readyz',
+          'OPTIONS /',
+          ...['/healthz', '/healthz/', '/readyz', '/readyz/'].flatMap((probe) => [
+            `GET ${probe}`,
+            `OPTIONS ${probe}`,
+          ]),
           'GET /status',
           'GET /metrics',
           'GET /events',
