@@ -9,6 +9,7 @@ import { build, isBuilt } from '../build/build.js'
 import { commandLinePage, commandsPage } from './command-line-page.js'
 import { corePage } from './core-page.js'
 import { limitsPage } from './limits-page.js'
+import { openApiDocument } from './openapi.js'
 import { errorsPage, metricsPage } from './pages.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
@@ -44,6 +45,7 @@ async function makePages() {
     },
     { file: 'docs/reference/limits.md', content: limits },
     { file: 'docs/reference/configuration.md', content: renderConfigurationDocs() },
+    { file: 'docs/reference/openapi.json', content: await openApiDocument(built) },
     { file: 'docs/internals/core.md', content: corePage(read('docs/internals/core.md'), read) },
   ].map(withRelativeLinks)
 }

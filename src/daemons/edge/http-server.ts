@@ -17,10 +17,11 @@ import {
   type RouteRow,
 } from '../../server/api/http/index.js'
 import type { Guests, ReportIntake } from '../../server/api/reports/index.js'
-import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
-import type { ReportsStatus } from './reports.js'
 import { addStatusRoutes, addGauges, type GaugeRow } from './status-routes.js'
+import { edgeStatus, type EdgeStatus } from './status-view.js'
+
+export type { EdgeStatus }
 
 const routes: readonly RouteRow[] = [
   {
@@ -76,16 +77,9 @@ export function createEdgeServer(options: {
     stuck: 'This edge cannot follow the cluster.',
     loading: 'This edge does not have the full configuration yet.',
   }
-  addStatusRoutes(server, { status, metrics, notReady })
+  addStatusRoutes(server, { status, schema: edgeStatus, metrics, notReady })
   addFailures(server, routes, options.unexpected)
   return server
-}
-
-export interface EdgeStatus extends CopyStatus {
-  readonly watchers: number
-  readonly reports: ReportsStatus
-  /** The certificate of the gRPC port, or null without one. */
-  readonly certificate: { readonly endsAtMs: number; readonly problem: string | null } | null
 }
 
 export function certificateOf(pem: Uint8Array | string, nowMs: number): EdgeStatus['certificate'] {

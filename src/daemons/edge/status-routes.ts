@@ -2,11 +2,20 @@
 import type { FastifyInstance } from 'fastify'
 import { Gauge, type Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
-import { addProbes } from '../../server/api/http/index.js'
+import {
+  addProbes,
+  anyObject,
+  described,
+  metricsOperation,
+  statusOperation,
+  type Schema,
+} from '../../server/api/http/index.js'
 import type { CopyStatus } from './copy.js'
 
 interface StatusRoutes {
   readonly status: () => CopyStatus
+  /** Describes the status in the OpenAPI document. */
+  readonly schema?: Schema
   readonly metrics: Registry
   /** What `/readyz` answers while the copy cannot advance, and while it is still loading. */
   readonly notReady: { readonly stuck: string; readonly loading: string }
@@ -34,7 +43,7 @@ export function addGauges<Status>(
 
 export function addStatusRoutes(
   server: FastifyInstance,
-  { status, metrics, notReady }: StatusRoutes,
+  { status, schema = anyObject, metrics, notReady }: StatusRoutes,
 ): void {
   new Gauge({
     name: 'countersign_reader_fresh',
@@ -61,8 +70,8 @@ export function addStatusRoutes(
       return new CountersignError('NODE_STARTING', message, { details })
     },
   })
-  server.get('/status', status)
-  server.get('/metrics', async (_request, reply) =>
+  server.get('/status', { config: described(statusOperation(schema)) }, status)
+  server.get('/metrics', { config: described(metricsOperation) }, async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.metrics()),
   )
 }

@@ -5,6 +5,7 @@ import type { ConfigReads } from '../../node/ports/index.js'
 import { admit, readFor } from '../http/index.js'
 import { readFewAtOnce } from '../reading/index.js'
 import { adoptionsOf, type Fleet } from '../reports/index.js'
+import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 import { changeParams } from './routes.js'
 
@@ -16,7 +17,7 @@ export function addAdoptionRoute(
 ): void {
   server.get<{ Params: { changeId: string } }>(
     '/changes/:changeId/adoption',
-    { schema: { params: changeParams } },
+    { schema: { params: changeParams }, config: operations.adoption },
     async (request, reply): Promise<Adoption> => {
       admit(request, readers.callers)
       const { changeId } = request.params

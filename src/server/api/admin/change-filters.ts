@@ -5,7 +5,7 @@ import { changesListedMax } from './limits.js'
 
 export const changeFilters = {
   limit: { type: 'integer', minimum: 1, maximum: changesListedMax, default: 30 },
-  state: { type: 'string', maxLength: 100 },
+  state: { description: 'States, such as `open,approved`.', type: 'string', maxLength: 100 },
   prefix: { type: 'string', minLength: 1, maxLength: 1024 },
   author: { type: 'string', minLength: 1, maxLength: 63 },
 } as const

@@ -28,6 +28,16 @@ export interface ChangesView {
   readonly next: number | null
 }
 
+export interface SearchAnswer {
+  /** A short or empty list is not the end: only a null `next` is. */
+  readonly changes: readonly ChangeRow[]
+  /** Pass as `cursor` to continue. Null once every change has been searched. */
+  readonly next: string | null
+  /** The number of changes that this request examined. */
+  readonly searched: number
+  readonly revision: number
+}
+
 export interface ChangeRow {
   readonly changeId: string
   readonly kind: string

@@ -1,7 +1,7 @@
 /** Gives the page of an example cluster the keys of its people. No other route serves a private key. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { isLoopback, parseAddress } from '../../../base/address.js'
-import { isAdmitted, onPagePort } from '../http/index.js'
+import { isAdmitted, onPagePort, pageOnly } from '../http/index.js'
 
 export interface ExampleAnswer {
   /** Empty for a real cluster, and for every caller but a browser or program on the node's own machine. */
@@ -16,7 +16,7 @@ export function addExampleRoute(
 ): void {
   const isLocalOnly = isLoopback(parseAddress(listen)?.host ?? '')
   const people = isLocalOnly ? [...keys].map(([id, keyFile]) => ({ id, keyFile })) : []
-  server.get('/example', (request): ExampleAnswer => ({
+  server.get('/example', { config: pageOnly }, (request): ExampleAnswer => ({
     people: isAdmitted(request, 'loopback') && isDirect(request) ? people : [],
   }))
 }

@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { CountersignError, systemCodeOf } from '../../../base/errors.js'
 import type { Exporter, SignalsPort } from '../../node/ports/index.js'
 import { exportBytesMax } from './limits.js'
+import { operations } from './operations.js'
 
 const mediaTypes = ['application/json', 'application/x-protobuf']
 
@@ -19,6 +20,7 @@ export function addExportRoute(server: FastifyInstance, signals: SignalsPort): v
       '/v1/metrics',
       {
         bodyLimit: exportBytesMax,
+        config: operations.exportMetrics,
         onRequest: (request, _reply, next) => {
           const [, token = ''] = /^bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
           const exporter = signals.exporter(token)

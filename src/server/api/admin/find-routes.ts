@@ -3,14 +3,16 @@ import type { Steps } from '../../../base/steps.js'
 import { deploymentLimits, deploymentsPrefix } from '../../../domain/deployments/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { ChangeSearch, RolledBack } from '../../../domain/queries/index.js'
+import type { ChangeSearch } from '../../../domain/queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, readFor, withQuery, type RouteRow } from '../http/index.js'
 import { readInSlices, type ViewClock } from '../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
-import { changeRows, searchInSteps, type ChangeRow } from './changes-view.js'
+import { changeRows, searchInSteps, type SearchAnswer } from './changes-view.js'
 import { deploymentsView, type DeploymentsAnswer } from './deployments-view.js'
+import type { RollbacksAnswer } from './incident-view.js'
 import { rollbackNoticeMs, rollbacksShownMax, searchLengthMax } from './limits.js'
+import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 import { waitingView } from './waiting-view.js'
 
@@ -30,21 +32,6 @@ export const findRoutes: readonly RouteRow[] = [
   },
 ]
 
-export interface SearchAnswer {
-  /** A short or empty list is not the end: only a null `next` is. */
-  readonly changes: readonly ChangeRow[]
-  /** Pass as `cursor` to continue. Null once every change has been searched. */
-  readonly next: string | null
-  /** The number of changes that this request examined. */
-  readonly searched: number
-  readonly revision: number
-}
-
-export interface RollbacksAnswer {
-  readonly rollbacks: readonly RolledBack[]
-  readonly revision: number
-}
-
 interface SearchQuery {
   readonly limit: number
   readonly q?: string
@@ -60,7 +47,12 @@ interface SearchQuery {
   readonly cursor?: string
 }
 
-const moment = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER } as const
+const moment = {
+  description: 'Milliseconds since the Unix epoch.',
+  type: 'integer',
+  minimum: 0,
+  maximum: Number.MAX_SAFE_INTEGER,
+} as const
 
 const searching = {
   limit: changeFilters.limit,
@@ -79,7 +71,7 @@ export function addFindRoutes(
 ): void {
   server.get<{ Querystring: SearchQuery }>(
     '/search',
-    withQuery({
+    withQuery(operations.search, {
       ...changeFilters,
       ...searching,
       order: { type: 'string', enum: ['opened', 'decided'] },
@@ -97,13 +89,13 @@ export function addFindRoutes(
   )
   server.get<{ Querystring: { person?: string; limit: number } }>(
     '/waiting',
-    withQuery({ limit: changeFilters.limit, person: changeFilters.author }),
+    withQuery(operations.waiting, { limit: changeFilters.limit, person: changeFilters.author }),
     (request, reply) =>
       waitingView(readerOf(request), { ...request.query, ...readFor(reply) }, clock().nowMs),
   )
   server.get<{ Querystring: { path?: string; change?: string } }>(
     '/rollbacks',
-    withQuery({
+    withQuery(operations.rollbacks, {
       path: changeFilters.prefix,
       change: { type: 'string', pattern: '^[0-9a-f]{32}$' },
     }),
@@ -130,7 +122,7 @@ export function addDeploymentsRoute(
   const target = { type: 'string', maxLength: deploymentLimits.targetBytesMax } as const
   server.get<{ Querystring: SearchQuery & { readonly target?: string } }>(
     '/deployments',
-    withQuery({ ...searching, target }),
+    withQuery(operations.deployments, { ...searching, target }),
     async (request, reply): Promise<DeploymentsAnswer> => {
       admit(request, callers)
       const { node } = readerOf(request)

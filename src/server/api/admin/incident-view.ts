@@ -6,7 +6,12 @@ import type { Steps } from '../../../base/steps.js'
 import { medianOf } from '../../../domain/incidents/index.js'
 import type { ConfigReads, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import { decodeDetached, type Json } from '../../../core/signing/index.js'
-import type { ChangeView, DetectionView, IncidentView } from '../../../domain/queries/index.js'
+import type {
+  ChangeView,
+  DetectionView,
+  IncidentView,
+  RolledBack,
+} from '../../../domain/queries/index.js'
 import { changesPage, rowsOf } from '../reading/index.js'
 import {
   candidatesShownMax,
@@ -24,6 +29,11 @@ export interface IncidentAnswer extends Omit<IncidentView, 'detections'> {
   readonly detections: readonly DetectionAnswer[]
   /** What the rollback of a deployment leaves as it is. */
   readonly keepsRunning?: string
+}
+
+export interface RollbacksAnswer {
+  readonly rollbacks: readonly RolledBack[]
+  readonly revision: number
 }
 
 export interface StepBefore {

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { SignedRequest } from '../../../client/api/invitations/index.js'
 import { copyKeyDescription } from '../../../core/signing/index.js'
-import { withQuery, type RouteRow } from '../http/index.js'
+import { pageOnly, withQuery, type RouteRow } from '../http/index.js'
 import {
   governedIn,
   requestTextMax,
@@ -43,7 +43,7 @@ export function addJoinRoutes(
   // A browser can sign only with a passkey whose id it is told, so this is open even in a private cluster.
   server.get<{ Querystring: { readonly person: string } }>(
     '/passkeys',
-    withQuery({ person: id }, ['person']),
+    withQuery(pageOnly, { person: id }, ['person']),
     (request): PasskeysAnswer => {
       const keys = [...governedIn(readerOf(request).node.present).keys()].filter(
         ({ person, status, authenticator }) =>
@@ -56,7 +56,7 @@ export function addJoinRoutes(
   )
   server.get<{ Querystring: RequestsQuery }>(
     '/join-requests',
-    withQuery(parameters),
+    withQuery(pageOnly, parameters),
     async (request) => {
       readerOf(request).node.refuseOutsider()
       return { requests: (await port?.mailbox.list(request.query)) ?? [] }
@@ -65,7 +65,7 @@ export function addJoinRoutes(
   if (port === undefined || messages === undefined) return
   server.post<{ Body: SignedRequest }>(
     '/join-requests',
-    { ...senderChecks(messages, readerOf), bodyLimit: requestTextMax },
+    { ...senderChecks(messages, readerOf), bodyLimit: requestTextMax, config: pageOnly },
     async ({ body }) => {
       const { rivals } = await port.mailbox.handIn(body)
       port.passOn(body)

@@ -5,7 +5,7 @@ import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { LoginStart } from '../../../client/login/index.js'
 import type { LoginKey, Confirmed } from '../../../domain/wording/review/index.js'
-import { refuseOtherPages, senderOf, type RouteRow } from '../http/index.js'
+import { pageOnly, refuseOtherPages, senderOf, type RouteRow } from '../http/index.js'
 import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../login/index.js'
 
 export const loginRoutes: readonly RouteRow[] = [
@@ -44,14 +44,14 @@ export function addLoginRoutes(
   admitReader: (request: FastifyRequest) => void,
 ): void {
   if (logins === undefined) {
-    server.get('/login', (): LoginAnswer => ({}))
+    server.get('/login', { config: pageOnly }, (): LoginAnswer => ({}))
     return
   }
   // Without a path, the cookie holds for the folder of this route, wherever a proxy has mounted it.
   const cookie = (value: string, lifeMs: number, isSecure: boolean): string =>
     `${cookieOf(logins.clusterId)}=${value}; Max-Age=${lifeMs / 1000}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
 
-  server.get('/login', (request): LoginAnswer => {
+  server.get('/login', { config: pageOnly }, (request): LoginAnswer => {
     const email = sessionIn(request, logins)?.email
     const person = email === undefined ? undefined : logins.ownersOf(email)[0]?.id
     return definedFields({ issuer: logins.settings?.issuer, email, person })
@@ -75,7 +75,7 @@ export function addLoginRoutes(
       return { idToken }
     },
   )
-  server.delete('/login', (request, reply) => {
+  server.delete('/login', { config: pageOnly }, (request, reply) => {
     refuseOtherPages(request)
     return reply.header('set-cookie', cookie('', 0, false)).send({})
   })
@@ -100,6 +100,7 @@ function withTexts(
   return {
     schema: { body: { type: 'object', additionalProperties: false, required, properties } },
     bodyLimit: loginBodyBytesMax,
+    config: pageOnly,
     onRequest(request, _reply, done) {
       refuseOtherPages(request)
       done()

@@ -5,6 +5,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { CountersignError } from '../../../base/errors.js'
+import { pageOnly } from '../http/index.js'
 
 /** Matches fonts and script chunks, whose names contain a hash of their content. */
 const isNamedByContent = /-([A-Z0-9]{8}|[a-f0-9]{8})\.(js|woff2)$/
@@ -17,9 +18,10 @@ export function addPageRoutes(server: FastifyInstance): void {
   const folder = folderOfPage()
   const names = readdirSync(folder).filter((name) => name !== 'index.html')
   const senders = new Map(names.map((name) => [name, senderOf(folder, name)]))
+  const options = { config: pageOnly }
   // Receipts and the manual link to `/verify`.
-  for (const route of ['/', '/verify']) server.get(route, senderOf(folder, 'index.html'))
-  server.get<{ Params: { name: string } }>('/page/:name', (request, reply) => {
+  for (const route of ['/', '/verify']) server.get(route, options, senderOf(folder, 'index.html'))
+  server.get<{ Params: { name: string } }>('/page/:name', options, (request, reply) => {
     const send = senders.get(request.params.name)
     if (send === undefined) reply.callNotFound()
     return send?.(request, reply)

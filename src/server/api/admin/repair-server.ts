@@ -1,11 +1,20 @@
 /** The status endpoint while a node repairs its log. It serves only the repair's progress and its metrics. */
-import Fastify from 'fastify'
+import Fastify, { type FastifyInstance } from 'fastify'
 import { CountersignError } from '../../../base/errors.js'
 import type { RepairFacts } from '../../node/ports/index.js'
-import { addProbes, answerError, listenOn, addSecurityHeaders } from '../http/index.js'
+import {
+  addProbes,
+  addSecurityHeaders,
+  answerError,
+  described,
+  listenOn,
+  metricsOperation,
+  statusOperation,
+} from '../http/index.js'
 import { bodyBytesMax, connectionsMax, requestTimeoutMs } from './limits.js'
 import { createRepairMetrics } from './metrics.js'
 import type { StatusServer } from './server.js'
+import { repairStatus } from './status-schemas.js'
 
 interface RepairStatusOptions {
   /** host:port; port 0 takes a free one. */
@@ -16,7 +25,12 @@ interface RepairStatusOptions {
 
 /** Starts listening. Throws CONFIG_INVALID if the address cannot be used. */
 export async function startRepairStatus(options: RepairStatusOptions): Promise<StatusServer> {
-  const { listen, nodeId, facts } = options
+  const server = createRepairServer(options)
+  const url = await listenOn(server, options.listen, 'status')
+  return { url, close: () => server.close() }
+}
+
+export function createRepairServer({ nodeId, facts }: RepairStatusOptions): FastifyInstance {
   const server = Fastify({
     bodyLimit: bodyBytesMax,
     requestTimeout: requestTimeoutMs,
@@ -33,14 +47,14 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
   addProbes(server, { isReady: () => false, whyNotReady })
   const text = `${nodeId} is repairing its log.`
   const reasons = [{ kind: 'repairing', text, detail: 'Keep the other nodes running.' }]
-  server.get('/status', () => ({
+  server.get('/status', { config: described(statusOperation(repairStatus)) }, () => ({
     verdict: { state: 'unavailable', summary: text, reasons },
     node: { id: nodeId, ready: false },
     state: 'repairing',
     ...facts(),
   }))
   const metrics = createRepairMetrics(facts)
-  server.get('/metrics', async (_request, reply) =>
+  server.get('/metrics', { config: described(metricsOperation) }, async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.text()),
   )
   server.addHook('onClose', (_server, done) => {
@@ -48,6 +62,5 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
     done()
   })
   server.setNotFoundHandler((_request, reply) => answerError(reply, whyNotReady()))
-  const url = await listenOn(server, listen, 'status')
-  return { url, close: () => server.close() }
+  return server
 }

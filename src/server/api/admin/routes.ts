@@ -10,7 +10,16 @@ import type {
   SignalsPort,
 } from '../../node/ports/index.js'
 import { servesLogToAll, type NodeReads } from '../access/index.js'
-import { addProbes, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
+import {
+  addProbes,
+  described,
+  metricsOperation,
+  pageOnly,
+  readFor,
+  securityHeaders,
+  withQuery,
+  type RouteRow,
+} from '../http/index.js'
 import type { Maintenance } from '../maintenance/index.js'
 import { incidentsPage, readInSlices, type ViewClock } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
@@ -22,6 +31,7 @@ import { incidentAnswer, signalsAround } from './incident-view.js'
 import { joinRoutes } from './join-routes.js'
 import type { LiveStreams } from './live-streams.js'
 import type { Metrics } from './metrics.js'
+import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 import { statusView, type StatusView } from './status-view.js'
 import { timelineRoutes } from './timeline-routes.js'
@@ -42,19 +52,27 @@ const immutable = 'public, max-age=31536000, immutable'
  */
 function addAuditLogRoutes(server: FastifyInstance, parts: RouteParts): void {
   const { audit } = parts.node
-  server.get(`${prefix}checkpoint`, async (_request, reply) => {
-    await audit.upToDate()
-    const note = audit.checkpoint()
-    if (note !== null) return sendCheckpoint(reply, note)
-    const message = 'The audit log has no certified checkpoint yet.'
-    throw new CountersignError('NOT_CERTIFIED', message)
-  })
-  server.get(`${witnessedPrefix}checkpoint`, (_request, reply) => {
-    const note = audit.witnessed()
-    if (note !== null) return sendCheckpoint(reply, note)
-    const message = 'No external witness has cosigned a checkpoint for this node yet.'
-    throw new CountersignError('UNWITNESSED', message)
-  })
+  server.get(
+    `${prefix}checkpoint`,
+    { config: operations.log.checkpoint },
+    async (_request, reply) => {
+      await audit.upToDate()
+      const note = audit.checkpoint()
+      if (note !== null) return sendCheckpoint(reply, note)
+      const message = 'The audit log has no certified checkpoint yet.'
+      throw new CountersignError('NOT_CERTIFIED', message)
+    },
+  )
+  server.get(
+    `${witnessedPrefix}checkpoint`,
+    { config: operations.witnessedLog.checkpoint },
+    (_request, reply) => {
+      const note = audit.witnessed()
+      if (note !== null) return sendCheckpoint(reply, note)
+      const message = 'No external witness has cosigned a checkpoint for this node yet.'
+      throw new CountersignError('UNWITNESSED', message)
+    },
+  )
   const read = oneAtATime((path) => audit.resource(path))
   for (const each of [prefix, witnessedPrefix]) addResources(server, parts, each, read)
 }
@@ -85,7 +103,8 @@ function addResources(
 ): void {
   const { node, admitToLog, isLogOpen } = parts
   const { audit } = node
-  server.get(`${base}*`, async (request, reply) => {
+  const { resource: config } = base === prefix ? operations.log : operations.witnessedLog
+  server.get(`${base}*`, { config }, async (request, reply) => {
     // Use the raw URL, so that percent-encoding cannot give a resource a second name.
     const path = request.url.slice(base.length)
     const isHashes = parsePath(path)?.kind === 'hashes'
@@ -244,13 +263,17 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     whyNotReady: () => explainNotReady(statusView(node.status(), clock())),
     hasPage: true,
   })
-  server.get('/status', (request) => statusView(readerOf(request).node.status(), clock(), parts))
-  server.get<{ Querystring: ChangesQuery }>('/changes', withQuery(changesQuery), (request, reply) =>
-    readChanges(readerOf(request).node, filterOf(node, request.query), reply),
+  server.get('/status', { config: operations.status }, (request) =>
+    statusView(readerOf(request).node.status(), clock(), parts),
+  )
+  server.get<{ Querystring: ChangesQuery }>(
+    '/changes',
+    withQuery(pageOnly, changesQuery),
+    (request, reply) => readChanges(readerOf(request).node, filterOf(node, request.query), reply),
   )
   server.get<{ Querystring: Pick<ChangesQuery, 'limit' | 'before'> }>(
     '/incidents',
-    withQuery(incidentsQuery),
+    withQuery(operations.incidents, incidentsQuery),
     async (request, reply) => {
       const { query } = request
       const { value, firstRevision: revision } = await readInSlices(
@@ -264,12 +287,12 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   )
   addFindRoutes(server, readerOf, clock)
   addIncidentRoutes(server, parts)
-  server.get('/metrics', async (_request, reply) =>
+  server.get('/metrics', { config: described(metricsOperation) }, async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.text()),
   )
   server.get<{ Params: { changeId: string }; Querystring: { lineage?: string } }>(
     '/receipts/:changeId',
-    { schema: { params: changeParams } },
+    { schema: { params: changeParams }, config: operations.receipt },
     async (request, reply) => {
       const lineage = request.query.lineage === 'true'
       const how = { level: 'certified', consistency: 'local', lineage } as const
@@ -279,7 +302,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   )
   addAuditLogRoutes(server, parts)
   if (signals !== undefined) addExportRoute(server, signals)
-  server.get('/events', { exposeHeadRoute: false }, (request, reply) => {
+  server.get('/events', { exposeHeadRoute: false, config: pageOnly }, (request, reply) => {
     // Check before hijacking the reply, so that fastify sends the refusal as an ordinary error.
     const stream = live.streamFor(request)
     reply.hijack()
@@ -308,7 +331,7 @@ function addIncidentRoutes(
   }
   server.get<{ Params: { changeId: string } }>(
     '/incidents/:changeId',
-    { schema },
+    { schema, config: operations.incident },
     async (request) => {
       const { node } = readerOf(request)
       const { changeId } = request.params
@@ -321,7 +344,7 @@ function addIncidentRoutes(
   )
   server.get<{ Params: { changeId: string } }>(
     '/incidents/:changeId/signals',
-    { schema },
+    { schema, config: operations.incidentSignals },
     async (request, reply) => {
       const { node } = readerOf(request)
       const { changeId } = request.params

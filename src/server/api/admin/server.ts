@@ -18,6 +18,7 @@ import {
   keepAliveTimeoutMs,
   requestTimeoutMs,
 } from './limits.js'
+import { operations } from './operations.js'
 import { addChangeRoute, addMessageRoutes, type MessagesPort } from './signing-routes.js'
 import {
   addConfigRoutes,
@@ -209,7 +210,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   const { genesis } = options
   if (genesis !== undefined) {
-    server.get('/genesis', (_request, reply) =>
+    server.get('/genesis', { config: operations.genesis }, (_request, reply) =>
       reply.type('application/json; charset=utf-8').send(canonicalText(asJson(genesis))),
     )
   }

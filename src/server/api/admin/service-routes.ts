@@ -6,6 +6,7 @@ import type { ServiceQuery } from '../../../domain/queries/index.js'
 import { admit, Encoded, readFor, sendJson } from '../http/index.js'
 import { readFewAtOnce, type ViewClock } from '../reading/index.js'
 import { getService, listServices } from '../reports/index.js'
+import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 
 const querystring = {
@@ -20,7 +21,7 @@ export function addServiceViewRoutes(
   units: UnitsPort,
   clock: () => ViewClock,
 ): void {
-  server.get('/services', async (request, reply) => {
+  server.get('/services', { config: operations.services }, async (request, reply) => {
     admit(request, readers.callers)
     const { node } = readers.of(request)
     const { value, revision } = await readFewAtOnce(
@@ -35,7 +36,7 @@ export function addServiceViewRoutes(
   })
   server.get<{ Querystring: ServiceQuery }>(
     '/service',
-    { schema: { querystring } },
+    { schema: { querystring }, config: operations.service },
     async (request, reply) => {
       admit(request, readers.callers)
       const { value, revision } = await readFewAtOnce(

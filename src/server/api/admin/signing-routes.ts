@@ -46,12 +46,13 @@ import type {
 import type { CheckResultView, CheckView } from '../../../core/state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import {
-  senderOf,
-  refuseOtherPages,
   admit,
   Encoded,
   fromThrown,
+  pageOnly,
   readFor,
+  refuseOtherPages,
+  senderOf,
   sendJson,
 } from '../http/index.js'
 import { changesPage, readInSlices } from '../reading/index.js'
@@ -116,7 +117,7 @@ export function addChangeRoute(
 ): void {
   server.get<{ Params: { changeId: string }; Querystring: { asker?: string } }>(
     '/changes/:changeId',
-    { schema: changeSchema },
+    { schema: changeSchema, config: pageOnly },
     async (request, reply) => {
       admit(request, callers)
       const { changeId } = request.params
@@ -319,6 +320,7 @@ export function addMessageRoutes(
     ...senderChecks(port, readers.of),
     schema: messageSchema,
     bodyLimit: proposalBytesMax,
+    config: pageOnly,
   }
   server.post<{ Body: Body }>('/messages', guarded, async ({ body }) => {
     const message = await inOwnSlice(() => messageIn(body, acceptedTypes))

@@ -5,6 +5,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { admit, Encoded, readFor, sendJson } from '../http/index.js'
 import { listStanding, readInSlices, type ViewClock } from '../reading/index.js'
+import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 
 export function addStandingRoute(
@@ -12,7 +13,7 @@ export function addStandingRoute(
   readers: { readonly of: ReaderOf; readonly callers: ConfigCallers },
   clock: () => ViewClock,
 ): void {
-  server.get('/standing', async (request, reply) => {
+  server.get('/standing', { config: operations.standing }, async (request, reply) => {
     admit(request, readers.callers)
     const { value, firstRevision: revision } = await readInSlices(
       readers.of(request).node,

@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { CountersignError } from '../../../base/errors.js'
 import type { Steps } from '../../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
-import type { ConfigReads, NodeFailure, SignalFacts, SignalsPort } from '../../node/ports/index.js'
+import type { ConfigReads, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import type { FreezeSpan, Period, TimelineEvents } from '../../../domain/queries/index.js'
 import { isAdmitted, readFor, withQuery, type RouteRow } from '../http/index.js'
 import { readInSlices, type ViewClock } from '../reading/index.js'
@@ -15,7 +15,9 @@ import {
   timelineExaminedMax,
   timelineSeriesMax,
 } from './limits.js'
+import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
+import type { FreezeRow, FreezesAnswer, TimelineAnswer, TimelineSeries } from './timeline-view.js'
 
 export const timelineRoutes: readonly RouteRow[] = [
   {
@@ -24,41 +26,6 @@ export const timelineRoutes: readonly RouteRow[] = [
   },
   { path: '/freezes', what: 'the freezes that hold now or begin within a day' },
 ]
-
-/** The reason is a value, so it is null for a caller that may not read the configuration on this port. */
-export interface FreezeRow extends Omit<FreezeSpan, 'reason'> {
-  readonly reason: string | null
-}
-
-export interface FreezesAnswer {
-  readonly freezes: readonly FreezeRow[]
-  readonly nowMs: number
-}
-
-export interface TimelineSeries extends Pick<
-  SignalFacts,
-  'name' | 'unit' | 'direction' | 'intervalMs' | 'threshold' | 'alert'
-> {
-  readonly source: string
-  readonly times: readonly number[]
-  /** Null where the source was queried and had no value. */
-  readonly values: readonly (number | null)[]
-  /** The time of the oldest sample that this node has of the source, also outside the period. */
-  readonly keptFrom: number | null
-}
-
-export interface TimelineAnswer extends Period, TimelineEvents, FreezesAnswer {
-  /** Samples and failures are what this node has seen since it started. */
-  readonly node: { readonly id: string; readonly startedAtMs: number }
-  readonly failures: readonly NodeFailure[]
-  /** One for each source. Bad signals come first. */
-  readonly series: readonly TimelineSeries[]
-  /** The names of all signals. */
-  readonly signals: readonly string[]
-  /** With `only=events`: the line of difference of the newest changes, by id. */
-  readonly differences: Readonly<Record<string, string>>
-  readonly revision: number
-}
 
 interface TimelineRequest {
   /** The length of the period in milliseconds, if `from` is not given. */
@@ -74,10 +41,20 @@ interface TimelineRequest {
 }
 
 /** The last moment that a `Date` can hold. */
-const moment = { type: 'integer', minimum: 0, maximum: 8.64e15 } as const
+const moment = {
+  description: 'Milliseconds since the Unix epoch.',
+  type: 'integer',
+  minimum: 0,
+  maximum: 8.64e15,
+} as const
 
 const parameters = {
-  last: { ...moment, minimum: 1, default: 3_600_000 },
+  last: {
+    ...moment,
+    description: 'Milliseconds before `to`, without `from`.',
+    minimum: 1,
+    default: 3_600_000,
+  },
   from: moment,
   to: moment,
   limit: { type: 'integer', minimum: 1, maximum: timelineEventsMax, default: timelineEventsMax },
@@ -104,7 +81,7 @@ export function addTimelineRoutes(
   }
   server.get<{ Querystring: TimelineRequest }>(
     '/timeline',
-    withQuery(parameters),
+    withQuery(operations.timeline, parameters),
     async (request, reply): Promise<TimelineAnswer> => {
       const { node } = readers.of(request)
       const { limit, prefix, signal, only } = request.query
@@ -140,17 +117,21 @@ export function addTimelineRoutes(
       }
     },
   )
-  server.get('/freezes', async (request, reply): Promise<FreezesAnswer> => {
-    const { nowMs } = clock()
-    const query = { from: nowMs, to: nowMs + freezeNoticeMs, examinedMax: 0 }
-    const { value } = await readInSlices(
-      readers.of(request).node,
-      readFor(reply),
-      (now: () => ConfigReads) => now().freezes(query),
-    )
-    // The earliest are kept, because those hold now.
-    return { freezes: rowsOf(request, value.slice(0, timelineEventsMax)), nowMs }
-  })
+  server.get(
+    '/freezes',
+    { config: operations.freezes },
+    async (request, reply): Promise<FreezesAnswer> => {
+      const { nowMs } = clock()
+      const query = { from: nowMs, to: nowMs + freezeNoticeMs, examinedMax: 0 }
+      const { value } = await readInSlices(
+        readers.of(request).node,
+        readFor(reply),
+        (now: () => ConfigReads) => now().freezes(query),
+      )
+      // The earliest are kept, because those hold now.
+      return { freezes: rowsOf(request, value.slice(0, timelineEventsMax)), nowMs }
+    },
+  )
 }
 
 function periodOf(query: TimelineRequest, nowMs: number): Period {

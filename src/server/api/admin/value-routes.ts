@@ -6,7 +6,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { EntryView, HistoryView } from '../../../domain/queries/index.js'
 import type { NodeReads } from '../access/index.js'
-import { admit, Encoded, readFor, sendJson, withQuery } from '../http/index.js'
+import { admit, Encoded, pageOnly, readFor, sendJson, withQuery } from '../http/index.js'
 import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
 import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
@@ -75,7 +75,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: ListQuery }>(
     '/values',
-    withQuery(listQuery),
+    withQuery(pageOnly, listQuery),
     async (request, reply): Promise<ValuesAnswer> => {
       const node = admitted(request)
       const { q, in: within, prefix: given, ...page } = request.query
@@ -95,7 +95,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: { readonly path: string } }>(
     '/values/current',
-    withQuery({ path: pathSchema }, ['path']),
+    withQuery(pageOnly, { path: pathSchema }, ['path']),
     async (request, reply): Promise<CurrentAnswer> => {
       const node = admitted(request)
       const path = requirePath(request.query.path)
@@ -110,7 +110,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: Omit<ListQuery, 'q' | 'in'> }>(
     '/values/entries',
-    withQuery({ prefix: listQuery.prefix, after: pathSchema, limit: listQuery.limit }),
+    withQuery(pageOnly, { prefix: listQuery.prefix, after: pathSchema, limit: listQuery.limit }),
     async (request, reply): Promise<EntriesAnswer> => {
       const node = admitted(request)
       const prefix = requirePrefix(request.query.prefix)
@@ -124,7 +124,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: HistoryQuery }>(
     '/values/history',
-    withQuery(historyQuery, ['path']),
+    withQuery(pageOnly, historyQuery, ['path']),
     async (request, reply) => {
       const node = admitted(request)
       const { limit, before = Number.MAX_SAFE_INTEGER } = request.query

@@ -28,6 +28,7 @@ import {
   type StreamPosition,
   type ConfigRequest,
 } from './config-streams.js'
+import { configOperations } from './config-operations.js'
 import { treeAnswer } from './config-tree.js'
 import { entriesListedMax, listBytesMax, longestWaitMs, type ConfigHttpLimits } from './limits.js'
 
@@ -47,14 +48,40 @@ const query = {
   type: 'object',
   additionalProperties: false,
   properties: {
-    wait: { type: 'string', maxLength: 20 },
+    wait: {
+      description: 'With `If-None-Match`, waits this long for a change, such as `30s`.',
+      type: 'string',
+      maxLength: 20,
+    },
     limit: { type: 'integer', minimum: 1, maximum: entriesListedMax, default: entriesListedMax },
-    tree: { type: 'string', enum: ['', 'true', '1'] },
-    after: { type: 'string', maxLength: 1024 },
-    since: { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER },
-    consumer: { type: 'string', maxLength: 63 },
-    unit: { type: 'string', pattern: wordForm },
+    tree: {
+      description: 'Asks for a prefix as one nested object.',
+      type: 'string',
+      enum: ['', 'true', '1'],
+    },
+    after: {
+      description: 'The path after which a list continues.',
+      type: 'string',
+      maxLength: 1024,
+    },
+    since: {
+      description: 'The revision after which a stream starts.',
+      type: 'integer',
+      minimum: 0,
+      maximum: Number.MAX_SAFE_INTEGER,
+    },
+    consumer: {
+      description: 'The name that the calling service gives itself.',
+      type: 'string',
+      maxLength: 63,
+    },
+    unit: {
+      description: "The caller's process or host, which decides its stage in a rollout.",
+      type: 'string',
+      pattern: wordForm,
+    },
     label: {
+      description: 'The labels of the replica, each as `name=value`.',
       type: 'array',
       maxItems: readerLabelsMax,
       items: { type: 'string', pattern: labelForm },
@@ -65,17 +92,11 @@ const query = {
 interface Query {
   readonly wait?: string
   readonly limit: number
-  /** Asks for a prefix as one nested object. */
   readonly tree?: string
-  /** The path after which a list continues. */
   readonly after?: string
-  /** The revision after which a stream starts. */
   readonly since?: number
-  /** The name that the calling service gives itself. */
   readonly consumer?: string
-  /** The caller's process or host, which decides its stage in a rollout. */
   readonly unit?: string
-  /** The labels of the unit, each as `name=value`. */
   readonly label?: readonly string[]
 }
 
@@ -112,7 +133,7 @@ export function serveConfig(server: FastifyInstance, options: ConfigReaders): Co
   server.get<{ Querystring: Query }>(
     `${routePrefix}/*`,
     // Fastify also routes HEAD requests here.
-    { schema: { querystring: query } },
+    { schema: { querystring: query }, config: configOperations },
     async (request, reply) => {
       if (wantsEvents(request)) {
         stream(request, reply)

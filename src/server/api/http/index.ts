@@ -1,6 +1,35 @@
 export { addConfigRoutes } from './cluster-config-routes.js'
 export { serveConfig } from './config-routes.js'
 export type { ConfigSource } from './config-streams.js'
+export {
+  answerWith,
+  described,
+  emptyAnswer,
+  leftOut,
+  metricsOperation,
+  pageOnly,
+  statusOperation,
+  withBearerToken,
+  type Operation,
+  type Security,
+} from './described.js'
+export {
+  anyJson,
+  anyObject,
+  boolean,
+  explained,
+  integer,
+  listOf,
+  number,
+  objectOf,
+  objects,
+  optional,
+  orNull,
+  text,
+  texts,
+  type Fields,
+  type Schema,
+} from './json-schemas.js'
 export { addProbes } from './probes.js'
 export { addReportRoute } from './report-route.js'
 export {

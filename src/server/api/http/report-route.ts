@@ -8,6 +8,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import { envelopeFromJson, type Json } from '../../../core/signing/index.js'
 import type { Callers } from '../access/index.js'
 import type { ReportIntake } from '../reports/index.js'
+import { reportOperations } from './config-operations.js'
 import { admit, whyNotLocal } from './requests.js'
 
 export function addReportRoute(
@@ -29,7 +30,8 @@ export function addReportRoute(
       parsed(null, body)
     })
     // An envelope holds its body in base64.
-    scope.post('/reports', { bodyLimit: 2 * limits.reportBytesMax }, async (request, reply) => {
+    const route = { bodyLimit: 2 * limits.reportBytesMax, config: reportOperations }
+    scope.post('/reports', route, async (request, reply) => {
       admit(request, callers, 'http.config', remedy)
       refuse?.()
       const json = jsonIn(request.body)

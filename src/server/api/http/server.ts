@@ -1,4 +1,4 @@
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { FastifyContextConfig, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parseAddress } from '../../../base/address.js'
 import { errorTable, type ErrorCode } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
@@ -33,9 +33,13 @@ export interface RouteRow {
 }
 
 /** Returns the options of a route whose query has these parameters and no others. */
-export function withQuery(properties: object, required?: readonly string[]) {
+export function withQuery(
+  config: FastifyContextConfig,
+  properties: object,
+  required?: readonly string[],
+) {
   const querystring = { type: 'object', additionalProperties: false, properties }
-  return { schema: { querystring: { ...querystring, ...(required && { required }) } } }
+  return { config, schema: { querystring: { ...querystring, ...(required && { required }) } } }
 }
 
 /** The response to an unknown route lists `routes`. */

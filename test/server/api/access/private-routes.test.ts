@@ -185,6 +185,7 @@ for (const [server, place] of Object.entries({ node, edge, 'edge without a key':
     if (place === node) t.equal((await fetch(`${place.url}/join-requests`)).status, 401)
     for (const route of ['healthz', 'readyz', 'status', 'metrics'])
       t.equal((await fetch(`${place.url}/${route}`)).status, 200, route)
+    t.equal((await fetch(place.url, { method: 'OPTIONS' })).status, 200, "HAProxy's check")
   })
 }
 
