@@ -76,7 +76,7 @@ async function unreadyEdge(t: Test): Promise<Checked> {
   above.showsCheckpoint = false
   const below = await edgeBelow(t, above.harness, { join: [above.address], directory: t.testdir() })
   return {
-    url: below.edge.url ?? '',
+    url: below.edge.url,
     async becomeReady() {
       above.showsCheckpoint = true
       while (below.completions() === 0) await delay(10)
@@ -141,8 +141,10 @@ await t.test("the page's port is ready only while the cluster is private", async
   await expectStatus(t, page, liveness, 200)
   await expectStatus(t, page, readiness, 403)
 
-  const filter = node.present.filterFor(null)
-  t.capture(node.present, 'filterFor', () => ({ ...filter, isOutsider: true }))
+  const outsider: unknown = Object.create(node.present.filterFor(null), {
+    isOutsider: { value: true },
+  })
+  t.capture(node.present, 'filterFor', () => outsider)
   for (const url of [page, status.url]) await expectStatus(t, url, [...liveness, ...readiness], 200)
 })
 
