@@ -2,11 +2,20 @@
 import type { FastifyInstance } from 'fastify'
 import { Gauge, type Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
-import { answerError } from '../../server/api/http/index.js'
+import {
+  addProbes,
+  anyObject,
+  described,
+  metricsOperation,
+  statusOperation,
+  type Schema,
+} from '../../server/api/http/index.js'
 import type { CopyStatus } from './copy.js'
 
 interface StatusRoutes {
   readonly status: () => CopyStatus
+  /** Describes the status in the OpenAPI document. */
+  readonly schema?: Schema
   readonly metrics: Registry
   /** What `/readyz` answers while the copy cannot advance, and while it is still loading. */
   readonly notReady: { readonly stuck: string; readonly loading: string }
@@ -34,7 +43,7 @@ export function addGauges<Status>(
 
 export function addStatusRoutes(
   server: FastifyInstance,
-  { status, metrics, notReady }: StatusRoutes,
+  { status, schema = anyObject, metrics, notReady }: StatusRoutes,
 ): void {
   new Gauge({
     name: 'countersign_reader_fresh',
@@ -47,17 +56,22 @@ export function addStatusRoutes(
       this.set({ why: why?.code ?? '' }, Number(isFresh))
     },
   })
-  server.get('/healthz', () => ({ status: 'ok' }))
-  server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs, stuck, freshness } = status()
+  addProbes(server, {
     // A stale copy stays ready: a probe must not take the last source of values out of service.
-    if (ready) return { ready, viewAgeMs, freshness }
-    const message = stuck ? `${notReady.stuck} ${stuck.message}` : notReady.loading
-    const details = { freshness: { ...freshness } }
-    return answerError(reply, new CountersignError('NODE_STARTING', message, { details }))
+    isReady: () => status().ready,
+    whileReady() {
+      const { viewAgeMs, freshness } = status()
+      return { viewAgeMs, freshness }
+    },
+    whyNotReady() {
+      const { stuck, freshness } = status()
+      const message = stuck ? `${notReady.stuck} ${stuck.message}` : notReady.loading
+      const details = { freshness: { ...freshness } }
+      return new CountersignError('NODE_STARTING', message, { details })
+    },
   })
-  server.get('/status', status)
-  server.get('/metrics', async (_request, reply) =>
+  server.get('/status', { config: described(statusOperation(schema)) }, status)
+  server.get('/metrics', { config: described(metricsOperation) }, async (_request, reply) =>
     reply.type(metrics.contentType).send(await metrics.metrics()),
   )
 }

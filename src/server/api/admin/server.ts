@@ -18,6 +18,7 @@ import {
   keepAliveTimeoutMs,
   requestTimeoutMs,
 } from './limits.js'
+import { operations } from './operations.js'
 import { addChangeRoute, addMessageRoutes, type MessagesPort } from './signing-routes.js'
 import {
   addConfigRoutes,
@@ -209,7 +210,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   const { genesis } = options
   if (genesis !== undefined) {
-    server.get('/genesis', (_request, reply) =>
+    server.get('/genesis', { config: operations.genesis }, (_request, reply) =>
       reply.type('application/json; charset=utf-8').send(canonicalText(asJson(genesis))),
     )
   }
@@ -223,12 +224,11 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
 }
 
 /** The page, and what tells of the node itself. `/config/*` refuses by itself, because a stream needs an event. */
-const routesOfRemovedNode =
-  /^\/(|verify|page\/.*|genesis|healthz|readyz|status|metrics|events|config\/\*)$/
+const routesOfRemovedNode = /^\/(|verify|page\/.*|genesis|status|metrics|events|config\/\*)$/
 
 function refuseOnRemovedNode(node: NodePort, { routeOptions, params }: FastifyRequest): void {
-  const { url = '' } = routeOptions
-  if (routesOfRemovedNode.test(url)) return
+  const { url = '', config } = routeOptions
+  if (config.probe !== undefined || routesOfRemovedNode.test(url)) return
   const { changeId } = params as { readonly changeId?: string }
   node.refuseClients(url === '/receipts/:changeId' ? { receiptOf: changeId } : {})
 }
