@@ -14,7 +14,7 @@ const withAnything = (options) =>
   new Proxy(options, { get: (_, name) => options[name] ?? anything })
 
 /**
- * The servers of the document. `file` exports the function `create`, which returns a fastify server that does not listen yet.
+ * The servers of the document. `file` exports the function `create`, which returns a fastify server that does not listen yet, by itself or as `server`.
  * It gets `options`, and a stand-in for all others. `tag` marks the server's operations.
  */
 const servers = [
@@ -33,6 +33,14 @@ const servers = [
     description: "An edge's HTTP port.",
     file: 'daemons/edge/http-server.js',
     create: 'createEdgeServer',
+  },
+  {
+    tag: 'replica',
+    url: 'http://127.0.0.1:7600',
+    description: "A replica's local port. It needs its own token, and opens secrets.",
+    file: 'daemons/local-port/server.js',
+    create: 'createLocalServer',
+    options: { token: '', prefixes: [] },
   },
 ]
 
@@ -86,7 +94,8 @@ async function routesOf(create) {
   const note = ({ fastify }) => fastify.addHook('onRoute', (route) => void routes.push(route))
   subscribe('fastify.initialization', note)
   try {
-    const server = create()
+    const made = create()
+    const server = 'addHook' in made ? made : made.server
     await server.ready()
     await server.close()
   } finally {

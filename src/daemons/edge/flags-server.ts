@@ -4,6 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { isPath } from '../../core/approval/index.js'
 import {
   addFailures,
+  addProbes,
   addSecurityHeaders,
   fastifyWithSchemasOnDemand,
   type RouteRow,
@@ -61,11 +62,7 @@ export function createFlagsServer(options: FlagsOptions): FlagsServer {
     events,
     unexpected,
   })
-  server.get('/healthz', () => ({ status: 'ok' }))
-  server.get('/readyz', () => {
-    if (isReady()) return { ready: true }
-    throw new CountersignError('NODE_STARTING', 'This edge is not ready.')
-  })
+  addProbes(server, { isReady })
   addFailures(server, routes, unexpected)
   const changed = (): void => {
     for (const prefix of events.prefixes) flags.refresh(prefix)

@@ -96,6 +96,7 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
       },
     },
   ).finally(restoreV8Settings)
+  port?.dateBy(() => source.freshness.ageMs)
   const { why } = source.freshness
   if (options.needsCurrentValues && why !== undefined) {
     const isDown = isOutage(why.code)

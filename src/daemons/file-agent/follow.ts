@@ -102,6 +102,7 @@ async function follow(options: AgentOptions): Promise<void> {
       },
     },
   })
+  options.port?.dateBy(() => feed.follower.freshness.ageMs)
   if (outage === undefined) await feed.list()
   if (isOnce) {
     if (outage) warn(`${staleError(outage, feed.revision).message} (${outage.code})`)

@@ -30,6 +30,7 @@ export class ServedValues implements ConfigSource {
   #paths: readonly string[]
   #revision: number
   readonly #firstRevision: number
+  readonly #ageMs: () => number
   /** The latest write of each path since the start, oldest first. A stream that resumes gets only these. */
   readonly #writes = new Map<string, Write>()
   readonly #listeners = new Set<(writes: readonly Write[]) => void>()
@@ -52,7 +53,8 @@ export class ServedValues implements ConfigSource {
     history: () => [],
   }
 
-  constructor(values: Values) {
+  constructor(values: Values, ageMs: () => number = () => 0) {
+    this.#ageMs = ageMs
     this.#values = values
     this.#paths = pathsOf(values)
     this.#firstRevision = this.#revision = Math.max(1, values.revision)
@@ -121,7 +123,8 @@ export class ServedValues implements ConfigSource {
   }
 
   status(): ReturnType<ConfigSource['status']> {
-    return { ready: true, machine: { appliedIndex: this.#revision }, audit: null }
+    const certified = { size: 0, ageMs: this.#ageMs() }
+    return { ready: true, machine: { appliedIndex: this.#revision }, audit: { certified } }
   }
 
   #writesAfter(revision: number): readonly Write[] {

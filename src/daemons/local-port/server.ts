@@ -11,6 +11,7 @@ import { flagsFolder } from '../../domain/flags/index.js'
 import { layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import {
   addFailures,
+  addProbes,
   fastifyWithSchemasOnDemand,
   nodeConfigLimits,
   serveConfig,
@@ -28,6 +29,8 @@ export interface LocalPort {
   readonly url: string
   /** From now on the port answers with these values, and with the secrets among them that are opened. */
   serve(values: Values, opened: OpenedValues): void
+  /** `ageMs` says how long ago a node has confirmed the values. Answers have it as `Age`. */
+  dateBy(ageMs: () => number): void
   close(): Promise<void>
 }
 
@@ -48,27 +51,28 @@ const routes: readonly RouteRow[] = [
   { path: '/readyz', what: '200 once the port has values' },
 ]
 
+const whyNotReady = (): CountersignError =>
+  new CountersignError('NODE_STARTING', 'This replica has no values yet. Try again in a moment.')
+
 /** Throws INPUT_INVALID if it cannot listen. */
 export async function openLocalPort(
   address: ServeAddress,
   options: PortOptions,
 ): Promise<LocalPort> {
-  const { server, serve } = createLocalServer(options)
-  return { url: await listenAt(server, address), serve, close: () => server.close() }
+  const { server, ...port } = createLocalServer(options)
+  return { ...port, url: await listenAt(server, address), close: () => server.close() }
 }
 
 export function createLocalServer({
   token,
   prefixes,
   unexpected,
-}: PortOptions): Pick<LocalPort, 'serve'> & { readonly server: FastifyInstance } {
+}: PortOptions): Pick<LocalPort, 'serve' | 'dateBy'> & { readonly server: FastifyInstance } {
   let served: { readonly source: ServedValues; readonly flags: Flags } | undefined
+  let ageMs = (): number => 0
   const current = (): NonNullable<typeof served> => {
     if (served !== undefined) return served
-    throw new CountersignError(
-      'NODE_STARTING',
-      'This replica has no values yet. Try again in a moment.',
-    )
+    throw whyNotReady()
   }
   const server = fastifyWithSchemasOnDemand({ forceCloseConnections: true })
   // An EventSource can send no header, and a URL may get into a log. So the stream has a token that opens nothing else.
@@ -90,19 +94,18 @@ export function createLocalServer({
     events,
     unexpected,
   })
-  server.get('/healthz', () => ({ status: 'ok' }))
-  server.get('/readyz', () => ({ ready: current().source.status().ready }))
+  addProbes(server, { isReady: () => served !== undefined, whyNotReady })
   addFailures(server, routes, unexpected)
 
   const flagFolders = prefixes.map((prefix) => prefix + flagsFolder)
   const serve: LocalPort['serve'] = (chosen, opened) => {
     const values = ownValues(prefixes, chosen, opened)
     const changed = served?.source.replace(values) ?? flagFolders
-    const source = served?.source ?? new ServedValues(values)
+    const source = served?.source ?? new ServedValues(values, () => ageMs())
     served = { source, flags: allFlagsIn(new LiveConfig(prefixes, values)) }
     if (changed.some((path) => covers(flagFolders, path))) events.announce('')
   }
-  return { server, serve }
+  return { server, serve, dateBy: (given) => (ageMs = given) }
 }
 
 /** A file agent also has the values of its files, which may be those of another program. */
@@ -125,8 +128,7 @@ function requireToken(server: FastifyInstance, token: string): void {
     is(whole, headers['x-api-key']) ||
     is(whole, headers.authorization?.replace(/^bearer +/i, '')) ||
     (routeOptions.url === eventsRoute && is(ofStream, (query as { token?: unknown }).token)) ||
-    routeOptions.url === '/healthz' ||
-    routeOptions.url === '/readyz'
+    routeOptions.config.probe !== undefined
   server.addHook('onRequest', (request, reply, done) => {
     void reply.header('cache-control', 'no-store')
     if (isAdmitted(request)) return done()

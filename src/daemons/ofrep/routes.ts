@@ -5,7 +5,7 @@ import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'
 import { User, type Evaluated } from '../../domain/flags/index.js'
-import { answerError, fromThrown, isTagKnown } from '../../server/api/http/index.js'
+import { answerError, fromThrown, isTagKnown, leftOut } from '../../server/api/http/index.js'
 import type { FlagEvents } from './events.js'
 import type { Flags } from './flags.js'
 import { contextBytesMax } from './limits.js'
@@ -13,6 +13,7 @@ import { contextBytesMax } from './limits.js'
 export const ofrepRoot = '/ofrep/v1/'
 export const eventsRoute = `${ofrepRoot}events`
 const flagsRoute = `${ofrepRoot}evaluate/flags`
+const config = leftOut('OFREP has a document of its own.')
 
 interface OfrepOptions {
   /** The prefix whose flags a request asks for. */
@@ -39,7 +40,7 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
     })
 
     // Some providers leave the slashes of a key unescaped.
-    scope.post(`${flagsRoute}/*`, (request, reply) => {
+    scope.post(`${flagsRoute}/*`, { config }, (request, reply) => {
       const [key = '', user] = [keyIn(request), userIn(request)]
       const found = flagsOf(prefixOf(request)).find(key)?.(user)
       if (found !== undefined)
@@ -49,7 +50,7 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
         .send({ key, errorCode: 'FLAG_NOT_FOUND', errorDetails: `There is no flag ${key}.` })
     })
 
-    scope.post(flagsRoute, (request, reply) => {
+    scope.post(flagsRoute, { config }, (request, reply) => {
       const [prefix, user] = [prefixOf(request), userIn(request)]
       const all = flagsOf(prefix).all()
       const body = JSON.stringify({
@@ -63,7 +64,7 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
       return reply.type('application/json; charset=utf-8').send(body)
     })
 
-    scope.get(eventsRoute, { exposeHeadRoute: false }, (request, reply) => {
+    scope.get(eventsRoute, { config, exposeHeadRoute: false }, (request, reply) => {
       const prefix = prefixOf(request)
       // nginx would otherwise hold the events back until its buffer is full.
       void reply.type('text/event-stream; charset=utf-8').header('x-accel-buffering', 'no').hijack()

@@ -19,15 +19,22 @@ export function valuesOf(revision: number, settings: Settings): Values {
   return new Values(revision, stored)
 }
 
-export async function openPort(t: Test, address: ServeAddress = { host: '127.0.0.1', port: 0 }) {
+export async function openPort(
+  t: Test,
+  address: ServeAddress = { host: '127.0.0.1', port: 0 },
+  ownToken = token,
+) {
   const port = await openLocalPort(address, {
-    token,
+    token: ownToken,
     prefixes,
     unexpected: (error) => t.error(error),
   })
   t.teardown(() => port.close())
   const get = (path: string, headers: object = {}, init: RequestInit = {}): Promise<Response> =>
-    fetch(port.url + path, { ...init, headers: { authorization: `Bearer ${token}`, ...headers } })
+    fetch(port.url + path, {
+      ...init,
+      headers: { authorization: `Bearer ${ownToken}`, ...headers },
+    })
   return {
     url: port.url,
     get,

@@ -93,12 +93,17 @@ await t.test('a flag that does harm reaches one stage, and is rolled back', asyn
     propose: { groups: ['operators'] },
     need: [{ count: 2, group: 'operators' }],
     bake: { for: '15m', overlap: 'allow', reports: { from: ['replicas'] } },
-    rollback: { plan: 'inverse', by: [{ count: 2, group: 'detectors' }] },
+    rollback: {
+      plan: 'inverse',
+      by: [
+        { count: 2, group: 'detectors' },
+        { count: 1, group: 'operators' },
+      ],
+    },
   }
-  await stage.carry('Believe the replicas', {
-    '/sys/groups/replicas': { name: 'replicas', purpose: 'Report', members: ['shop'] },
-    '/sys/policies/prod': { format: 1, rules: [rule] },
-  })
+  const group = { name: 'replicas', purpose: 'Report', members: ['shop'] }
+  await stage.carry('Replicas', { '/sys/groups/replicas': group })
+  await stage.carry('Believe them', { '/sys/policies/prod': { format: 1, rules: [rule] } })
   const [canary, other] = ['yes', 'no'].map((label) =>
     start(
       t,
@@ -134,7 +139,8 @@ await t.test('a trial has a port of its own', { skip: skipWithoutBubblewrap }, a
     const { value: change } = await stage.until(
       'the trial to end',
       () => stage.client.getChange(changeId),
-      ({ value: { trials = [] } }) => trials.some(({ results }) => results.length > 0),
+      ({ value: { trials = [] } }) =>
+        trials.some(({ results, isInterim }) => results.length > 0 && isInterim !== true),
       180_000,
     )
     t.match(change.trials, [{ state: expected }])

@@ -63,7 +63,7 @@ const events: Schema = {
 const headers = {
   ETag: explained(text, 'Pass it as `If-None-Match`.'),
   'Countersign-Revision': explained(integer, "The server's index."),
-  Age: explained(integer, 'Seconds since the nodes signed the latest checkpoint of this server.'),
+  Age: explained(integer, 'Seconds since the nodes last confirmed the values of this server.'),
 }
 
 const reading = {

@@ -10,6 +10,7 @@ import t, { type Test } from 'tap'
 import { composeReadToken } from '../../../../src/client/api/index.js'
 import { startRepairStatus } from '../../../../src/server/api/admin/index.js'
 import { pageOnly } from '../../../../src/server/api/http/index.js'
+import { openPort } from '../../../daemons/local-port/port-harness.js'
 import { repositoryRoot } from '../../../support/repository.js'
 import { serveCluster } from '../access/served-cluster.js'
 import { call, document, faultsOf, operations, type Request } from './openapi-client.js'
@@ -65,8 +66,13 @@ await countersign('rollback', undone, '--as=alice', '--comment=Back')
 await cluster.propose('propose', '--title=Open', '--set=/prod/shop/items=9')
 const changeId = await carry('propose', '--title=Active', '--set=/prod/shop/timeout=5')
 await cluster.client.receipt(changeId)
-const urls = { node: cluster.place.url, edge: (await cluster.startEdge('edge', '--as=bob')).url }
 const token = composeReadToken(await cluster.readerOf('alice'))
+const { modRevision } = (await cluster.client.get('/prod/shop/timeout')).value
+const localPort = await openPort(t, undefined, token)
+localPort.serve(modRevision - 1, { mode: 'fast' })
+localPort.serve(modRevision, { mode: 'fast', timeout: 5 })
+const edge = await cluster.startEdge('edge', '--as=bob')
+const urls = { node: cluster.place.url, edge: edge.url, replica: localPort.url }
 const { bundlePath } = await cluster.readLog()
 
 await t.test('the real servers have the routes of the document, and no unmarked one', async (t) => {
@@ -146,15 +152,20 @@ for (const [server, url] of Object.entries(urls)) {
       if (name === 'getService' && server === 'node')
         while (!(await call(url, 'listServices', {})).text.includes('"shop"')) await delay(50)
       if (tags.includes(server)) for (const one of requests) await expectAnswer(t, url, name, one)
-      else t.match((await call(url, name, requests[0]?.[1] ?? {})).text, 'UNKNOWN_ROUTE', name)
+      else {
+        const { text } = await call(url, name, requests[0]?.[1] ?? {})
+        // Without its token, a local port does not say which routes it has.
+        t.match(text, server === 'replica' ? 'TOKEN_NEEDED' : 'UNKNOWN_ROUTE', name)
+      }
     }
   })
 
   await t.test(`the events of the ${server} are as the document says`, async (t) => {
-    const since = String((await cluster.client.get('/prod/shop/timeout')).value.modRevision - 1)
+    const since = String(modRevision - 1)
     const answer = await call(url, 'listValues', {
       params: shop,
       query: { since },
+      token,
       headers: { accept: 'text/event-stream' },
       until: /event: change\n[^]*\n\n$/,
     })
