@@ -176,7 +176,9 @@ export class Supervisor implements UnitProgram {
     const run = this.#run
     if (run === undefined) return true
     if (this.#options.onChange !== 'restart') return false
-    return !isSameEnvironment(await this.#environments.of(values.plain()), run.environment)
+    // It may be asked before the check, which then says what is wrong.
+    const environment = await this.#environments.of(values.plain()).catch(() => undefined)
+    return environment === undefined || !isSameEnvironment(environment, run.environment)
   }
 
   async apply({ values, reason, outdated }: Step): Promise<'taken' | 'later'> {

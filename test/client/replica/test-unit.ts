@@ -94,6 +94,8 @@ export function testUnit(
     needsValues: false,
     rejects: 'rejected',
     isBlamed: true,
+    /** A path whose changes take no restart. */
+    inPlace: '',
     /** Replaces the usual check. */
     check: undefined as Program['check'] | undefined,
     refusal: null as CountersignError | null,
@@ -150,6 +152,10 @@ export function testUnit(
       const isBad = values.plain().some(([, value]) => value === 'bad')
       const isRefused = isBad || (world.needsValues && isUnset(values))
       return Promise.resolve(isRefused ? refusalBy(new Error('it is bad'), values, '/') : null)
+    },
+    interrupts(values) {
+      const paths = [...(unit.record.running?.values.editsTo(values).keys() ?? [])]
+      return Promise.resolve(paths.some((path) => path !== world.inPlace))
     },
     apply({ values }) {
       used.push(values.get('/a')?.value)

@@ -118,6 +118,27 @@ await t.test('a rollback passes the stop of another change alone, and in its tur
   t.same([unit.said(), gapsIn(unit.reports.at(-1) ?? {}, 'ahead')], [[2], [5]])
 })
 
+for (const answer of ['wait', 'stopped'] as const) {
+  await t.test(
+    `what needs no restart and is urgent passes a queue that says ${answer}`,
+    async (t) => {
+      const unit = await unitThatHears([answer, 'UNREACHABLE'])
+      unit.world.inPlace = '/a'
+      await unit.change(3, '/b', 'needs a restart')
+      t.equal(
+        await unit.secondsFor(4, '/a', 'ordinary'),
+        null,
+        'it may depend on the earlier change',
+      )
+      t.equal(await unit.secondsFor(5, '/a', 'off', rollback), 0)
+      await unit.become('healthy')
+      await unit.clock.pass(120_000)
+      t.equal(unit.valueAt('/b'), undefined, 'the replica keeps its place')
+      t.same([unit.said(), gapsIn(unit.reports.at(-1) ?? {}, 'ahead')], [[2], [5]])
+    },
+  )
+}
+
 await t.test(
   'a rollback that waits for its turn is stored for a start without the cluster',
   async (t) => {

@@ -5,12 +5,24 @@
 import { findValidValues } from './choose.js'
 import type { Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
-import { passStoppedTurns } from './stopped-turns.js'
+import { passInPlace, passStoppedTurns } from './stopped-turns.js'
 import type { Action, Apply, Selection, Situation } from './types.js'
 import { isUnset, type Edits } from './values.js'
 
 /** Returns `apply` if the unit may do that now, and otherwise what it does meanwhile. `ended` is from overwritten-ends.ts. */
 export function* chooseAction(
+  situation: Situation,
+  apply: Apply,
+  missed: Missed,
+  ended: Edits,
+): Asking<Action> {
+  const action = yield* paceTarget(situation, apply, missed, ended)
+  const { running } = situation.record
+  if (action.kind === 'apply' || action.kind === 'stay' || running === undefined) return action
+  return (yield* passInPlace(situation, apply, { running, missed, ended })) ?? action
+}
+
+function* paceTarget(
   situation: Situation,
   apply: Apply,
   missed: Missed,

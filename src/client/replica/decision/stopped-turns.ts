@@ -7,7 +7,7 @@ import { passingMax } from '../limits.js'
 import { checkForGap, checkLeniently } from './check.js'
 import { findValidValues } from './choose.js'
 import { applyWrites, isUndoing, type Delivery, type Missed } from './missed.js'
-import type { Asking } from './questions.js'
+import { ask, type Asking } from './questions.js'
 import type { Action, Apply, Selection, Situation } from './types.js'
 import type { Edits } from './values.js'
 
@@ -38,10 +38,21 @@ export function* passStoppedTurns(
   return { kind: 'ask for turn', revision: target.values.revision, alone }
 }
 
+/** What the program takes without a restart needs no turn. So a kill switch passes any queue, and no node is asked. */
+export function* passInPlace(
+  situation: Situation,
+  { ends = [] }: Apply,
+  backlog: Backlog,
+): Asking<Apply | undefined> {
+  const [offer] = yield* listOffers(situation, backlog, { isInPlace: true })
+  return offer && { ...offer, kind: 'apply', ends, reason: 'change' }
+}
+
 /** Returns the deliveries that the program could take alone, oldest first, without those that newer offers overwrite. */
 function* listOffers(
   situation: Situation,
   { running, missed, ended }: Backlog,
+  { isInPlace = false } = {},
 ): Asking<readonly Offer[]> {
   const afterEnds: Selection = { ...running, values: running.values.with(ended), isWhole: false }
   const candidates = missed.isDivisible ? missed.deliveries.filter(mayPass) : []
@@ -54,6 +65,7 @@ function* listOffers(
     // A temporary change ends as a whole, also if only some of its paths were overwritten.
     const isEnd = writes.some(({ kind }) => kind === 'end')
     const target = applyWrites(isEnd ? afterEnds : running, missed, writes)
+    if (isInPlace && (yield* ask('interrupts', target.values))) continue
     if (checkForGap(situation, writes, target.values) !== null) continue
     if ((yield* checkLeniently(situation, target.values)) !== null) continue
     for (const { path } of writes) overwritten.add(path)
@@ -62,7 +74,7 @@ function* listOffers(
     const fallback = writes.every(isUndoing) ? target : undefined
     offers.unshift({ target, fallback, alone: revision })
   }
-  if (offersEnd || afterEnds.values.equals(running.values)) return offers
+  if (isInPlace || offersEnd || afterEnds.values.equals(running.values)) return offers
 
   // No delivery carries the ends that are due, so they get an offer of their own.
   const { target } = yield* findValidValues(situation, afterEnds)
