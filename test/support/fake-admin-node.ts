@@ -129,7 +129,7 @@ export class FakeNode implements NodePort {
   readonly present = {
     get: () => undefined,
     list: () => [],
-    revision: () => 0,
+    revision: () => this.raft.appliedIndex,
     filterFor: (person: string | null) => new View([]).filterFor(person),
     clusterId: () => this.clusterId,
   }
