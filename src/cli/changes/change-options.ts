@@ -11,7 +11,13 @@ import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
 import { endOf, splitFor } from './lasts-option.js'
 import { withPromoted, type PromoteOptions } from './promote.js'
-import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
+import {
+  mergeRequests,
+  withFlagWords,
+  type ChangeRequest,
+  type Deployment,
+  type TypedWord,
+} from '../../client/changes/index.js'
 import {
   Fields,
   inFormat,
@@ -87,7 +93,7 @@ export function addChangeOptions(command: Command): Command {
   return command
     .option(
       '--set <path=value>',
-      'set a value: a number, true, false, a JSON list or object, or else a string',
+      'set a value: a number, true, false, a JSON list or object, or else a string; for a flag also 50% or a variant',
       gather,
     )
     .option(
@@ -179,7 +185,14 @@ export async function readRequest(
   options: ChangeOptions,
   session: Session,
 ): Promise<ChangeRequest> {
-  const given = await withDeletedParts(session, await readGiven(options, session))
+  const plain = await withDeletedParts(session, await readGiven(options, session))
+  const words = (options.set ?? []).map(typedWord)
+  const given =
+    words.length === 0
+      ? plain
+      : await withFlagWords(await session.client(), plain, words, (text) =>
+          session.output.warn(text),
+        )
   const request = await withPromoted(session, given, options)
   // Without operations, those of an earlier change are meant.
   if (request.ops.length > 0) {
@@ -192,6 +205,11 @@ export async function readRequest(
     isEntered: own.size > 0 || given.rollback?.ops !== undefined,
     copied: request.ops.flatMap((op) => (own.has(op.path) ? [] : op.path)),
   }
+}
+
+function typedWord(text: string): TypedWord {
+  const [at, word] = split(text, '--set')
+  return { path: at, word, plain: valueAt(at, typed(word, at)) }
 }
 
 async function readGiven(options: ChangeOptions, session: Session): Promise<ChangeRequest> {

@@ -1,7 +1,10 @@
 /** Says how to undo a choice without a rollback, which would suspend its standing approval. */
 import { coversOps } from '../../core/approval/index.js'
+import { ignoreFailure } from '../../base/failures.js'
+import { shellWord } from '../../base/shell-word.js'
 import { shortId } from '../../base/short-id.js'
 import {
+  findFlagWord,
   isChoice,
   standingIfKnown,
   type ComposedChange,
@@ -49,11 +52,16 @@ async function proposalLine(
     content?.kind === 'value' ? { action: 'put' as const, path, value: content.value } : [],
   )
   if (ops.length === 0 || ops.length < diff.length) return undefined
-  const options = ops.map(({ path, value }) => setOption(path, value)).join(' ')
+  const client = await session.client()
+  const optionOf = async ({ path, value }: (typeof ops)[number]): Promise<string> => {
+    const short = await findFlagWord(client, path, value).catch(ignoreFailure)
+    return short ? `--set ${shellWord(short.path)}=${short.word}` : setOption(path, value)
+  }
+  const options = (await Promise.all(ops.map(optionOf))).join(' ')
   if (options.length > optionsLengthMax || escapeLine(options) !== options) {
     return 'To switch back, propose the earlier values. `countersign history` shows them.'
   }
-  const list = await standingIfKnown(await session.client(), { deadlineMs: session.eachNodeMs })
+  const list = await standingIfKnown(client, { deadlineMs: session.eachNodeMs })
   const isAllowed = list?.approvals.some(
     ({ state, people, document }) =>
       state === 'in-force' &&

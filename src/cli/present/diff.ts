@@ -1,6 +1,8 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
 import {
+  isLayoutPath,
   isOpen,
+  isSystemPath,
   type ChangeKind,
   type ChangeState,
   type Genesis,
@@ -12,6 +14,7 @@ import {
   exactLine,
   fieldLines,
   hasFields,
+  isOfCheck,
   isSameWritten,
   isShownAsDiff,
   planDiff,
@@ -63,7 +66,7 @@ function describedLines(
   verified: readonly ShownDiff[],
   render: (item: ShownDiff) => readonly string[],
   style: Style,
-  { defaults, jsonHint, wholeHint }: DiffOptions,
+  { defaults, jsonHint, wholeHint, findings = [] }: DiffOptions,
 ): string[] {
   const described = sentencesOf(verified, { timeText, defaults })
   const context = releaseContext(verified)
@@ -86,7 +89,12 @@ function describedLines(
     if (sentences === undefined)
       return [head, ...json, ...sentenceLines(item.delivery ?? [], style)]
     const said = [head, ...sentenceLines(sentences, style)]
-    return jsonHint === undefined ? [...said, style.dim('  As JSON:'), ...json] : said
+    // What a check says about a flag stands at its lines.
+    const isChecked =
+      !isSystemPath(item.path) &&
+      !isLayoutPath(item.path) &&
+      findings.some((one) => one.path === item.path && isOfCheck(one))
+    return jsonHint === undefined || isChecked ? [...said, style.dim('  As JSON:'), ...json] : said
   })
   return described.size === 0 || jsonHint === undefined ? lines : [...lines, style.dim(jsonHint)]
 }

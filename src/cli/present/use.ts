@@ -1,10 +1,16 @@
 /** Says what it means that a proposal uses a standing approval. */
 import type { ProposeBody } from '../../core/approval/index.js'
 import { isChoice, type NamedStanding } from '../../client/changes/index.js'
-import { stageText, type ShownDiff, arrivalTexts } from '../../domain/wording/review/index.js'
+import {
+  flagSentencesOf,
+  stageText,
+  type ShownDiff,
+  arrivalTexts,
+} from '../../domain/wording/review/index.js'
 import type { PreviewView } from '../../domain/queries/index.js'
 import type { Style } from '../terminal-text.js'
 import { contentLine } from './content.js'
+import { sentenceLines } from './diff-rows.js'
 import { writtenLines } from './diff.js'
 
 export function useLines(
@@ -25,8 +31,12 @@ export function useLines(
 
 /** Shows the writes of a choice that does not wait for the proof of the old values. */
 export function hurriedLines(diff: readonly ShownDiff[], style: Style): string[] {
-  return diff.flatMap((item) => [
-    ...writtenLines([item], style),
-    `    was ${item.before === undefined ? 'not set' : contentLine(item.before)}, says the node`,
-  ])
+  return diff.flatMap((item) => {
+    const [head = '', ...value] = writtenLines([item], style)
+    const ofFlag = flagSentencesOf(item)
+    if (ofFlag !== undefined)
+      return [head, ...sentenceLines(ofFlag, style), '    The old value is as the node reports it.']
+    const was = item.before === undefined ? 'not set' : contentLine(item.before)
+    return [head, ...value, `    was ${was}, says the node`]
+  })
 }

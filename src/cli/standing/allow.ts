@@ -43,7 +43,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--by <name>', 'a group, person or pipeline that may use it; repeatable', gather)
     .option(
       '--set <path=values>',
-      'the values of one path, as a list (info,debug) or a range (2..20); repeatable',
+      'the values of one path, as a list (info,debug), a range (2..20) or steps of a flag (10%,50%,off); repeatable',
       gather,
     )
     .option(

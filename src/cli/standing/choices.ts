@@ -1,4 +1,4 @@
-/** Parses what `allow` allows. Values get the type that their path has today. */
+/** Parses what `allow` allows. Values get the type that their path has today, and a flag also takes its short words. */
 import {
   deploymentsPrefix,
   isPath,
@@ -7,6 +7,9 @@ import {
 } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readCurrent } from '../../client/api/index.js'
+import { listedValueOf, readFlagFor } from '../../client/changes/index.js'
+import type { StoredFlag } from '../../domain/flags/index.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../core/signing/index.js'
 import { jsonOrString } from '../changes/change-options.js'
 import type { Session } from '../session.js'
@@ -29,8 +32,16 @@ export async function readChoices(
     ),
   ]
   const paths = [...new Set(typed.flat().map(([path]) => path))]
-  const { entries } = await readCurrent(await session.client(), paths)
-  for (const path of paths.filter((one) => !entries.has(one))) {
+  const client = await session.client()
+  const { entries } = await readCurrent(client, paths)
+  const flags = new Map(
+    await mapInGroups(paths, async (path) => {
+      const words = typed.flat().flatMap(([at, text]) => (at === path ? wordsIn(text) : []))
+      const flag = await readFlagFor(client, path, words, (text) => session.output.warn(text))
+      return [path, flag] as const
+    }),
+  )
+  for (const path of paths.filter((one) => !entries.has(one) && flags.get(one) === undefined)) {
     session.output.warn(`${path} has no value today. Check its spelling.`)
   }
   const currentAt = (path: string): Json | undefined => {
@@ -49,16 +60,38 @@ export async function readChoices(
       )
     }
     return settings
-      .map(([path, text]) => parseAllowed(path, text, currentAt(path)))
+      .map(([path, text]) => parseAllowed(path, text, currentAt(path), flags.get(path)))
       .sort((a, b) => compareCodeUnits(a.path, b.path))
   })
 }
 
-function parseAllowed(path: string, text: string, current: Json | undefined): AllowedValues {
+const wordsIn = (text: string): readonly string[] =>
+  splitOutsideJson(text, /,/).map((word) => word.trim())
+
+function parseAllowed(
+  path: string,
+  text: string,
+  current: Json | undefined,
+  flag: StoredFlag | undefined,
+): AllowedValues {
   const [, from, to] = /^\s*(-?\d+(?:\.\d+)?)\s*\.\.\s*(-?\d+(?:\.\d+)?)\s*$/.exec(text) ?? []
   if (from !== undefined && to !== undefined) return parseRange(path, from, to, current)
-  const values = splitOutsideJson(text, /,/).map((word) => parseValue(path, word.trim(), current))
-  return { path, values: [...new Map(values.map((one) => [canonicalText(one), one])).values()] }
+  const values = wordsIn(text).map((word) => {
+    const plain = jsonOrString(word)
+    // JSON means itself, as far as the path takes it. A flag in a folder has no path for a whole value.
+    const isJson =
+      plain === null ||
+      word.startsWith('"') ||
+      (typeof plain === 'object' && typeof current === 'object')
+    const isExact = word === '' || (flag?.path === path && isJson)
+    return flag === undefined || isExact
+      ? parseValue(path, word, current)
+      : listedValueOf(flag, { path, word, plain })
+  })
+  return {
+    path: flag?.path ?? path,
+    values: [...new Map(values.map((one) => [canonicalText(one), one])).values()],
+  }
 }
 
 function parseRange(

@@ -5,7 +5,7 @@ import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
 import { standingStateText } from '../../domain/wording/review/index.js'
-import { standingText } from '../../domain/wording/documents/index.js'
+import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
 import type { StandingView } from '../../domain/queries/index.js'
 import { fact } from '../present/review.js'
 import { freezeLines } from '../present/standing-state.js'
@@ -23,6 +23,7 @@ export async function listApprovals(session: Session, name: string | undefined):
       : approvals.flatMap((one) => [
           `${output.style.bold(escapeLine(one.name))}: ${standingStateText(one)}`,
           `  ${escapeLine(standingText(one.document, timeText))}`,
+          ...stepsTexts(one.document).map((text) => `  ${text}`),
           ...freezeLines(one),
           ...(name === undefined ? [] : detailLines(one)),
         ]),

@@ -1,11 +1,22 @@
 /** Turns the options of `allow` into the document of a standing approval. */
-import { limits, spelledValues, type StandingApproval } from '../../core/approval/index.js'
+import {
+  limits,
+  spelledValues,
+  type AllowedValues,
+  type StandingApproval,
+} from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, ignoreFailure, usage } from '../../base/failures.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 import { splitList } from '../../base/text.js'
-import { refusalOfSecrets, type NamedStanding } from '../../client/changes/index.js'
-import { messageLifeMs } from '../../client/api/index.js'
+import {
+  refusalOfSecrets,
+  refuseMalformedFlags,
+  withCurrentSteps,
+  type NamedStanding,
+} from '../../client/changes/index.js'
+import { messageLifeMs, type CountersignClient } from '../../client/api/index.js'
 import { momentText, parseMoment } from '../../domain/formats/index.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { isDuration, parseLasts } from '../changes/lasts-option.js'
@@ -21,6 +32,8 @@ export interface TermOptions extends ChoiceOptions {
   readonly perDay?: number
   readonly until?: string
   readonly stages?: boolean
+  /** Absent if several are renewed at once, which keeps their terms. */
+  readonly renew?: true
 }
 
 const hourMs = 3_600_000
@@ -70,17 +83,61 @@ async function readAllowed(
     throw usage('--form cannot go with --set or --choice.', 'Make two standing approvals.')
   }
   if (!hasChoices) {
-    if (kept !== undefined) return definedFields(kept, ['choices', 'forms'])
+    if (kept?.choices !== undefined)
+      return { choices: await keptChoices(session, kept.choices, options) }
+    if (kept !== undefined) return definedFields(kept, ['forms'])
     throw usage('Nothing to allow was given.', 'Add --set PATH=VALUES, --choice or --form.')
   }
   const choices = await readChoices(session, options)
   const writes = choices
     .flat()
     .flatMap((one) => spelledValues(one).map((value) => ({ path: one.path, value })))
-  const secret = await refusalOfSecrets(await session.client(), writes)
+  const client = await session.client()
+  for (const choice of choices) await refuseMalformedChoice(client, choice)
+  const secret = await refusalOfSecrets(client, writes)
   if (secret === null) return { choices }
   const next = 'Everybody can read a standing approval. Propose that value as an ordinary change.'
   throw CountersignError.fromRefusal({ ...secret, details: { next } })
+}
+
+/** Checks each listed value, beside the first value of every other path that is set with it. */
+async function refuseMalformedChoice(
+  client: CountersignClient,
+  choice: readonly AllowedValues[],
+): Promise<void> {
+  const puts = choice.map((one) =>
+    spelledValues(one).map((value) => ({ action: 'put' as const, path: one.path, value })),
+  )
+  const firsts = puts.flatMap((its) => its.slice(0, 1))
+  for (const put of puts.flat())
+    await refuseMalformedFlags(client, [...firsts.filter(({ path }) => path !== put.path), put])
+}
+
+type Choices = NonNullable<StandingApproval['choices']>
+
+/** A step has all rules of its flag, so its renewal would otherwise approve rules that have been replaced. */
+async function keptChoices(
+  session: Session,
+  kept: Choices,
+  { renew }: TermOptions,
+): Promise<Choices> {
+  const client = await session.client()
+  const renewed = async (allowed: AllowedValues): Promise<AllowedValues> => {
+    if (renew === undefined) {
+      // A renewal on the same terms may be what keeps a kill switch working, so nothing here may stop it.
+      const outdated = await withCurrentSteps(client, allowed).catch(ignoreFailure)
+      if (outdated !== undefined)
+        session.output.warn(
+          `The steps of ${allowed.path} keep its earlier rules. To give them today's rules, renew their standing approval by name.`,
+        )
+      return allowed
+    }
+    const current = await withCurrentSteps(client, allowed)
+    if (current !== undefined)
+      session.output.note(`The steps of ${allowed.path} get today's rules.`)
+    return current ?? allowed
+  }
+  return mapInGroups(kept, (choice) => mapInGroups(choice, renewed))
 }
 
 /** `group:NAME` and `person:NAME` tell apart a group and a person of the same name. */

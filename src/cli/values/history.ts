@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { epochStartIndex } from '../../core/approval/index.js'
 import { earlyEndText } from '../../domain/wording/documents/index.js'
-import { differenceLine } from '../../domain/wording/review/index.js'
+import { differenceLine, flagLine } from '../../domain/wording/review/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { contentLine, writerText, type Content } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
@@ -78,7 +78,7 @@ async function showPathHistory(
   output.result({ path, services, writes: plainJson(writes), revision }, () =>
     value.flatMap(({ write, before, difference }) => [
       `${style.bold(`index ${write.modRevision}`)}  ${timeText(write.at)}  ${writerText(write)}  ${escapeLine(write.title)}`,
-      ...valueLines(before, write.content, difference),
+      ...valueLines(path, before, write.content, difference),
       ...(write.title === '' ? [] : [`  ${whoText(write)}`]),
       ...reasonLines('  reason', write.reason, write.title),
       ...(write.stages ?? []).map(
@@ -124,8 +124,15 @@ async function stagesOf(
 const shortLengthMax = 36
 
 /** The written value is always shown whole. */
-function valueLines(before: Content | undefined, after: Content, difference: string): string[] {
+function valueLines(
+  path: string,
+  before: Content | undefined,
+  after: Content,
+  difference: string,
+): string[] {
   const is = contentLine(after)
+  const ofFlag = flagLine({ path, before, after })
+  if (ofFlag !== undefined) return [`  ${ofFlag}`, `  value: ${is}`]
   if (before === undefined || before.kind === 'deleted') return [`  ${is}`]
   const was = contentLine(before)
   if (Math.max(was.length, is.length) <= shortLengthMax) return [`  ${was} -> ${is}`]

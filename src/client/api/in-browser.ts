@@ -47,3 +47,4 @@ export {
 } from './proposals/standing.js'
 export { requestOfExtension } from './proposals/extension.js'
 export { withoutOrdinaryTerms } from './proposals/emergency-terms.js'
+export { readStoredFlag } from './proposals/stored-flag.js'

@@ -11,6 +11,7 @@ export {
   requestOfUndoneRollback,
 } from './proposals/inverse.js'
 export { findLeftOut, leftOutTexts, warnOfLeftOut, type LeftOut } from './proposals/left-out.js'
+export { refuseMalformedFlags } from './proposals/malformed-flags.js'
 export { among, isReordered, mergeOrder } from './proposals/merge-order.js'
 export { refusalOfSecrets } from './proposals/plain-secrets.js'
 export { readPolicies } from './proposals/policies.js'
@@ -34,6 +35,7 @@ export {
   requestOfUse,
   type NamedStanding,
 } from './proposals/standing.js'
+export { readStoredFlag, type FlagSource } from './proposals/stored-flag.js'
 export { readTrouble, type TroubleQuery, type TroubleSource } from './read-trouble.js'
 export { recipientsIn, resealValue, sealWithKey } from './secrets/sealing.js'
 export { isPrivateCluster } from './read-token.js'

@@ -2,6 +2,7 @@
 import type { Composed, Preview, ProposalRequest } from '../api/index.js'
 import type { ProposalAuthor } from '../api/internal.js'
 import type { ProposeBody } from '../../core/approval/index.js'
+import type { Json } from '../../core/signing/index.js'
 import type { DeploymentAssessment } from '../../domain/risk/models/index.js'
 
 export interface ChangeRequest extends ProposalRequest {
@@ -10,6 +11,23 @@ export interface ChangeRequest extends ProposalRequest {
   readonly replaces?: string
   /** From the changes that it promotes: a default title, and paragraphs to add to the reason. */
   readonly promoted?: { readonly title: string; readonly reasons: readonly string[] }
+  /** The writes that stand for a word such as `50%`. */
+  readonly flagWords?: readonly FlagWord[]
+}
+
+export interface TypedWord {
+  readonly path: string
+  readonly word: string
+  /** What the word means where there is no flag. */
+  readonly plain: Json
+}
+
+export interface FlagWord {
+  readonly typed: TypedWord
+  readonly path: string
+  readonly value: Json
+  /** The revision of `path` that the value was made from. */
+  readonly modRevision: number
 }
 
 /** Merges two requests. Lists are concatenated, and for other fields the second request wins. */

@@ -10,6 +10,7 @@ import { renewalCommand } from '../../domain/wording/documents/index.js'
 import { escapeSentence, unusableText } from '../../domain/wording/review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
+import { withCurrentFlags } from './flag-words.js'
 
 type Next = Parameters<typeof composeChange>[3]
 
@@ -22,6 +23,10 @@ export async function composeRoutine(
   next?: Next,
 ): Promise<Routine> {
   const composed = await composeUnderApproval(client, request, author, next)
+  // A step is a whole flag. If that was written meanwhile, the step would undo the write.
+  const revisions = new Map(composed.message.body.base.map((one) => [one.path, one.modRevision]))
+  if (request.flagWords?.some(({ path, modRevision }) => (revisions.get(path) ?? 0) > modRevision))
+    return composeRoutine(client, await withCurrentFlags(client, request), author, next)
   const temporary = await findExtended(client, composed)
   if (temporary === undefined) return composed
   const { lasts, stages } = composed.message.body

@@ -14,6 +14,7 @@ export {
   rebaseLayouts,
   recipientsIn,
   refusalOfSecrets,
+  refuseMalformedFlags,
   requestOfExtension,
   requestOfUndoneRollback,
   resealValue,
@@ -32,6 +33,7 @@ export {
   type Author,
   type ChangeRequest,
   type Deployment,
+  type TypedWord,
 } from './change-request.js'
 export { adoptionIfKnown } from './adoption-if-known.js'
 export { awaitTrials } from './await-trials.js'
@@ -40,6 +42,13 @@ export { prepareComment } from './prepare-comment.js'
 export { composeChange, type ComposedChange } from './compose-change.js'
 export { isDrillFolder, refuseProductionChange } from './drill.js'
 export { compareEnvironments, environmentsOf } from './environments.js'
+export {
+  findFlagWord,
+  listedValueOf,
+  readFlagFor,
+  withCurrentSteps,
+  withFlagWords,
+} from './flag-words.js'
 export { findPromotable, type Candidate, type Promotable } from './promotable.js'
 export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'

@@ -1,5 +1,6 @@
 /** Reads a change for the terminal and MCP: fetches it, checks it with `openChange`, and verifies its old values. */
 import { epochPath, type ProposeBody } from '../../core/approval/index.js'
+import { isUnderFlags } from '../../domain/flags/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -109,7 +110,10 @@ export async function readChange(
     body,
     contentDigest: opened.contentDigest,
     diff: isCurrent ? await checked() : claimed.diff,
-    ...(!isCurrent && paths.some(isDescribed) && { pastDiff: await checked() }),
+    ...(!isCurrent &&
+      paths.some((path) => isDescribed(path) || isUnderFlags(path)) && {
+        pastDiff: await checked(),
+      }),
     rollbackDiff: diffRollbackPlan(opened),
     defaults: genesis.defaults,
     missing: opened.missing,

@@ -152,7 +152,7 @@ export interface Reviewed {
   readonly writers?: ReadonlyMap<string, string>
   /** The writes that the change specifies for its own rollback. */
   readonly rollbackDiff: readonly ShownDiff[]
-  /** For a closed change under `/sys/` or of a release: the verified diff against the values that it was proposed on. */
+  /** For a closed change under `/sys/`, of a release or of a flag: the verified diff against the values that it was proposed on. */
   readonly pastDiff?: readonly ShownDiff[]
   /** The deadlines from the trusted genesis, for the sentences about a rule that sets or drops its own. */
   readonly defaults?: Genesis['defaults']

@@ -134,7 +134,7 @@ function standingSection(approvals: readonly StandingRow[]): string[] {
           timeFact('Replaced or removed', replacedAt),
           fact('Changes', `${uses}, of at most ${document.perDay} a day`),
         ]
-        return `<li><b>${html(name)}</b>: ${html(standingText(document, timeText))}<br>${facts.filter(Boolean).join('; ')}<br><small><code>${html(changeId)}</code></small></li>`
+        return `<li><b>${html(name)}</b>: ${html(standingText(document, timeText, { isFlagAsJson: true }))}<br>${facts.filter(Boolean).join('; ')}<br><small><code>${html(changeId)}</code></small></li>`
       },
     ),
     '</ul>',

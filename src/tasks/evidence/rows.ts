@@ -170,7 +170,10 @@ export class RowMaker {
       }
       return { path, before, after }
     })
-    return { difference: differenceLine({ writes }), writes: this.#whole.add(written, revision) }
+    return {
+      difference: differenceLine({ writes, isFlagAsJson: true }),
+      writes: this.#whole.add(written, revision),
+    }
   }
 }
 

@@ -7,7 +7,7 @@ import {
 } from '../../core/approval/index.js'
 import { readCurrent } from '../../client/api/in-browser.js'
 import { escapeLine, standingWarning, arrivalTexts } from '../../domain/wording/review/index.js'
-import { standingText, renewalCommand } from '../../domain/wording/documents/index.js'
+import { standingText, stepsTexts, renewalCommand } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
@@ -64,6 +64,11 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
         <ApprovalState approval={approval} />
       </header>
       <p>{standingText(document, shortTimeText)}</p>
+      {stepsTexts({ ...document, choices }).map((text) => (
+        <p key={text} class="quiet">
+          {text}
+        </p>
+      ))}
       {state === 'frozen' && <Notice tone="warn">{escapeLine(approval.why)}</Notice>}
       {warning !== undefined && (
         <Notice tone="warn">

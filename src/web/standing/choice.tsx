@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { allowsValue, type AllowedValues } from '../../core/approval/index.js'
 import { contentLine, isSameWritten } from '../../domain/wording/review/index.js'
-import { allowedText } from '../../domain/wording/documents/index.js'
+import { allowedText, listedFlagOf, stepText } from '../../domain/wording/documents/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { submitTo } from '../parts/layout.js'
@@ -22,7 +22,17 @@ interface ChoiceProps {
   readonly choose: ((values: readonly ChosenValue[]) => void) | undefined
 }
 
-export const valueText = (value: Json): string => contentLine({ kind: 'value', value })
+/** A step is named by its share only if the card says what all steps have in common. */
+function valueText(allowed: AllowedValues, value: Json): string {
+  const isStep = listedFlagOf(allowed)?.isComplete === true
+  return (
+    (isStep ? stepText(allowed.path, value) : undefined) ?? contentLine({ kind: 'value', value })
+  )
+}
+
+function currentText({ path, content }: EntryView): string {
+  return ('value' in content ? stepText(path, content.value) : undefined) ?? contentLine(content)
+}
 
 export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
   const [problem, setProblem] = useState<string | null>(null)
@@ -66,7 +76,7 @@ export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
                     disabled={isCurrent({ path: only.path, value })}
                   >
                     <span>
-                      Set to <code>{valueText(value)}</code>
+                      Set to <code>{valueText(only, value)}</code>
                       {length}
                     </span>
                   </button>
@@ -104,11 +114,7 @@ export function Current({
         <code>{path}</code>
       </a>{' '}
       is{' '}
-      {entry === undefined ? (
-        'not set'
-      ) : (
-        <code class="standing-value">{contentLine(entry.content)}</code>
-      )}
+      {entry === undefined ? 'not set' : <code class="standing-value">{currentText(entry)}</code>}
       {entry?.rollout !== undefined && ', which not all replicas have yet'}
     </p>
   )
@@ -134,14 +140,14 @@ function ValueField({ allowed }: { readonly allowed: AllowedValues }) {
   if (others.length === 0)
     return (
       <span>
-        → <code class="standing-value">{valueText(first)}</code>
+        → <code class="standing-value">{valueText(allowed, first)}</code>
       </span>
     )
   return (
     <select name={allowed.path} aria-label={label}>
       {allowed.values.map((value, at) => (
         <option key={at} value={at}>
-          {valueText(value)}
+          {valueText(allowed, value)}
         </option>
       ))}
     </select>

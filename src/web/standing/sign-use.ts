@@ -1,10 +1,17 @@
 /** Signs a choice under a standing approval. It has no preview, which would cost a second touch of a passkey. */
 import { CountersignError } from '../../base/errors.js'
-import { composeProposal, requestOfUse, type ProposalRequest } from '../../client/api/in-browser.js'
+import {
+  composeProposal,
+  readStoredFlag,
+  requestOfUse,
+  type ProposalRequest,
+} from '../../client/api/in-browser.js'
+import { flagOfRulesPath, isStepOf, stepOf } from '../../domain/flags/index.js'
+import { listedFlagOf, outdatedStepsText } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { nodeChanges } from '../changes/objections.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
-import { valueIn } from '../values/node-values.js'
+import { firstEntries, nodeValues, valueIn } from '../values/node-values.js'
 import { proposalSource, withRequiredStages } from '../values/proposal-source.js'
 
 interface Use {
@@ -17,10 +24,31 @@ interface Use {
 }
 
 export async function signUse(use: Use): Promise<Submitted> {
+  await refuseOutdatedSteps(use)
   const request = requestOfUse(use.approval, use.request)
   const sent = await attempt(use, request)
   const staged = sent.kind === 'failed' ? withRequiredStages(request, sent.failure) : undefined
   return valueIn(staged === undefined ? sent : await attempt(use, staged))
+}
+
+/** A button shows no difference, so it must not bring back rules that a flag has lost since its steps were approved. */
+async function refuseOutdatedSteps({ approval, request }: Use): Promise<void> {
+  const listed = (approval.document.choices ?? []).flat()
+  for (const op of request.ops) {
+    const { path } = op
+    const step = 'value' in op ? stepOf(path, op.value) : undefined
+    const isNamedByShare = listed.some(
+      (one) => one.path === path && listedFlagOf(one) !== undefined,
+    )
+    if (step === undefined || !isNamedByShare) continue
+    const stored = await readStoredFlag(
+      { ...nodeValues, firstEntries },
+      flagOfRulesPath(path) ?? path,
+    )
+    if (stored?.path !== path || isStepOf(path, step, stored.value)) continue
+    const why = outdatedStepsText(approval.name, path)
+    throw new CountersignError('NOT_COVERED', `Nothing was signed. ${why}`)
+  }
 }
 
 async function attempt(

@@ -1,6 +1,11 @@
 /** The view of one path: its current value, open proposals, and every write with its approvers. */
 import { restoreId } from '../../core/approval/index.js'
-import { escapeLine, sealedReaders, valueLines } from '../../domain/wording/review/index.js'
+import {
+  escapeLine,
+  flagSentencesOf,
+  sealedReaders,
+  valueLines,
+} from '../../domain/wording/review/index.js'
 import type { ChangesView, HistoryAnswer } from '../../server/api/admin/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { Pages } from '../find/pages.js'
@@ -191,6 +196,11 @@ function Write({
   const isOfChange = changeId !== '' && changeId !== restoreId
   // A rollback's write has the id of the change that it undoes, and no author.
   const isActivation = isOfChange && author !== ''
+  const edit = {
+    path,
+    ...(earlier !== undefined && earlier.content.kind !== 'deleted' && { before: earlier.content }),
+    ...(content.kind !== 'deleted' && { after: content }),
+  }
   return (
     <li>
       <div class="value-write">
@@ -210,12 +220,7 @@ function Write({
         </p>
       </div>
       <WriteReason write={write} />
-      <ValueDiff
-        path={path}
-        {...(earlier !== undefined &&
-          earlier.content.kind !== 'deleted' && { before: earlier.content })}
-        {...(content.kind !== 'deleted' && { after: content })}
-      />
+      <ValueDiff {...edit} sentences={flagSentencesOf(edit)} />
       <div class="value-write">
         {isOfChange && <Signers {...write} />}
         <div class="row">

@@ -28,6 +28,7 @@ import {
 import { readCurrent, readLevel } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { mayBeFirstValues, type FolderSource } from './first-values.js'
+import { refuseMalformedFlags } from './malformed-flags.js'
 import { refusalOfSecrets } from './plain-secrets.js'
 import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
 import { signedReason, titleOf, type ProposalRequest } from './request.js'
@@ -143,6 +144,9 @@ async function composeComplete(
   const fresh = request.target === undefined ? draft.body : { ...draft.body, ops: [] }
   const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached), request)
   if (secret !== null) throw CountersignError.fromRefusal(secret)
+  // A kill switch must work whatever else is wrong, and its values have been reviewed already.
+  if (request.isEntered === true && (request.standing ?? request.target) === undefined)
+    await refuseMalformedFlags(client, request.ops, request.copied)
   const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
   let message = tier === undefined ? draft : composeWith(choosePlan(request, rules, tier))
   if (isAccepted && message.body.stages && (await mayBeFirstValues(client, request, current))) {

@@ -14,6 +14,7 @@ import { badInput } from '../../../base/failures.js'
 import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../../domain/risk/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
+import { stepText } from '../../../domain/wording/documents/index.js'
 import type { ProposedOp } from '../messages.js'
 import type { OpenedRevision } from '../../../domain/wording/review/index.js'
 
@@ -26,7 +27,7 @@ export interface ProposalRequest {
   readonly idToken?: string
   /** False alarms of the secret scanner. They become lines of the reason. */
   readonly notSecret?: readonly FalseAlarm[]
-  /** The author has just entered the values, so a likely secret among them is refused, whatever the rules say. */
+  /** The author has just entered the values, so a likely secret or a malformed flag is refused, whatever the rules say. */
   readonly isEntered?: boolean
   /** With `isEntered`: the paths whose values are taken from another change, so that the log has them already. */
   readonly copied?: readonly string[]
@@ -120,11 +121,14 @@ const { titleBytesMax } = limits
 
 /** The default title of the use of a standing approval. */
 export function titleOfWrites(ops: readonly (Op | ProposedOp)[]): string {
-  const writes = ops.map((op) =>
-    'value' in op && typeof op.value !== 'object'
-      ? `${op.path} to ${canonicalText(op.value).replace(/^"([\w.:/@-]+)"$/, '$1')}`
-      : op.path,
-  )
+  const writes = ops.map((op) => {
+    if (!('value' in op)) return op.path
+    const text =
+      typeof op.value === 'object'
+        ? stepText(op.path, op.value)
+        : canonicalText(op.value).replace(/^"([\w.:/@-]+)"$/, '$1')
+    return text === undefined ? op.path : `${op.path} to ${text}`
+  })
   return titleOf({ reason: `Set ${writes.join(', ')}` }) ?? ''
 }
 

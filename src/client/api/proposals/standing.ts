@@ -16,7 +16,12 @@ import {
   type StandingApproval,
 } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
-import { actionsText, choosersText } from '../../../domain/wording/documents/index.js'
+import { isStepOf, stepOf, stepsAmong } from '../../../domain/flags/index.js'
+import {
+  actionsText,
+  choosersText,
+  outdatedStepsText,
+} from '../../../domain/wording/documents/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ProposedOp } from '../messages.js'
 import { entriesAt } from '../current-entries.js'
@@ -66,12 +71,27 @@ export async function findUses<Request extends ProposalRequest>(
     const miss = (why: string): number => misses.push(`The standing approval ${name} ${why}.`)
     const unfit = whyTermsDiffer(document, request)
     if (ops === undefined) {
-      if (isNamed) miss(`only lets you ${actionsText(document)}`)
+      const outdated = request.ops.find((op) => hasOutdatedStep(document, op))
+      if (isNamed && outdated) misses.push(outdatedStepsText(name, outdated.path))
+      else if (isNamed) miss(`only lets you ${actionsText(document)}`)
     } else if (!isNamed) miss(`is only for ${choosersText(document)}`)
     else if (unfit !== undefined) miss(unfit)
     else uses.push({ approval, request: requestOfUse(approval, { ...request, ops }) })
   }
   return { uses, misses }
+}
+
+/** Reports whether the approval has the percentage that the op writes, but with other rules around it. */
+function hasOutdatedStep({ choices = [] }: StandingApproval, op: ProposedOp): boolean {
+  const wanted = 'value' in op ? stepOf(op.path, op.value) : undefined
+  if (wanted === undefined) return false
+  const steps = choices
+    .flat()
+    .flatMap((one) =>
+      one.path === op.path && 'values' in one ? (stepsAmong(one.path, one.values) ?? []) : [],
+    )
+    .filter(({ percent }) => percent === wanted.percent)
+  return steps.length > 0 && !steps.some((step) => isStepOf(op.path, step, wanted.value))
 }
 
 /** A choice needs nobody else, and one without `lasts` adds no end that the author has not asked for. */

@@ -20,6 +20,7 @@ import {
   stillRestsOn,
 } from '../../../core/state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../../core/state-machine/rollback/grant.js'
+import { warnOfFlags } from './flag-warnings.js'
 import { warnOfSchemas } from './schema-warnings.js'
 import { isTemporary } from '../../../core/state-machine/state/change-index.js'
 import { warnOfEarlyEnd } from '../standing/early-end-warning.js'
@@ -56,6 +57,7 @@ export function warnOfSideEffects(
           `This rolls back what these active changes depend on: ${dependents.map(shortId).join(', ')}. Check with \`countersign show\` that each is safe without it.`,
         ]),
     ...warnOfSchemas(state, reader.body(change)),
+    ...warnOfFlags(context, change),
     ...warnOfCopies(context, change),
     ...warnOfBlockedRollbacks(context, change),
     ...warnOfRollouts(state, change),

@@ -10,6 +10,9 @@ export {
   suspensionText,
   triggerText,
 } from './events.js'
+export { describeFlag, flagWordsOf, type FlagWords } from './flags/flag-edit.js'
+export { listedFlagOf, stepText } from './flags/listed-flags.js'
+export { malformedFlagText, outdatedStepsText } from './flags/warnings.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText, lapseTexts } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'
@@ -39,6 +42,7 @@ export { signersText } from './signers.js'
 export {
   asFindingMessage,
   type DescriptionContext,
+  type FlagStyle,
   type Sentence,
   type Weakening,
 } from './sentence.js'
@@ -61,5 +65,6 @@ export {
   choosersText,
   powerText,
   standingText,
+  stepsTexts,
 } from './standing.js'
 export { isTrueCopyText, trueCopyText } from './true-copy.js'

@@ -32,7 +32,12 @@ export interface Sentence {
 /** A sentence without its subject and full stop. */
 export type Clause = Sentence
 
-export interface DescriptionContext {
+export interface FlagStyle {
+  /** Treats a flag as any other value. Evidence needs that, because every build must derive the same texts from it. */
+  readonly isFlagAsJson?: boolean
+}
+
+export interface DescriptionContext extends FlagStyle {
   readonly timeText: (ms: Ms) => string
   /** The deadlines from genesis. Without them, a rule that sets or drops its own counts as weakened. */
   readonly defaults?: Genesis['defaults'] | undefined

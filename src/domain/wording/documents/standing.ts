@@ -7,6 +7,7 @@ import {
 } from '../../../core/approval/index.js'
 import { firstFew } from '../../../base/wording.js'
 import type { Json } from '../../../core/signing/index.js'
+import { atPercent, stepsAmong } from '../../flags/index.js'
 import {
   compareFields,
   isSame,
@@ -15,6 +16,7 @@ import {
   type Sides,
   type Wording,
 } from './compare-fields.js'
+import { compareSteps, listedFlagOf, type ListedFlag } from './flags/listed-flags.js'
 import {
   clause,
   counted,
@@ -23,20 +25,37 @@ import {
   withValues,
   type Clause,
   type DescriptionContext,
+  type FlagStyle,
 } from './sentence.js'
 
 type Choice = readonly AllowedValues[]
 type TimeText = DescriptionContext['timeText']
 
 /** Says in one sentence what the standing approval lets one person or pipeline do. It is safe to print. */
-export function standingText(approval: StandingApproval, timeText: TimeText): string {
-  return `Until ${timeText(approval.until)}, ${powerText(approval)}.`
+export function standingText(
+  approval: StandingApproval,
+  timeText: TimeText,
+  style: FlagStyle = {},
+): string {
+  return `Until ${timeText(approval.until)}, ${powerText(approval, style)}.`
 }
 
-export function powerText(approval: StandingApproval): string {
+/** Returns a sentence for each flag with what all its steps have in common. They are safe to print. */
+export function stepsTexts({ choices = [] }: StandingApproval): readonly string[] {
+  return restsOf(choices, {}).map((rest) => `${rest.replace(/^i/, 'I')}.`)
+}
+
+function restsOf(choices: readonly Choice[], style: FlagStyle): readonly string[] {
+  return [...new Set(choices.flat().flatMap((allowed) => flagIn(allowed, style)?.rest ?? []))]
+}
+
+const flagIn = (allowed: AllowedValues, { isFlagAsJson }: FlagStyle): ListedFlag | undefined =>
+  isFlagAsJson === true ? undefined : listedFlagOf(allowed)
+
+export function powerText(approval: StandingApproval, style: FlagStyle = {}): string {
   const how = approval.forms === undefined ? ' alone' : ', with the approval of one human,'
   const length = approval.lasts === undefined ? '' : `, for up to ${approval.lasts} at a time`
-  return `${choosersText(approval)} may${how} ${actionsText(approval)}${length}`
+  return `${choosersText(approval)} may${how} ${actionsText(approval, style)}${length}`
 }
 
 export function choosersText({ people, groups }: StandingApproval): string {
@@ -48,24 +67,26 @@ export function choosersText({ people, groups }: StandingApproval): string {
 const actionsLengthMax = 320
 
 /** Returns what a use does, such as `set /prod/shop/replicas to a whole number from 2 to 20`. */
-export function actionsText(approval: StandingApproval): string {
-  const whole = allActionsText(approval)
+export function actionsText(approval: StandingApproval, style: FlagStyle = {}): string {
+  const whole = allActionsText(approval, style)
   if (whole.length <= actionsLengthMax) return whole
   const { choices = [], forms = [] } = approval
   const paths = [...new Set([...choices.flat(), ...forms].map(({ path }) => path))]
   return `set ${firstFew(paths, 3)} to the values that it lists`
 }
 
-function allActionsText({ choices = [], forms = [] }: StandingApproval): string {
-  return [...choices.map(choiceText), ...forms.map(formText)].join(', or ')
+function allActionsText({ choices = [], forms = [] }: StandingApproval, style: FlagStyle): string {
+  return [...choices.map((choice) => choiceText(choice, style)), ...forms.map(formText)].join(
+    ', or ',
+  )
 }
 
-export function choiceText(choice: Choice): string {
-  const parts = choice.map((allowed) => `${allowed.path} to ${allowedText(allowed)}`)
+export function choiceText(choice: Choice, style: FlagStyle = {}): string {
+  const parts = choice.map((allowed) => `${allowed.path} to ${allowedText(allowed, style)}`)
   return `set ${listed(parts)}${choice.length > 1 ? ' together' : ''}`
 }
 
-export function allowedText(allowed: AllowedValues): string {
+export function allowedText(allowed: AllowedValues, style: FlagStyle = {}): string {
   if (!('values' in allowed)) {
     const { min, max, type } = allowed
     const noun = type === 'number' ? 'any number' : 'a whole number'
@@ -73,6 +94,8 @@ export function allowedText(allowed: AllowedValues): string {
   }
   const { values } = allowed
   if (values.every(isWord)) return listed(values.map(wordText), 'or')
+  const flag = flagIn(allowed, style)
+  if (flag !== undefined) return flag.text
   return values.length === 1 ? 'the listed value' : `one of ${values.length} listed values`
 }
 
@@ -98,17 +121,21 @@ export function describeStanding(
 ): readonly Clause[] {
   const { timeText } = context
   if (after === undefined) {
-    const was = before === undefined ? '' : `. It said that ${powerText(before)}`
+    const was = before === undefined ? '' : `. It said that ${powerText(before, context)}`
     return [clause(`is removed${was}`)]
   }
   const isSameTerms = isSame({ ...before, until: 0 }, { ...after, until: 0 })
-  const altered = before === undefined ? [] : compareFields(wordingOf(timeText), before, after)
+  const altered = before === undefined ? [] : compareFields(wordingOf(context), before, after)
   const others = isSameTerms ? 'on the same terms' : 'on other terms'
   const renewal = `is renewed ${others}, which lifts any suspension so far and restarts the count of its changes`
   return [
-    clause(`until ${timeText(after.until)}, ${powerText(after)}`, !isSameTerms && 'bypass'),
+    clause(
+      `until ${timeText(after.until)}, ${powerText(after, context)}`,
+      !isSameTerms && 'bypass',
+    ),
     ...(before === undefined ? [] : [clause(renewal), ...altered]),
-    ...unsaidValues(after),
+    ...unsaidValues(after, context),
+    ...restsOf(after.choices ?? [], context).map((rest) => clause(rest)),
     ...membersToday(after, context),
     clause(`it can be used ${counted(after.perDay, 'time')} a day. ${useText(after)}`),
   ]
@@ -131,21 +158,23 @@ function membersToday({ groups }: StandingApproval, { members }: DescriptionCont
 }
 
 /** Lists what the one sentence has only summed up. */
-function unsaidValues(approval: StandingApproval): readonly Clause[] {
+function unsaidValues(approval: StandingApproval, style: FlagStyle): readonly Clause[] {
   const { choices = [], forms = [] } = approval
-  const isSummedUp = allActionsText(approval).length > actionsLengthMax
-  return [...choices.map(choiceClause), ...forms.map(formClause)]
+  const isSummedUp = allActionsText(approval, style).length > actionsLengthMax
+  return [...choices.map((choice) => choiceClause(choice, style)), ...forms.map(formClause)]
     .filter((said) => isSummedUp || 'after' in said)
     .map((said) => ({ ...said, text: `a pre-approved change can ${said.text}` }))
 }
 
-function choiceClause(choice: Choice): Clause {
+function choiceClause(choice: Choice, style: FlagStyle): Clause {
   const unsaid = choice.flatMap((allowed) =>
-    'values' in allowed && !allowed.values.every(isWord)
+    'values' in allowed &&
+    !allowed.values.every(isWord) &&
+    flagIn(allowed, style)?.isComplete !== true
       ? [[allowed.path, allowed.values] as const]
       : [],
   )
-  const said = clause(choiceText(choice))
+  const said = clause(choiceText(choice, style))
   return unsaid.length === 0 ? said : withValues(said, undefined, Object.fromEntries(unsaid))
 }
 
@@ -168,18 +197,50 @@ function actions<Item>(toClause: (item: Item) => Clause): FieldWording<readonly 
   ]
 }
 
+/** Says once how the rest of a flag differs, and then compares the choices as if it did not. */
+function choicesWording(style: FlagStyle): FieldWording<readonly Choice[]> {
+  const compare = actions((choice: Choice) => choiceClause(choice, style))
+  if (style.isFlagAsJson === true) return compare
+  return (before = [], after = [], sides) => {
+    const said = new Set<string>()
+    const aligned = before.map((choice) =>
+      choice.map((allowed) => {
+        const { path } = allowed
+        const values = 'values' in allowed ? allowed.values : []
+        const later = after
+          .flat()
+          .flatMap((one) => (one.path === path && 'values' in one ? one.values : []))
+        const [steps = [], [now] = []] = [stepsAmong(path, values), stepsAmong(path, later)]
+        const difference = steps[0] && now && compareSteps(path, steps[0], now)
+        if (now === undefined || difference === undefined || difference === '') return allowed
+        said.add(`each step of ${path} changes: ${difference}`)
+        const moved = new Map(steps.map(({ value, percent }) => [value, atPercent(now, percent)]))
+        return { path, values: values.map((value) => moved.get(value) ?? value) }
+      }),
+    )
+    const now = new Set(restsOf(after, style))
+    const gone = restsOf(aligned, style).filter((rest) => !now.has(rest))
+    return [
+      ...[...said].map((text) => clause(text)),
+      ...compare(aligned, after, sides),
+      ...gone.map((rest) => clause(`before, ${rest}`)),
+    ]
+  }
+}
+
 const named = (start: string): FieldWording<readonly string[]> =>
   names(
     (text) => clause(`now also names ${start}${text}`),
     (text) => clause(`no longer names ${start}${text}`),
   )
 
-function wordingOf(timeText: TimeText): Wording<StandingApproval> {
+function wordingOf(context: DescriptionContext): Wording<StandingApproval> {
+  const { timeText } = context
   return {
     until: (before = 0) => [clause(`its earlier end was ${timeText(before)}`)],
     people: named(''),
     groups: named('the members of '),
-    choices: actions(choiceClause),
+    choices: choicesWording(context),
     forms: actions(formClause),
     lasts: (before, after) => [
       clause(

@@ -4,6 +4,7 @@ import {
   type ChangeKind,
   type ChangeState,
 } from '../../../core/approval/index.js'
+import { publicFlagAt } from '../../flags/index.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import type { Explanation, EndView } from '../../queries/index.js'
 import { ageMark, phrase, type Phrase } from './phrase.js'
@@ -62,7 +63,7 @@ export function isShownAsDiff(state: ChangeState, kind?: ChangeKind): boolean {
 
 /** Reports whether a path's value is shown by what it means, from the verified old one, in every state of its change. */
 export function isDescribed(path: string): boolean {
-  return isSystemPath(path) || releaseTargetAt(path) !== null
+  return isSystemPath(path) || releaseTargetAt(path) !== null || publicFlagAt(path) !== undefined
 }
 
 const nextWords = {

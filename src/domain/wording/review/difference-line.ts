@@ -15,6 +15,7 @@ import { isObject } from '../../../base/unknown-json.js'
 import { truncate } from '../../../base/wording.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import { deploymentAt, imagesOfRelease, readDeploymentValue } from '../../deployments/index.js'
+import { flagWordsOf, type FlagStyle } from '../documents/index.js'
 import { valueIn, type WrittenContent } from './content.js'
 import { escapeJson, escapeLine } from './escape.js'
 import { reviewLimits } from './limits.js'
@@ -41,12 +42,13 @@ const countLength = 15
 export function differenceLine({
   writes,
   count = writes.length,
-}: {
+  ...style
+}: FlagStyle & {
   readonly writes: readonly LineWrite[]
   readonly count?: number
 }): string {
   const first = writes.slice(0, partsMax)
-  const parts = first.flatMap((write) => partsOf(write, nameOf(write.path, first)))
+  const parts = first.flatMap((write) => partsOf(write, nameOf(write.path, first), style))
   const room = reviewLimits.differenceLengthMax - countLength
   let [line, shown] = ['', 0]
   for (const part of parts.slice(0, partsMax)) {
@@ -61,16 +63,18 @@ export function differenceLine({
 /** A part is worded only if it is shown, because a large value can differ in thousands of fields. */
 type Part = () => string
 
-function partsOf(write: LineWrite, name: string): readonly Part[] {
+function partsOf(write: LineWrite, name: string, style: FlagStyle): readonly Part[] {
   const [before, after] = [write.before, write.after].map((side) =>
     side?.kind === 'deleted' ? undefined : side,
   )
   const { path } = write
   const [was, is] = [valueIn(before), valueIn(after)]
   const told = isSystemPath(path)
-    ? sentenceParts({ path, ...(before && { before }), ...(after && { after }) })
+    ? sentenceParts({ path, ...(before && { before }), ...(after && { after }) }, style)
     : deploymentParts(path, was, is, after === undefined)
   if (told.length > 0) return told
+  const flag = style.isFlagAsJson === true ? undefined : flagLine(write)
+  if (flag !== undefined) return [() => flag]
   if (after === undefined) return [() => `- ${name}`]
   const sign = before === undefined ? '+ ' : ''
   if (after.kind === 'sealed') return [() => `${sign}${name} (sealed)`]
@@ -88,6 +92,15 @@ function partsOf(write: LineWrite, name: string): readonly Part[] {
   return fields.map((field) => () => fieldText(`${name}.`, field))
 }
 
+/** Returns all words about a write to a flag, such as `new-checkout: 10 % to 50 % of users`. It is safe to print. */
+export function flagLine({ path, before, after }: LineWrite): string | undefined {
+  if ([before, after].some((side) => side?.kind === 'sealed' || side?.kind === 'missing'))
+    return undefined
+  const words = flagWordsOf({ path, before: valueIn(before), after: valueIn(after) })
+  if (words === undefined) return undefined
+  return `${escapeLine(words.name)}: ${words.clauses.join('; ')}${words.isComplete ? '' : '; ...'}`
+}
+
 /** Returns the end of the path that tells it apart from the other paths shown. */
 function nameOf(path: Path, writes: readonly LineWrite[]): string {
   const segments = path.split('/').slice(1)
@@ -98,8 +111,11 @@ function nameOf(path: Path, writes: readonly LineWrite[]): string {
   return truncate(escapeLine(segments.slice(-length).join('/')), nameLengthMax)
 }
 
-function sentenceParts(write: Parameters<typeof sentencesOf>[0][number]): readonly Part[] {
-  const sentences = sentencesOf([write], { timeText }).get(write.path) ?? []
+function sentenceParts(
+  write: Parameters<typeof sentencesOf>[0][number],
+  style: FlagStyle,
+): readonly Part[] {
+  const sentences = sentencesOf([write], { timeText, ...style }).get(write.path) ?? []
   // A sign says in less room what the first sentence about a new document may say.
   // eslint-disable-next-line local/no-sentence-matching -- Evidence holds this line, so every build must derive it in the same way.
   const isNew = sentences.length > 1 && sentences[0]?.text.endsWith(': is new.') === true

@@ -41,7 +41,7 @@ export {
   wholeContent,
   type ContentDifference,
 } from './compare-contents.js'
-export { differenceLine, type LineWrite } from './difference-line.js'
+export { differenceLine, flagLine, type LineWrite } from './difference-line.js'
 export type { DiffLine, DiffPart, LeftOut } from './compare-lines.js'
 export {
   refuseUnread,
@@ -187,7 +187,7 @@ export {
 } from './possible-actions.js'
 export { deploymentFacts, newKeyCheck, type Fact } from './document-facts.js'
 export { deliveredEdits, withDoubt, withEffects } from './delivery.js'
-export { planDiff, repeats, sentencesOf, type WrittenDiff } from './sentences.js'
+export { flagSentencesOf, planDiff, repeats, sentencesOf, type WrittenDiff } from './sentences.js'
 export {
   approvedImages,
   approvedImagesText,

@@ -1,15 +1,17 @@
-/** The sentences about a change to documents under `/sys/` and to layouts, computed from values that the signer has verified. */
+/** The sentences about a change to documents under `/sys/`, layouts and flags, computed from values that the signer has verified. */
 import { isLayoutPath, parseLayout, type Path } from '../../../core/approval/index.js'
 import {
   describeDocuments,
+  describeFlag,
   asFindingMessage,
   type DescriptionContext,
   type DocumentEdit,
   type Sentence,
 } from '../documents/index.js'
+import { publicFlagAt } from '../../flags/index.js'
 import type { Finding } from '../../risk/index.js'
 import { groupMembers, type ShownDiff } from './shown-diff.js'
-import type { WrittenContent } from './content.js'
+import { valueIn, type WrittenContent } from './content.js'
 
 export interface WrittenDiff extends Pick<
   ShownDiff,
@@ -34,6 +36,8 @@ export function sentencesOf(
     // Sentences take the place of a layout's JSON only if they cover all of it.
     const isCovered = item.isDeliveryUncertain !== true && editOf(item).some(isLayoutEdit)
     if (isCovered && item.delivery !== undefined) described.set(item.path, item.delivery)
+    const ofFlag = context.isFlagAsJson === true ? undefined : flagSentencesOf(item)
+    if (ofFlag !== undefined) described.set(item.path, [...ofFlag, ...(item.delivery ?? [])])
   }
   // The sentences about a new document build on each other, so they keep their order.
   const isNew = new Set(edits.flatMap(({ path, before }) => (before === undefined ? path : [])))
@@ -44,6 +48,18 @@ export function sentencesOf(
       isNew.has(path) ? said : [...said].sort((a, b) => rank(a) - rank(b)),
     ]),
   )
+}
+
+/** Returns undefined unless the write changes a flag, or who may get its results. */
+export function flagSentencesOf(item: WrittenDiff): readonly Sentence[] | undefined {
+  // What a public mark does is clear without the old value, and a node must not hide it by withholding a proof.
+  const isMark = publicFlagAt(item.path) !== undefined && valueIn(item.after) === true
+  const known =
+    isMark && item.unverified !== undefined
+      ? { path: item.path, after: { kind: 'value', value: true } as const }
+      : item
+  const [edit] = editOf(known)
+  return edit && describeFlag(edit)
 }
 
 /** Reports whether the finding only repeats the sentence. */
@@ -66,8 +82,6 @@ function editOf({
 }: WrittenDiff): readonly DocumentEdit[] {
   if (unverified !== undefined || missing !== undefined) return []
   if ([before, after].some((side) => side?.kind === 'sealed' || side?.kind === 'missing')) return []
-  const valueIn = (side: WrittenContent | undefined) =>
-    side !== undefined && 'value' in side ? side.value : undefined
   return [{ path, before: valueIn(before), after: valueIn(after) }]
 }
 

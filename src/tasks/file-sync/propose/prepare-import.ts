@@ -2,6 +2,7 @@
 import { hasFeature, limits } from '../../../core/approval/index.js'
 import {
   refusalOfSecrets,
+  refuseMalformedFlags,
   onBaseOf,
   type AuthorAccess,
   type Warn,
@@ -84,6 +85,15 @@ export async function prepareImport(
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
   const most = terms.isDryRun === true ? needed : quota.room
   const base = onBaseOf(entries, origin.below, client)
+  // The changes of an import are checked together, because a flag may be split between two.
+  await refuseMalformedFlags(
+    base,
+    plan.differences.map(({ path, after }) => ({
+      action: after === undefined ? 'delete' : 'put',
+      path,
+      value: plainOf(after),
+    })),
+  )
   const refuse = (writes: readonly PlainWrite[]) =>
     refuseSecrets(reporter.warn, base, writes, terms.isDryRun === true)
   const isScanned = ({ path }: DiffView): boolean => request.notSecret?.has(path) !== true

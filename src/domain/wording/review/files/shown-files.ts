@@ -26,6 +26,7 @@ import {
 import { plainSecretsIn } from '../../../risk/index.js'
 import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
+import { flagSentencesOf } from '../sentences.js'
 import { surroundings, type Neighbour, type ShownDiff } from '../shown-diff.js'
 import { markLines, type DiffLine } from '../compare-lines.js'
 import { exactLine } from '../content.js'
@@ -215,8 +216,11 @@ function slotBeside({ path, content, isVerified }: Neighbour, syntax: Syntax): S
 const slotFor = (content: EntryContent): Slot =>
   content.kind === 'sealed' ? { label: exactLine(content) } : { value: content.value }
 
-const hasOwnRow = ({ before, after }: ShownDiff, syntax: Syntax): boolean =>
-  [before, after].some((side) => side !== undefined && needsOwnRow(knownValueOf(side), syntax))
+/** A flag is shown in words, which the lines of a file have no room for. */
+const hasOwnRow = (item: ShownDiff, syntax: Syntax): boolean =>
+  [item.before, item.after].some(
+    (side) => side !== undefined && needsOwnRow(knownValueOf(side), syntax),
+  ) || flagSentencesOf(item) !== undefined
 
 /** Only what is new may go without words, and a mark only in a syntax that it changes. */
 function showsInLines(effect: LayoutEffect, { syntax, labelled, writes }: Compared): boolean {

@@ -1,0 +1,137 @@
+/** Composes the short words for flags, such as `50%` and `off`, from what the cluster holds. */
+import { isPath, isSystemPath, type AllowedValues } from '../../core/approval/index.js'
+import { badInput } from '../../base/failures.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
+import { canonicalText, type Json } from '../../core/signing/index.js'
+import {
+  flagOfRulesPath,
+  isStepOf,
+  isUnderFlags,
+  meaningOfWord,
+  percentIn,
+  stepsAmong,
+  wordFor,
+  type StoredFlag,
+} from '../../domain/flags/index.js'
+import type { ProposedOp } from '../api/index.js'
+import { readStoredFlag, type FlagSource } from '../api/internal.js'
+import type { ChangeRequest, FlagWord, TypedWord } from './change-request.js'
+
+type Warn = (text: string) => void
+
+/** Replaces the writes of words that are meant for a flag. `request` has each word as a write of its plain value. */
+export async function withFlagWords(
+  source: FlagSource,
+  request: ChangeRequest,
+  words: readonly TypedWord[],
+  warn: Warn,
+): Promise<ChangeRequest> {
+  // An author who also writes under the path is changing how the flag is stored.
+  const candidates = words.filter(
+    (one) => mayBeWord(one) && !request.ops.some(({ path }) => path.startsWith(`${one.path}/`)),
+  )
+  const found = (await mapInGroups(candidates, (one) => resolve(source, one, warn))).flat()
+  if (found.length === 0) return request
+  const byPath = new Map(found.map((one) => [one.typed.path, one]))
+  const ops = request.ops.map(
+    (op) => ('value' in op ? putOf(byPath.get(op.path)) : undefined) ?? op,
+  )
+  return { ...request, ops, flagWords: found }
+}
+
+/** Applies the words again, to the flags as they are now. */
+export async function withCurrentFlags(
+  source: FlagSource,
+  request: ChangeRequest,
+): Promise<ChangeRequest> {
+  const flagWords = await mapInGroups(request.flagWords ?? [], async ({ typed, path }) => {
+    const [now] = await resolve(source, typed, () => undefined)
+    if (now?.path === path) return now
+    throw badInput(`The flag ${typed.path} was replaced meanwhile.`, 'Run the command again.')
+  })
+  const byPath = new Map(flagWords.map((one) => [one.path, one]))
+  return { ...request, flagWords, ops: request.ops.map((op) => putOf(byPath.get(op.path)) ?? op) }
+}
+
+const putOf = (word: FlagWord | undefined): ProposedOp | undefined =>
+  word && { action: 'put', path: word.path, value: word.value }
+
+/** Spares other settings the reads. JSON in brackets or quotes always means itself. */
+function mayBeWord({ path, word, plain }: TypedWord): boolean {
+  if (!isPath(path) || isSystemPath(path) || /^\s*[[{"]/.test(word)) return false
+  return isUnderFlags(path) || typeof plain === 'string'
+}
+
+async function resolve(source: FlagSource, typed: TypedWord, warn: Warn): Promise<FlagWord[]> {
+  const stored = await readFlagFor(source, typed.path, [typed.word], warn)
+  if (stored === undefined) return []
+  const meaning = meaningOfWord(stored, typed.word, typed.plain)
+  if (meaning.kind === 'refused') throw badInput(`${typed.path}: ${meaning.why}`, meaning.next)
+  if (meaning.kind === 'value')
+    return [{ typed, path: stored.path, value: meaning.value, modRevision: stored.modRevision }]
+  // Approvers may well decide to give a flag another type.
+  warn(`${typed.path}: ${meaning.why} ${meaning.next}`)
+  return []
+}
+
+/** Returns the flag that the words are meant for, if there is one. */
+export async function readFlagFor(
+  source: FlagSource,
+  path: string,
+  words: readonly string[],
+  warn: Warn,
+): ReturnType<typeof readStoredFlag> {
+  const percent = words.find((word) => percentIn(word) !== undefined)
+  // The usual kill switch need not wait for the history.
+  const isPlain = words.every((word) => word === 'true' || word === 'false')
+  const looksBack = percent !== undefined || (isUnderFlags(path) && !isPlain)
+  const stored = await readStoredFlag(source, path, { looksBack })
+  if (stored === undefined && percent !== undefined && isUnderFlags(path))
+    warn(`${path} holds no flag with variants and no boolean, so ${percent} is only a text.`)
+  return stored
+}
+
+/** Returns the value that a standing approval lists for a word. */
+export function listedValueOf(stored: StoredFlag, { path, word, plain }: TypedWord): Json {
+  const meaning = meaningOfWord(stored, word, plain)
+  if (meaning.kind === 'value') return meaning.value
+  throw badInput(`${path}: ${meaning.why}`, meaning.next)
+}
+
+const readFlagOf = (source: FlagSource, path: string): ReturnType<typeof readStoredFlag> =>
+  readStoredFlag(source, flagOfRulesPath(path) ?? path)
+
+/** Returns the listed values with the same percentages of today's flag, or undefined if they are up to date. */
+export async function withCurrentSteps(
+  source: FlagSource,
+  allowed: AllowedValues,
+): Promise<AllowedValues | undefined> {
+  if (!('values' in allowed)) return undefined
+  const { path, values } = allowed
+  const steps = stepsAmong(path, values)
+  const stored = steps && (await readFlagOf(source, path))
+  if (stored?.path !== path || steps?.every((step) => isStepOf(path, step, stored.value)) !== false)
+    return undefined
+  const renewed = values.map((value) => {
+    const percent = steps.find((step) => step.value === value)?.percent
+    const word = `${percent ?? ''}%`
+    return percent === undefined ? value : listedValueOf(stored, { path, word, plain: word })
+  })
+  return { path, values: renewed }
+}
+
+/** Returns the path and word that would write exactly this value now. */
+export async function findFlagWord(
+  source: FlagSource,
+  path: string,
+  value: Json,
+): Promise<Omit<TypedWord, 'plain'> | undefined> {
+  const word = wordFor(path, value)
+  // A variant with another name could be read as a number or as JSON.
+  if (word === undefined || !/^(?:[\d.]+%|(?!true$|false$|null$)[a-z][\w-]*)$/i.test(word))
+    return undefined
+  const stored = await readFlagOf(source, path)
+  const meaning = stored?.path === path ? meaningOfWord(stored, word, word) : undefined
+  const isSame = meaning?.kind === 'value' && canonicalText(meaning.value) === canonicalText(value)
+  return isSame ? { path: flagOfRulesPath(path) ?? path, word } : undefined
+}

@@ -1,0 +1,125 @@
+/** Turns what a person types for a flag, such as `50%` or the name of a variant, into the value to store. */
+import { firstFew } from '../../base/wording.js'
+import { canonicalText, type Json, type JsonObject } from '../../core/signing/index.js'
+import { hasVariants, readTargeted, type Targeted } from './flag.js'
+import { isUnderFlags, rulesPathOf } from './places.js'
+import { isForAll, onlyVariantOf, readRuled, withRules } from './ruled.js'
+import { atPercent, stepOf, stepRulesOf } from './steps.js'
+
+export interface StoredFlag {
+  /** The path that words write: that of the flag, or that of its rules if it is stored as a folder. */
+  readonly path: string
+  /** The flag, or only its rules if it is stored as a folder. */
+  readonly value: Json
+  readonly flag: Targeted
+}
+
+/** Returns the flag that one value is. A boolean under `flags/` counts as one with the variants `on` and `off`. */
+export function flagInValue(path: string, value: Json | undefined): StoredFlag | undefined {
+  const isSwitch = typeof value === 'boolean' && isUnderFlags(path)
+  const whole = isSwitch ? { variants: { on: true, off: false }, otherwise: 'off' } : value
+  if (!hasVariants(whole)) return undefined
+  const flag = readTargeted(whole)
+  return typeof flag === 'string' ? undefined : { path, value: whole, flag }
+}
+
+/** `folder` is what readers make of the values under the path. */
+export function flagInFolder(path: string, folder: JsonObject): StoredFlag | undefined {
+  const flag = flagInValue(path, folder)?.flag
+  return flag && { path: rulesPathOf(path), value: folder['rules'] ?? [], flag }
+}
+
+export function percentIn(word: string): number | undefined {
+  const [, digits] = /^(\d+(?:\.\d+)?) ?%$/.exec(word) ?? []
+  return digits === undefined ? undefined : Number(digits)
+}
+
+export type Meaning =
+  | { readonly kind: 'value'; readonly value: Json }
+  /** `unfit` is a plain value that the flag's readers do not expect. `refused` cannot be stored as it is meant. */
+  | { readonly kind: 'unfit' | 'refused'; readonly why: string; readonly next: string }
+
+/** `plain` is what the word means at any other path. It never guesses between two meanings. */
+export function meaningOfWord(stored: StoredFlag, word: string, plain: Json): Meaning {
+  const { variants } = stored.flag
+  const percent = percentIn(word)
+  if (!Object.hasOwn(variants, word))
+    return percent === undefined ? ofPlain(stored, word, plain) : ofPercent(stored, percent)
+  const isOtherValue =
+    typeof plain !== 'string' &&
+    hasTypeOf(variants, plain) &&
+    canonicalText(plain) !== canonicalText(variants[word] ?? null)
+  return percent !== undefined || isOtherValue
+    ? refused(`${word} is the name of a variant, and also has a meaning of its own.`, asJson)
+    : ofVariant(stored, word)
+}
+
+const asJson = 'Write the whole value as JSON.'
+const refused = (why: string, next: string): Meaning => ({ kind: 'refused', why, next })
+const isFolder = ({ value }: StoredFlag): boolean => Array.isArray(value)
+
+function ofVariant(stored: StoredFlag, variant: string): Meaning {
+  if (isFolder(stored)) return { kind: 'value', value: [{ variant }] }
+  const value = stored.flag.variants[variant] ?? null
+  return hasVariants(value)
+    ? refused('Readers would take the value of this variant for a flag.', asJson)
+    : { kind: 'value', value }
+}
+
+function ofPlain(stored: StoredFlag, word: string, plain: Json): Meaning {
+  const { variants } = stored.flag
+  const names = Object.keys(variants)
+  const next = `Write a percentage such as 10%, or a variant: ${firstFew(names, 8, (name) => JSON.stringify(name).slice(1, -1))}.`
+  if (isFolder(stored)) {
+    const [only, other] = names.filter(
+      (name) => canonicalText(variants[name] ?? null) === canonicalText(plain),
+    )
+    if (only !== undefined && other === undefined) return ofVariant(stored, only)
+    const count = only === undefined ? 'no variant has' : 'several variants have'
+    return refused(`The flag is stored as a folder, and ${count} the value ${word}.`, next)
+  }
+  if (hasVariants(plain) || hasTypeOf(variants, plain)) return { kind: 'value', value: plain }
+  return { kind: 'unfit', why: `${word} is no variant of the flag, and has not their type.`, next }
+}
+
+const typeOf = (value: Json): string =>
+  value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value
+
+const hasTypeOf = (variants: JsonObject, plain: Json): boolean =>
+  Object.values(variants).some((value) => typeOf(value) === typeOf(plain))
+
+function ofPercent({ path, value, flag }: StoredFlag, percent: number): Meaning {
+  if (percent > 100) return refused('A percentage is at most 100.', 'Write one from 0% to 100%.')
+  const step = stepOf(path, value)
+  if (step !== undefined) return { kind: 'value', value: atPercent(step, percent) }
+  if (stepRulesOf(flag.rules).length > 1) {
+    return refused(
+      'Several rules of the flag have a percentage, so it is not clear which one is meant.',
+      `${asJson} A percentage alone needs exactly one rule with "percent" and without "match".`,
+    )
+  }
+  const forAll = flag.rules.findIndex(isForAll)
+  if (forAll >= 0) {
+    return refused(
+      `Rule ${forAll + 1} of the flag is for all users, so a percentage would reach nobody.`,
+      `Give that rule "percent": ${percent}, or remove it. ${asJson}`,
+    )
+  }
+  const [variant, other] = Object.keys(flag.variants).filter((name) => name !== flag.otherwise)
+  if (variant === undefined || other !== undefined) {
+    return refused(
+      'No rule of the flag has a percentage, and it is not clear which variant is meant.',
+      `Add the rule {"percent": ${percent}, "variant": "NAME"} to the flag first.`,
+    )
+  }
+  const rules = [...(readRuled(path, value)?.written ?? []), { percent, variant }]
+  return { kind: 'value', value: withRules(value, rules) }
+}
+
+/** Returns the word that may stand for a value. Only {@link meaningOfWord} can tell whether it does. */
+export function wordFor(path: string, value: Json): string | undefined {
+  const step = stepOf(path, value)
+  if (step !== undefined) return `${step.percent}%`
+  const ruled = readRuled(path, value)
+  return ruled && onlyVariantOf(ruled)
+}

@@ -1,0 +1,100 @@
+/** Warns signers of a flag that an older client has left malformed, and of approved steps that a change outdates. */
+import {
+  everyMember,
+  isRestrictedBy,
+  restrictionsAgainst,
+  type Op,
+  type Path,
+} from '../../../core/approval/index.js'
+import { sortedIds } from '../../../core/approval/governed.js'
+import type { Json } from '../../../core/signing/index.js'
+import type { ReadContext } from '../../../core/state-machine/apply-context.js'
+import type { ChangeRow } from '../../../core/state-machine/state/records.js'
+import type { State } from '../../../core/state-machine/state/state.js'
+import {
+  findMalformed,
+  foldersAround,
+  isStepOf,
+  isUnderFlags,
+  onlyVariantOf,
+  readRuled,
+  stepsAmong,
+  type KnownValues,
+} from '../../flags/index.js'
+import { malformedFlagText, renewalCommand } from '../../wording/documents/index.js'
+
+/** The values that one view of a change reads around its flags. */
+const pathsMax = 500
+const warningsMax = 5
+
+export function warnOfFlags(context: ReadContext, change: ChangeRow): readonly string[] {
+  const { ops, target } = context.reader.body(change)
+  const { state } = context
+  const flags = ops.filter(({ path }) => isUnderFlags(path))
+  const written = valuesOf(context, change, flags)
+  const inline = ops.flatMap((op) => ('value' in op ? [[op.path, op.value] as const] : []))
+  return [
+    ...warnOfMalformed(state, flags, written).slice(0, warningsMax),
+    ...(target === undefined ? warnOfSteps(state, new Map([...inline, ...written])) : []),
+  ]
+}
+
+function valuesOf({ reader }: ReadContext, change: ChangeRow, ops: readonly Op[]): KnownValues {
+  const parts = ops.some((op) => 'detached' in op) ? reader.parts(change) : undefined
+  const valueOf = (op: Op): Json | undefined => {
+    if ('value' in op) return op.value
+    return 'detached' in op ? parts?.get(op.detached.digest) : undefined
+  }
+  return new Map(ops.flatMap((op) => (op.action === 'put' ? [[op.path, valueOf(op)]] : [])))
+}
+
+function warnOfMalformed(state: State, ops: readonly Op[], written: KnownValues): string[] {
+  if (ops.length === 0) return []
+  const own = new Set(ops.map(({ path }) => path))
+  // The warning must say nothing about values that some readers of the change may not see.
+  const hidden = restrictionsAgainst(state.governance, everyMember).filter(
+    (one) => !ops.some(({ path }) => isRestrictedBy([one], path)),
+  )
+  const after = new Map(written)
+  const unread: string[] = []
+  let left = pathsMax
+  for (const folder of foldersAround([...own])) {
+    const paths = pathsUnder(state, folder, left + 1)
+    left = Math.max(0, left - paths.length)
+    if (left === 0 || paths.some((path) => isRestrictedBy(hidden, path))) unread.push(`${folder}/`)
+    else
+      for (const path of paths)
+        if (!own.has(path) && state.entries.get(path)) after.set(path, state.valueAt(path))
+  }
+  const skipped = new Set(unread)
+  const touched = [...own].filter((path) => !skipped.has(`${foldersAround([path])[0] ?? ''}/`))
+  return findMalformed(touched, after).map(
+    (found) => `${malformedFlagText(found)} Programs would get only their own default.`,
+  )
+}
+
+function pathsUnder({ writeIndex }: State, folder: string, most: number): readonly Path[] {
+  const paths: Path[] = []
+  for (const path of writeIndex.paths(`${folder}/`)) {
+    if (!path.startsWith(`${folder}/`) || paths.length === most) break
+    paths.push(path)
+  }
+  return paths
+}
+
+/** A step is a whole value, so it keeps the rules that the flag had when it was approved. */
+function warnOfSteps({ governance, logTime }: State, written: KnownValues): readonly string[] {
+  return sortedIds(governance.standing.keys()).flatMap((name) => {
+    const document = governance.standing.get(name)
+    if (document === undefined || document.until <= logTime) return []
+    const outdated = (document.choices ?? []).flat().find((allowed) => {
+      const value = written.get(allowed.path)
+      const ruled = readRuled(allowed.path, value)
+      if (value === undefined || ruled === undefined || !('values' in allowed)) return false
+      const [step] = stepsAmong(allowed.path, allowed.values) ?? []
+      return step && onlyVariantOf(ruled) === undefined && !isStepOf(allowed.path, step, value)
+    })
+    if (outdated === undefined) return []
+    return `The steps of the standing approval ${name} keep other rules of ${outdated.path}, and its users can bring those back alone. Once this change is active, renew the steps: ${renewalCommand(name)}`
+  })
+}

@@ -1,0 +1,79 @@
+/** Puts the names and values of a flag into our sentences, and remembers whether it has left anything out. */
+import { canonicalText, type Json } from '../../../../core/signing/index.js'
+import type { Rule, Ruled } from '../../../flags/index.js'
+import { listed } from '../sentence.js'
+
+const textLengthMax = 80
+const itemsMax = 20
+
+/** The words that give a sentence about a flag its structure, and those that JSON has. */
+const ourWords =
+  /^(?:a|adds|all|and|before|false|for|gets?|got|in|is|more|no|none|not|null|of|or|other|removes|rules?|the|to|true|users|whose|with)$/i
+
+export class Speller {
+  isComplete = true
+
+  /** Anything but a plain word is quoted, so that it cannot pose as our words. */
+  name(name: Json): string {
+    const isPlain =
+      typeof name === 'string' &&
+      name.length <= textLengthMax &&
+      /^[A-Za-z](?:[\w.@-]*\w)?$/.test(name) &&
+      !ourWords.test(name)
+    return isPlain ? name : this.value(name)
+  }
+
+  /** Returns JSON in ASCII. No text has a quote inside it, so its end is never in doubt. */
+  value(value: Json): string {
+    const text = canonicalText(value)
+    if (text.length > textLengthMax) return this.omit('a long value')
+    return text.replace(/\\.|[^ -~]/g, (found) => {
+      if (found === '\\"') return '\\u0022'
+      return found.length > 1 ? found : `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`
+    })
+  }
+
+  /** Words only the first items of a long list. */
+  few<Item>(items: readonly Item[], word: (item: Item, at: number) => string): readonly string[] {
+    const said = items.slice(0, itemsMax).map(word)
+    const more = items.length - said.length
+    return more === 0 ? said : [...said, this.omit(`${more} more`)]
+  }
+
+  names(names: readonly unknown[], word: 'and' | 'or'): string {
+    const said = this.few(names, (name) => this.name(name as Json))
+    return said.length === 0 ? 'in an empty list' : listed(said, word)
+  }
+
+  /** Returns words that stand for something without saying all of it. */
+  omit(words: string): string {
+    this.isComplete = false
+    return words
+  }
+
+  /** Returns a phrase such as `users with country de or at`. */
+  users({ match }: Pick<Rule, 'match'>): string {
+    const conditions = this.few(
+      match,
+      ([attribute, accepted]) => `with ${this.name(attribute)} ${this.names(accepted, 'or')}`,
+    )
+    return conditions.length === 0 ? 'users' : `users ${conditions.join(' and ')}`
+  }
+
+  /** `share` takes the place of the rule's own percentage. */
+  rule(rule: Rule, verb = 'get', share = shareOf(rule)): string {
+    const all = rule.match.length === 0 ? 'all ' : ''
+    const who = `${share === undefined ? all : `${share} of `}${this.users(rule)}`
+    return `${who} ${verb} ${this.name(rule.variant)}`
+  }
+}
+
+export const percentText = (percent: number): string => `${percent} %`
+
+const shareOf = ({ percent }: Rule): string | undefined =>
+  percent === undefined ? undefined : percentText(percent)
+
+/** A share of users needs no variant beside it if it simply gets the feature. */
+export function isPlainOn({ variant }: Rule, { flag }: Ruled): boolean {
+  return variant === 'on' && (flag === undefined || flag.variants['on'] === true)
+}

@@ -1,0 +1,33 @@
+/** Words all of a flag, for one that is new or goes away, and for what its steps have in common. */
+import { compareCodeUnits } from '../../../../core/signing/index.js'
+import type { Ruled } from '../../../flags/index.js'
+import { listed } from '../sentence.js'
+import type { Speller } from './speller.js'
+
+interface Options {
+  readonly isPast?: boolean
+  /** The position of the rule whose percentage differs from step to step. */
+  readonly stepAt?: number
+}
+
+export function wholeFlagClauses(
+  { rules, flag }: Ruled,
+  spell: Speller,
+  { isPast = false, stepAt }: Options = {},
+): readonly string[] {
+  const [get, is] = isPast ? ['got', 'was'] : ['get', 'is']
+  const ofRules = spell.few(rules, (rule, at) => {
+    const text = at === stepAt ? spell.rule(rule, get, 'the chosen share') : spell.rule(rule, get)
+    return rules.length === 1 ? text : `by rule ${at + 1}, ${text}`
+  })
+  if (flag === undefined) return rules.length > 0 ? ofRules : ['no rules']
+  const variants = spell.few(
+    Object.entries(flag.variants).sort(([a], [b]) => compareCodeUnits(a, b)),
+    ([name, value]) => `${spell.name(name)} ${is} ${spell.value(value)}`,
+  )
+  return [
+    ...ofRules,
+    `all ${rules.length === 0 ? '' : 'other '}users ${get} ${spell.name(flag.otherwise)}`,
+    listed(variants),
+  ]
+}

@@ -1,0 +1,193 @@
+/** Steps and kill switches of flags, their words in reviews, and malformed flags. */
+import t, { type Test } from 'tap'
+import type { Json } from '../../../src/core/signing/index.js'
+import {
+  colours,
+  customers,
+  flagPath,
+  onOff,
+  rulesPath,
+  share,
+} from '../../domain/flags/examples.js'
+import { shopTeam } from './shop-team.js'
+
+const set = (value: Json, path = flagPath): string[] => [
+  '--set',
+  `${path}=${JSON.stringify(value)}`,
+]
+
+async function flagTeam(t: Test, first?: Json) {
+  const team = await shopTeam(t)
+  const { carry, pass, json, valueOf } = team
+  async function settle(line: string, ...words: string[]): Promise<string> {
+    const changeId = await carry(line, ...words)
+    await pass(20 * 60_000)
+    return changeId
+  }
+  if (first !== undefined) await settle('propose --title Flag', ...set(first))
+  /** Returns what the path holds afterwards. */
+  async function use(word: string, name = 'flags/checkout'): Promise<unknown> {
+    const { ok, result, error } = await json(`propose --set ${flagPath}=${word}`)
+    if (!ok || result['state'] !== 'ACTIVE')
+      throw new Error(`${word}: ${JSON.stringify(error ?? result)}`)
+    return valueOf(name)
+  }
+  return { ...team, settle, use }
+}
+
+const allowSteps = `allow checkout --by developers --set ${flagPath}=0%,10%,50%,100%,off`
+
+await t.test('steps and a kill switch are approved once, and used by one word', async (t) => {
+  const { settle, said, use } = await flagTeam(t, onOff(customers('acme'), share(10)))
+  const approval = await settle(allowSteps)
+  for (const line of [`show ${approval}`, 'allow']) {
+    const shown = (await said(line)).replace(/\s+/g, ' ')
+    t.match(shown, '0 %, 10 %, 50 % or 100 % of users, or false', line)
+    t.equal(shown.split('users with customer acme get on').length, 2, 'the rest is said once')
+  }
+
+  const step = await said(`propose --set ${flagPath}=50%`)
+  t.match(step, 'Flag checkout: 10 % to 50 % of users.')
+  t.match(step, `To switch back: countersign propose --set ${flagPath}=10%`)
+  t.match(
+    await said(`propose --set ${flagPath}=off`),
+    `To switch back: countersign propose --set ${flagPath}=50%`,
+  )
+  t.same(await use('100%'), onOff(customers('acme'), share(100)))
+  t.equal(await use('false'), false)
+  t.match(
+    await said(`history ${flagPath}`),
+    /all users get the value false; before, [^]*checkout: 10 % to 50 % of users\n/,
+  )
+})
+
+await t.test('a flag with texts is found again after its kill switch', async (t) => {
+  const { settle, use, json } = await flagTeam(t, colours(share(10, 'red')))
+  await settle(`allow checkout --by developers --set ${flagPath}=50%,grey,green`)
+  t.equal(await use('grey'), '#888')
+  t.equal(await use('green'), '#0f0')
+  t.same(await use('50%'), colours(share(50, 'red')))
+  t.match((await json(`allow other --by developers --set ${flagPath}=7`)).error, {
+    code: 'INPUT_INVALID',
+    message: /no variant of the flag/,
+  })
+})
+
+await t.test('a boolean gets steps, and elsewhere a percentage stays a text', async (t) => {
+  const { settle, use, valueOf, said } = await flagTeam(t, false)
+  await settle(allowSteps)
+  t.same(await use('10%'), onOff(share(10)))
+  await settle(
+    'propose --title Texts --set /prod/shop/new_checkout=50% --set /prod/shop/flags/zoom=50%',
+    '--set-string',
+    `${flagPath}=50%`,
+  )
+  for (const name of ['new_checkout', 'flags/zoom', 'flags/checkout'])
+    t.equal(await valueOf(name), '50%')
+  t.match(await said('preview --set /prod/shop/flags/other=5%'), '5% is only a text')
+})
+
+await t.test('steps never bring back rules that were changed after their approval', async (t) => {
+  const { settle, said, use, json, cs, pass } = await flagTeam(
+    t,
+    onOff(customers('acme'), share(10)),
+  )
+  await settle(allowSteps)
+  const edit = await json(
+    'propose --title Globex',
+    ...set(onOff(customers('acme', 'globex'), share(10))),
+  )
+  const id = String(edit.result['changeId'])
+  const review = (await said(`approve ${id} --as bob`)).replace(/\s+/g, ' ')
+  t.match(review, 'Flag checkout: adds the customer globex.')
+  t.notMatch(review, '"variants"')
+  t.match(
+    review,
+    /steps of the standing approval checkout keep other rules.*allow checkout --renew/,
+  )
+  await cs(`approve ${id} --as carol`)
+  await pass(20 * 60_000)
+  t.match(await said(`show ${id}`), 'Flag checkout: adds the customer globex.')
+
+  const outdated = {
+    code: 'NOT_COVERED',
+    message: /need renewing.*countersign allow checkout --renew/,
+  }
+  t.match((await json(`propose --set ${flagPath}=50%`)).error, outdated)
+  t.equal(await use('off'), false, 'the kill switch still works')
+  t.match((await json(`propose --set ${flagPath}=50%`)).error, outdated)
+
+  const renewal = await settle('allow checkout --renew')
+  t.match((await said(`show ${renewal}`)).replace(/\s+/g, ' '), 'changes: adds the customer globex')
+  t.same(await use('50%'), onOff(customers('acme', 'globex'), share(50)))
+})
+
+await t.test('the end of a temporary change does not bring its rules back later', async (t) => {
+  const { settle, use, carry, pass, valueOf } = await flagTeam(t, onOff(share(10)))
+  await settle(allowSteps)
+  await use('off')
+  await pass(20 * 60_000)
+  await carry('propose --title Demo --for 2h', ...set(onOff(customers('demo'), share(10))))
+  await pass(1000)
+  await pass(3 * 3_600_000)
+  t.equal(await valueOf('flags/checkout'), false)
+  t.same(await use('50%'), onOff(share(50)))
+})
+
+const yaml = (rules: string): string =>
+  `flags:\n  checkout:\n    variants: {on: true, off: false}\n    otherwise: "off"\n    rules: ${rules}\n`
+
+await t.test('a flag that was imported as a folder takes the same words', async (t) => {
+  const { settle, said, use, write, json } = await flagTeam(t)
+  const importing = 'import flags.yaml --below /prod/shop/ --title Flags'
+  write('flags.yaml', yaml('[{percent: 10, variant: of}]'))
+  t.match((await json(importing)).error, {
+    code: 'INPUT_INVALID',
+    message: /checkout is malformed/,
+  })
+  write(
+    'flags.yaml',
+    yaml('[{match: {customer: [acme]}, variant: "on"}, {percent: 10, variant: "on"}]'),
+  )
+  const { result } = await json(importing)
+  for (const { changeId } of result['changes'] as readonly { readonly changeId: string }[])
+    for (const person of ['bob', 'carol']) await said(`approve ${changeId} --as ${person}`)
+  await settle(allowSteps)
+
+  const rules = 'flags/checkout/rules'
+  t.same(await use('false', rules), [{ variant: 'off' }])
+  t.same(await use('50%', rules), [customers('acme'), share(50)])
+  const step = await said(`propose --set ${flagPath}=100%`)
+  t.match(step, 'Flag checkout: 50 % to 100 % of users.')
+  t.match(step, `To switch back: countersign propose --set ${flagPath}=50%`)
+  t.match(
+    await said('preview', ...set([customers('acme', 'globex'), share(100)], rulesPath)),
+    'Flag checkout: adds the customer globex.',
+  )
+
+  t.match((await json(`propose --title Typo --set ${flagPath}/otherwise=of`)).error, {
+    message: /malformed/,
+  })
+  const broken = await json(`propose --title Less --delete ${flagPath}/otherwise`)
+  t.match(await said(`show ${String(broken.result['changeId'])}`), /checkout is malformed/)
+})
+
+await t.test('a malformed flag is refused before anybody signs', async (t) => {
+  const { json, said } = await flagTeam(t, onOff(share(10)))
+  const malformed = onOff(share(10, 'of'))
+  for (const line of ['propose --title Typo', 'preview', 'allow typo --by developers'])
+    t.match(
+      (await json(line, ...set(malformed))).error,
+      { code: 'INPUT_INVALID', message: /must name one of the variants/ },
+      line,
+    )
+  const flagd = { state: 'ENABLED', variants: { on: true }, defaultVariant: 'on' }
+  t.ok(
+    (await json('propose --title Others', ...set(flagd), ...set(malformed, '/prod/shop/shirts')))
+      .ok,
+  )
+  t.match(
+    (await said('preview --set /prod/shop/public-flags/checkout=true')).replace(/\s+/g, ' '),
+    'anybody who reaches an edge can then get the results of the flag checkout; its rules stay private',
+  )
+})
