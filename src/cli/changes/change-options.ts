@@ -39,6 +39,7 @@ import {
   policyAsSigned,
   type RawValue,
 } from '../../domain/formats/index.js'
+import { isUnderFlags } from '../../domain/flags/index.js'
 import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { pasteFaultInJson } from '../../base/pasted-text.js'
@@ -193,6 +194,11 @@ export async function readRequest(
       : await withFlagWords(await session.client(), plain, words, (text) =>
           session.output.warn(text),
         )
+  const meant = new Set(given.flagWords?.map(({ typed }) => typed.path))
+  for (const { path: at, word, plain: value } of words) {
+    if (mayBeVariant(at, word) && !meant.has(at))
+      remark(session, remarksOn(typed(word, at), maskedValue(at, value), at))
+  }
   const request = await withPromoted(session, given, options)
   // Without operations, those of an earlier change are meant.
   if (request.ops.length > 0) {
@@ -206,6 +212,10 @@ export async function readRequest(
     copied: request.ops.flatMap((op) => (own.has(op.path) ? [] : op.path)),
   }
 }
+
+/** A word such as `off` gets its remark only once it is known that no flag has such a variant. */
+const mayBeVariant = (at: string, word: string): boolean =>
+  isUnderFlags(at) && /^[a-z]+$/i.test(word)
 
 function typedWord(text: string): TypedWord {
   const [at, word] = split(text, '--set')
@@ -256,7 +266,11 @@ async function fromOptions(
       const advice = fault === undefined ? jsonAdvice : `Its ${fault}.`
       remarks.push(`${at}: the value is not valid JSON, so it is a string. ${advice}`)
     }
-    ops.push(put(at, written))
+    ops.push(
+      mayBeVariant(at, value)
+        ? { action: 'put', path: at, value: valueAt(at, written) }
+        : put(at, written),
+    )
   }
   for (const text of options.setString ?? []) ops.push(put(...split(text, '--set-string')))
   for (const place of options.delete ?? []) {

@@ -79,7 +79,11 @@ function ofPlain(stored: StoredFlag, word: string, plain: Json): Meaning {
     return refused(`The flag is stored as a folder, and ${count} the value ${word}.`, next)
   }
   if (hasVariants(plain) || hasTypeOf(variants, plain)) return { kind: 'value', value: plain }
-  return { kind: 'unfit', why: `${word} is no variant of the flag, and has not their type.`, next }
+  return {
+    kind: 'unfit',
+    why: `${word} is no variant of the flag, and no variant has a value of its type.`,
+    next,
+  }
 }
 
 const typeOf = (value: Json): string =>

@@ -9,6 +9,7 @@ import {
 } from '../../core/approval/index.js'
 import { firstFew } from '../../base/wording.js'
 import { canonicalText } from '../../core/signing/index.js'
+import { wordFor } from '../flags/index.js'
 import { fitted } from './fitted.js'
 import { withoutPlainSecrets } from './security/plain-secrets.js'
 import type { Finding, Subject, TriedChoice, TriedChoices } from './subject.js'
@@ -49,9 +50,11 @@ function* combinationsOf([first, ...rest]: readonly AllowedValues[]): Generator<
 
 /** Returns a short name, such as `the choice /prod/shop/replicas=2`. It is not escaped. */
 export function choiceName(choice: TriedChoice): string {
-  const texts = choice.map(
-    ({ path, value }) => `${path}=${fitted(canonicalText(withoutPlainSecrets(path, value)), 40)}`,
-  )
+  const texts = choice.map(({ path, value }) => {
+    const shown = withoutPlainSecrets(path, value)
+    // The steps of a flag all begin with the same JSON.
+    return `${path}=${fitted(wordFor(path, shown) ?? canonicalText(shown), 40)}`
+  })
   return `the choice ${fitted(firstFew(texts, 4), 200)}`
 }
 

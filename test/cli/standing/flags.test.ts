@@ -61,6 +61,44 @@ await t.test('steps and a kill switch are approved once, and used by one word', 
   )
 })
 
+await t.test('a kill switch skips the stages that the steps go through', async (t) => {
+  const { settle, said, client, write, pass } = await flagTeam(t, onOff(share(10)))
+  write(
+    'staged.yaml',
+    'format: 1\nrules:\n  - {id: shop, paths: [/prod/shop/**], stages: [{share: 10, bake: 5m}, {share: 100, bake: 5m}]}',
+  )
+  await settle('propose --title Stages --set-file /sys/policies/staged=staged.yaml')
+  await settle(`allow steps --by developers --set ${flagPath}=50%,100% --stages`)
+  await settle(`allow kill --by developers --set ${flagPath}=off`)
+  t.match(await said(`propose --set ${flagPath}=50%`), /in stages, first to 10[^]*ACTIVE/)
+  const killed = await said(`propose --set ${flagPath}=off`)
+  t.match(killed, /pauses its rollout[^]*ACTIVE/)
+  t.notMatch(killed, /in stages|is a string here/)
+  await pass(20 * 60_000)
+  t.match(await said(`propose --set ${flagPath}=100%`), /in stages, first to 10[^]*ACTIVE/)
+  t.same((await client.get(flagPath, { reader: 'tree' })).value.content, {
+    kind: 'value',
+    value: onOff(share(100)),
+  })
+})
+
+await t.test('a step is made again if its flag is written while it is composed', async (t) => {
+  const { settle, client, said } = await flagTeam(t, onOff(share(10)))
+  const get = client.get.bind(client)
+  const old = await get(flagPath)
+  await settle('propose --title Acme', ...set(onOff(customers('acme'), share(10))))
+  const answers = [old]
+  Object.assign(client, {
+    get: (...asked: Parameters<typeof get>) =>
+      Promise.resolve((asked[0] === flagPath ? answers.pop() : undefined) ?? get(...asked)),
+  })
+  t.match(
+    await said(`propose --title More --set ${flagPath}=50%`),
+    'Flag checkout: 10 % to 50 % of users.',
+  )
+  t.same(answers, [])
+})
+
 await t.test('a flag with texts is found again after its kill switch', async (t) => {
   const { settle, use, json } = await flagTeam(t, colours(share(10, 'red')))
   await settle(`allow checkout --by developers --set ${flagPath}=50%,grey,green`)

@@ -28,6 +28,8 @@ function graveOf([, file, old, now]: Row): string {
   return findings.flatMap(({ severity, ruleId }) => (severity === 'low' ? [] : ruleId)).join()
 }
 
+const flag = '{variants: {a: true, b: false}, otherwise: b, rules: [{percent: 10, variant: a}]}'
+
 const rows: readonly Row[] = [
   ['', '{requests: {memory: 50Mi}}', '50Mi', '2Gi'],
   ['quantity.grown', '{requests: {memory: 50Mi}}', '50Mi', '12Gi'],
@@ -48,6 +50,8 @@ const rows: readonly Row[] = [
   ['values.kind', '{env: {WORKERS: "4", FORMAT: webp}}', '"4"', '6'],
   ['', '{env: {WORKERS: 4, FORMAT: webp}}', '4', '"4"'],
   ['values.kind', '{beta: {enabled: false}}', 'false', '"false"'],
+  ['', flag, flag, 'false'],
+  ['values.kind', flag, flag, '3'],
   ['quantity.zero', '{replicas: [{name: web, count: 10}]}', '10', '0'],
   ['', '{auth: {timeout_ms: 1900}, orders: {timeout_ms: 2000}}', '1900', '2000'],
   ['', '{sold_out: This item is available.}', 'is available', 'is not available'],

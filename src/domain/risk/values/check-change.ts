@@ -2,6 +2,7 @@ import { caches } from '../../../base/caches.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { shortId } from '../../../base/short-id.js'
 import { setBeforeMark } from '../../../base/stored-marks.js'
+import { readRuled } from '../../flags/index.js'
 import { harmText } from '../../wording/documents/index.js'
 import { lookBack } from '../look-back.js'
 import { compareCodeUnits, type Json, type JsonObject } from '../../../core/signing/index.js'
@@ -61,6 +62,7 @@ const typesIn = caches.memoize((record: JsonObject): ReadonlyMap<string, readonl
 function checkKind(edit: Edit & { readonly inside: string }): readonly Finding[] {
   const { path, inside, before, after } = edit
   if (before == null || after == null || typeof before === typeof after) return []
+  if (inside === '' && isKillSwitch(path, before, after)) return []
   // Only a string can hold the thousandths of a CPU.
   const isCpu = /cpu[^/]*(\/[^/]*)?$/i.test(path + inside)
   if (isCpu && [before, after].every(isCpuAmount)) return []
@@ -72,6 +74,13 @@ function checkKind(edit: Edit & { readonly inside: string }): readonly Finding[]
       advice: 'Keep the old type, unless the services that read it expect the new one.',
     }),
   ]
+}
+
+/** Readers of a flag get a value of the same type, whether it is stored plain or chosen among variants. */
+function isKillSwitch(path: string, before: Json, after: Json): boolean {
+  const [flag, plain] = typeof before === 'object' ? [before, after] : [after, before]
+  const variants = Object.values(readRuled(path, flag)?.flag?.variants ?? {})
+  return variants.length > 0 && variants.every((value) => typeof value === typeof plain)
 }
 
 function isCpuAmount(value: Json): boolean {
