@@ -27,9 +27,9 @@ async function flagTeam(t: Test, first?: Json) {
   if (first !== undefined) await settle('propose --title Flag', ...set(first))
   /** Returns what the path holds afterwards. */
   async function use(word: string, name = 'flags/checkout'): Promise<unknown> {
-    const { ok, result, error } = await json(`propose --set ${flagPath}=${word}`)
-    if (!ok || result['state'] !== 'ACTIVE')
-      throw new Error(`${word}: ${JSON.stringify(error ?? result)}`)
+    const answer = await json(`propose --set ${flagPath}=${word}`)
+    if (!answer.ok || answer.result['state'] !== 'ACTIVE')
+      throw new Error(`${word}: ${JSON.stringify(answer)}`)
     return valueOf(name)
   }
   return { ...team, settle, use }

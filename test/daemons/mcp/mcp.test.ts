@@ -107,6 +107,16 @@ await t.test('an agent finds a question, reads it as untrusted text, and answers
   await call('withdraw_change', { change })
 })
 
+await t.test('a flag is described in words, and a malformed one is refused', async (t) => {
+  const previewOf = (otherwise: string): ReturnType<typeof call> =>
+    call('preview_change', {
+      ...wanted,
+      set: { '/prod/payments/flags/tips': { variants: { on: true }, otherwise } },
+    })
+  t.match(JSON.stringify(await previewOf('on')), 'Flag tips: is new; all users get on; on is true.')
+  t.match(await previewOf('of'), { error: { code: 'INPUT_INVALID', message: /is malformed/ } })
+})
+
 await t.test('a secret is refused, unless the agent says that it is none', async (t) => {
   const at = '/prod/payments/alerts'
   const refusal = (next: RegExp): object => ({ error: { code: 'SECRET_NOT_SEALED', next } })
