@@ -9,12 +9,15 @@ import {
   type Ruled,
   type Targeted,
 } from '../../../flags/index.js'
-import { isSame } from '../compare-fields.js'
-import type { DocumentEdit } from '../describe.js'
+import { isSame, type Sides } from '../compare-fields.js'
 import { withValues, type Sentence } from '../sentence.js'
 import { compareRules } from './compare-rules.js'
 import { Speller } from './speller.js'
 import { wholeFlagClauses } from './whole-flag.js'
+
+interface FlagEdit extends Sides<Json> {
+  readonly path: string
+}
 
 export interface FlagWords {
   /** The key of the flag. */
@@ -26,7 +29,7 @@ export interface FlagWords {
 }
 
 /** Returns undefined if nothing changes, if neither value has rules, or if one is a malformed flag. */
-export function flagWordsOf(edit: DocumentEdit): FlagWords | undefined {
+export function flagWordsOf(edit: FlagEdit): FlagWords | undefined {
   const { path, before, after } = edit
   const key = publicFlagAt(path)
   if (key !== undefined && (before === true) !== (after === true)) return publicWords(key, edit)
@@ -54,7 +57,7 @@ export function flagWordsOf(edit: DocumentEdit): FlagWords | undefined {
 const noRules: Ruled = { rules: [], written: [] }
 
 /** Where the words leave something out, a last sentence has both values. */
-export function describeFlag(edit: DocumentEdit): readonly Sentence[] | undefined {
+export function describeFlag(edit: FlagEdit): readonly Sentence[] | undefined {
   const words = flagWordsOf(edit)
   if (words === undefined) return undefined
   const { name, clauses, isComplete } = words
@@ -64,7 +67,7 @@ export function describeFlag(edit: DocumentEdit): readonly Sentence[] | undefine
   return [said, withValues(rest, edit.before, edit.after)]
 }
 
-function publicWords(name: string, { before, after }: DocumentEdit): FlagWords {
+function publicWords(name: string, { before, after }: FlagEdit): FlagWords {
   const clause =
     after === true
       ? `anybody who reaches an edge can then get the results of the flag ${name}; its rules stay private`
@@ -75,7 +78,7 @@ function publicWords(name: string, { before, after }: DocumentEdit): FlagWords {
 
 /** One side is a flag with variants, and the other a plain value or nothing. */
 function replacement(
-  { before, after }: DocumentEdit,
+  { before, after }: FlagEdit,
   was: Ruled | undefined,
   is: Ruled | undefined,
   spell: Speller,
