@@ -11,7 +11,13 @@ import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
 import { endOf, splitFor } from './lasts-option.js'
 import { withPromoted, type PromoteOptions } from './promote.js'
-import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
+import {
+  mergeRequests,
+  withFlagWords,
+  type ChangeRequest,
+  type Deployment,
+  type TypedWord,
+} from '../../client/changes/index.js'
 import {
   Fields,
   inFormat,
@@ -33,6 +39,7 @@ import {
   policyAsSigned,
   type RawValue,
 } from '../../domain/formats/index.js'
+import { isUnderFlags } from '../../domain/flags/index.js'
 import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { pasteFaultInJson } from '../../base/pasted-text.js'
@@ -87,7 +94,7 @@ export function addChangeOptions(command: Command): Command {
   return command
     .option(
       '--set <path=value>',
-      'set a value: a number, true, false, a JSON list or object, or else a string',
+      'set a value: a number, true, false, a JSON list or object, or else a string; for a flag also 50% or a variant',
       gather,
     )
     .option(
@@ -179,7 +186,19 @@ export async function readRequest(
   options: ChangeOptions,
   session: Session,
 ): Promise<ChangeRequest> {
-  const given = await withDeletedParts(session, await readGiven(options, session))
+  const plain = await withDeletedParts(session, await readGiven(options, session))
+  const words = (options.set ?? []).map(typedWord)
+  const given =
+    words.length === 0
+      ? plain
+      : await withFlagWords(await session.client(), plain, words, (text) =>
+          session.output.warn(text),
+        )
+  const meant = new Set(given.flagWords?.map(({ typed }) => typed.path))
+  for (const { path: at, word, plain: value } of words) {
+    if (mayBeVariant(at, word) && !meant.has(at))
+      remark(session, remarksOn(typed(word, at), maskedValue(at, value), at))
+  }
   const request = await withPromoted(session, given, options)
   // Without operations, those of an earlier change are meant.
   if (request.ops.length > 0) {
@@ -192,6 +211,15 @@ export async function readRequest(
     isEntered: own.size > 0 || given.rollback?.ops !== undefined,
     copied: request.ops.flatMap((op) => (own.has(op.path) ? [] : op.path)),
   }
+}
+
+/** A word such as `off` gets its remark only once it is known that no flag has such a variant. */
+const mayBeVariant = (at: string, word: string): boolean =>
+  isUnderFlags(at) && /^[a-z]+$/i.test(word)
+
+function typedWord(text: string): TypedWord {
+  const [at, word] = split(text, '--set')
+  return { path: at, word, plain: valueAt(at, typed(word, at)) }
 }
 
 async function readGiven(options: ChangeOptions, session: Session): Promise<ChangeRequest> {
@@ -238,7 +266,11 @@ async function fromOptions(
       const advice = fault === undefined ? jsonAdvice : `Its ${fault}.`
       remarks.push(`${at}: the value is not valid JSON, so it is a string. ${advice}`)
     }
-    ops.push(put(at, written))
+    ops.push(
+      mayBeVariant(at, value)
+        ? { action: 'put', path: at, value: valueAt(at, written) }
+        : put(at, written),
+    )
   }
   for (const text of options.setString ?? []) ops.push(put(...split(text, '--set-string')))
   for (const place of options.delete ?? []) {

@@ -59,7 +59,7 @@ import {
   type SeenRevisions,
   type Wording,
 } from './views.js'
-import { standingText } from '../../domain/wording/documents/index.js'
+import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
 
 interface ChangeArguments extends FalseAlarms {
   readonly title: string
@@ -438,7 +438,7 @@ async function approvalsNaming(client: CountersignClient, person: string): Promi
     .filter(({ people }) => people.includes(person))
     .map(({ name, document, state, why, usesLeft }) => ({
       name,
-      allows: standingText(document, timeText),
+      allows: [standingText(document, timeText), ...stepsTexts(document)].join(' '),
       state,
       ...(why !== '' && { why }),
       usesLeftToday: usesLeft,
