@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
 import type { TextSink } from '../../../src/cli/environment.js'
 import type { runCommandLine } from '../../../src/cli/program.js'
+import { addedCommands, addedQuestions } from './renamed.js'
 
 type Stream = 'stdout' | 'stderr'
 
@@ -18,7 +19,8 @@ export const commands: Command[] = []
 export function recorded(run: typeof runCommandLine): typeof runCommandLine {
   return async (argv, environment) => {
     const command: Command = { argv, writes: [] }
-    commands.push(command)
+    if (!addedCommands.includes(argv.find((word) => !word.startsWith('-')) ?? ''))
+      commands.push(command)
     const sink = (to: Stream): TextSink => ({
       ...environment[to],
       write(text) {
@@ -31,6 +33,8 @@ export function recorded(run: typeof runCommandLine): typeof runCommandLine {
       stdout: sink('stdout'),
       stderr: sink('stderr'),
       ask(text, options) {
+        const [, answer] = addedQuestions.find(([question]) => text.startsWith(question)) ?? []
+        if (answer !== undefined) return Promise.resolve(answer)
         command.writes.push({ to: 'prompt', text })
         return environment.ask(text, options)
       },

@@ -22,8 +22,18 @@ export const differences: readonly Difference[] = [
     corrected: 'so did an `import` with no service to seal for',
   },
   {
+    file: 'test/cli/sealing/shared-secrets.test.ts',
+    tests: { 'more readers than a secret can name are refused beforehand': [0] },
+    corrected: 'One secret can be sealed for [128 services]',
+  },
+  {
     file: 'test/cli/help.test.ts',
     tests: { '`propose` groups all its options, the everyday ones first': [77] },
     notComparable: "It compares the headings of this build's help with the release's manual.",
+  },
+  {
+    file: 'test/cli/program.test.ts',
+    tests: { 'docs/reference/commands.md describes every command': [125] },
+    notComparable: "It looks for this build's commands in the release's manual.",
   },
 ]

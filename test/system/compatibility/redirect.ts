@@ -66,16 +66,20 @@ function renameOptions(release: Build, folder: string): void {
   }
 }
 
-const reworded = (text: string): string =>
-  [...rewordings, ...repairs].reduce((done, [old, now]) => done.replaceAll(old, () => now), text)
+const replaced = (text: string, pairs: typeof rewordings): string =>
+  pairs.reduce((done, [old, now]) => done.replaceAll(old, () => now), text)
 
 function reword(release: Build, folder: string): void {
   for (const file of release.modules.keys()) {
-    if (!file.endsWith('.test.js')) continue
+    if (!file.startsWith('test/')) continue
     const copy = path.join(folder, 'dist', file)
+    const pairs = file.endsWith('.test.js') ? [...rewordings, ...repairs] : repairs
     // The two runs are compared test by test, so the names stay. They are at the odd places.
     const parts = readFileSync(copy, 'utf8').split(/(\b(?:t\.test|inNewCluster)\(\s*"[^"\n]*")/)
-    writeFileSync(copy, parts.map((part, at) => (at % 2 === 1 ? part : reworded(part))).join(''))
+    writeFileSync(
+      copy,
+      parts.map((part, at) => (at % 2 === 1 ? part : replaced(part, pairs))).join(''),
+    )
   }
 }
 

@@ -85,11 +85,10 @@ export const repairs: typeof rewordings = [
   ],
   // A first start no longer waits. differences.ts has the assertion that says it does.
   ['printed("still in their stages")', 'printed("run 1")'],
-  // At a terminal, `init` now also asks whether the cluster is private.
-  [
-    'const questions = ["", "", "", "/staging/**", "", "", ""',
-    'const questions = ["", "", "", "/staging/**", "", "", "", "n"',
-  ],
+  // A long list of services is now in the secret itself.
+  ['readSealedFor(content.keyReference)', 'readSealedFor(content)'],
+  // There is now room for this service, so the command would wait for it.
+  ['--reads /prod/late/ --reads /prod/many/', '--reads /prod/late/ --reads /prod/many/ --no-wait'],
   // These tests begin by storing a secret in plain text, which now takes a mark or an exemption.
   [
     'activate(`propose --set /lab/password=${secret}`)',
@@ -111,4 +110,12 @@ export const repairs: typeof rewordings = [
     'AUTH=ann:hunter2");\nconst seal',
     'AUTH=ann:hunter2 --not-secret /prod/shop/AUTH"); await carry("propose --title Unmarked --set /prod/shop/AUTH=ann:hunter2 --set /prod/other=1");\nconst seal',
   ],
+]
+
+/** Commands that the last release lacks. Its tests that go through all commands run these too. */
+export const addedCommands: readonly string[] = ['redact']
+
+/** The beginnings of questions that the last release did not ask, each with the answer that keeps its behaviour. */
+export const addedQuestions: readonly (readonly [question: string, answer: string])[] = [
+  ['Make it private', 'n'],
 ]
