@@ -12,15 +12,17 @@ const ofNode = [
   { ours: '--no-parallel-scavenge', usual: '--parallel-scavenge' },
 ]
 
+const ofServingReader = [
+  ...ofNode,
+  // Verifying many values would grow the young generation to 32 MiB, and an idle process keeps that.
+  { ours: '--semi-space-growth-factor=1', usual: '--semi-space-growth-factor=2' },
+]
+
 const settings = {
   node: ofNode,
-  reader: [
-    ...ofNode,
-    // Verifying many values would grow the young generation to 32 MiB, and an idle process keeps that.
-    { ours: '--semi-space-growth-factor=1', usual: '--semi-space-growth-factor=2' },
-    // The optimising compiler takes 5 to 10 MiB for good, and a start is over before it pays.
-    { ours: '--no-turbofan', usual: '--turbofan' },
-  ],
+  'serving reader': ofServingReader,
+  // The optimising compiler takes 5 to 10 MiB for good, and a start is over before it pays.
+  reader: [...ofServingReader, { ours: '--no-turbofan', usual: '--turbofan' }],
 }
 
 /** The V8 version of Node 24. Later versions keep their defaults, because V8 warns on stderr about unknown options. */

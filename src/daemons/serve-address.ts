@@ -4,12 +4,21 @@ import path from 'node:path'
 import { isLoopback, parseAddress, type HostPort } from '../base/address.js'
 import { badInput } from '../base/failures.js'
 
+/** The system would cut a longer path, and bind another one. */
+const socketBytesMax = 103
+
 export type ServeAddress = HostPort | { readonly path: string }
 
 /** `name` is the option or field, and `folder` is where a relative path begins. Throws INPUT_INVALID. */
 export function parseServeAddress(name: string, text: string, folder: string): ServeAddress {
-  if (/^unix:./.test(text))
-    return { path: path.resolve(folder, text.replace(/^unix:(\/\/(?=\/))?/, '')) }
+  if (/^unix:./.test(text)) {
+    const socket = path.resolve(folder, text.replace(/^unix:(\/\/(?=\/))?/, ''))
+    if (Buffer.byteLength(socket) <= socketBytesMax) return { path: socket }
+    throw badInput(
+      `${socket} has more than ${socketBytesMax} bytes.`,
+      `Give ${name} a shorter path.`,
+    )
+  }
   const address = parseAddress(text)
   if (address !== null && isLoopback(address.host)) return address
   throw badInput(

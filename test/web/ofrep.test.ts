@@ -36,7 +36,7 @@ const site = http.createServer(({ url }, response) => {
   )
 })
 await once(site.listen(0, '127.0.0.1'), 'listening')
-t.teardown(() => void site.close().closeAllConnections())
+t.teardown(() => site.close().closeAllConnections())
 const { port } = site.address() as AddressInfo
 
 const initOptions = () => Promise.resolve(['--example', '--private'])

@@ -1,5 +1,5 @@
 /** The port of an edge for browsers and phones. It has only the results of public flags, so it may face the internet. */
-import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 import { isPath } from '../../core/approval/index.js'
 import {
@@ -47,6 +47,8 @@ export function createFlagsServer(options: FlagsOptions): FlagsServer {
     requestTimeout: requestTimeoutMs,
     forceCloseConnections: true,
     http: { headersTimeout: requestTimeoutMs },
+    frameworkErrors: ({ message: errorDetails }, _request, reply: FastifyReply) =>
+      void reply.code(400).send({ errorCode: 'GENERAL', errorDetails }),
     // A provider has no setting but its base URL, so the prefix stands in front of the routes.
     rewriteUrl: ({ url = '/' }) => url.slice(Math.max(0, url.indexOf(ofrepRoot))),
   })

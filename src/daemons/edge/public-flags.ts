@@ -3,9 +3,8 @@ import { valueOf } from '../../client/api/index.js'
 import { LiveConfig } from '../../client/library/config.js'
 import { Values } from '../../client/replica/index.js'
 import { everyMember, isAtOrBelow } from '../../core/approval/index.js'
-import { flagsFolder, publicFlagsFolder } from '../../domain/flags/index.js'
+import { flagFoldersOf, hasVariants, publicFlagsFolder } from '../../domain/flags/index.js'
 import { layoutPathsOver } from '../../domain/formats/settings/tree.js'
-import type { EntryView } from '../../domain/queries/index.js'
 import { publicFlagsIn, type Flags } from '../ofrep/index.js'
 import type { Replica } from './replica.js'
 
@@ -44,32 +43,31 @@ export class PublicFlags {
       return noFlags
     const version = view.listVersion(prefix, undefined)
     if (known?.version === version) return known.flags
-    const flags = publicFlagsOf(prefix, this.#entriesOf(prefix))
+    const flags = this.#read(prefix)
     this.#known.set(prefix, { version, flags })
     if (flags.content !== (known?.flags ?? noFlags).content) this.#onChange(prefix)
     return flags
   }
 
-  #entriesOf(prefix: string): readonly EntryView[] {
+  #read(prefix: string): Known['flags'] {
     const { view } = this.#replica
+    const entries = [
+      ...layoutPathsOver(prefix).flatMap((path) => view.get(path) ?? []),
+      ...flagFoldersOf([prefix]).flatMap((folder) => view.list(folder, whole)),
+    ]
+    const stored = entries.map(
+      ({ path, content, modRevision: revision }) =>
+        [path, { value: valueOf(content) ?? null, revision }] as const,
+    )
     const { sees } = view.filterFor(everyMember)
-    const [marks, flags] = [prefix + publicFlagsFolder, prefix + flagsFolder]
-    const all = view.list(flags, whole)
-    // Those who approve an open mark may not be allowed to read a restricted flag, and must not publish it.
-    const restricted = all.filter(({ path }) => !sees(path)).map(({ path }) => path)
-    const counts = ({ path }: EntryView): boolean =>
-      !sees(path) || !restricted.some((one) => isAtOrBelow(one, flags + path.slice(marks.length)))
-    const layouts = layoutPathsOver(prefix).flatMap((path) => view.get(path) ?? [])
-    return [...layouts, ...all, ...view.list(marks, whole).filter(counts)]
+    const restricted = entries.map(({ path }) => path).filter((path) => !sees(path))
+    return publicFlagsIn(new LiveConfig(prefix, new Values(0, stored)), (mark, { path, value }) => {
+      // The mark of a plain folder would also publish all that is added to it later.
+      if (view.get(path) === undefined && !hasVariants(value)) return false
+      // Those who approve an open mark may not be allowed to read a restricted flag, and must not publish it.
+      return !sees(mark) || !restricted.some((one) => isAtOrBelow(one, path))
+    })
   }
 }
 
-function publicFlagsOf(prefix: string, entries: readonly EntryView[]): Known['flags'] {
-  const stored = entries.map(
-    ({ path, content, modRevision: revision }) =>
-      [path, { value: valueOf(content) ?? null, revision }] as const,
-  )
-  return publicFlagsIn(new LiveConfig(prefix, new Values(0, stored)))
-}
-
-const noFlags = publicFlagsOf('/', [])
+const noFlags = publicFlagsIn(new LiveConfig('/', new Values()), () => false)

@@ -55,8 +55,16 @@ export class Environments {
     return this.#latest.environment
   }
 
-  open(values: Values): Promise<OpenedValues> {
-    return this.#opener.open(values)
+  /** Returns what a local port serves. A secret that is left to the inherited environment comes from there too. */
+  async served(values: Values): Promise<OpenedValues> {
+    const { prefix, shared = [], inherited, leftOut } = this.#options
+    const opened = await this.#opener.open(values)
+    if (leftOut === undefined) return opened
+    const own = new Map<string, Json>()
+    const others = withoutClosedSecrets([prefix, ...shared], opened, ({ path, variable }) => {
+      if (inherited[variable] !== undefined) own.set(path, inherited[variable])
+    })
+    return { ...opened, values: new Map([...others, ...own]) }
   }
 
   async #make(values: Values): Promise<Environment> {
@@ -71,7 +79,7 @@ export class Environments {
       // The program gets its secrets, and has no need to find the key to all others.
       if (text !== undefined && name !== 'COUNTERSIGN_IDENTITY') inherited.set(name, text)
     }
-    const opened = await this.open(values)
+    const opened = await this.#opener.open(values)
     const reading = {
       from: prefix,
       shared,

@@ -130,5 +130,5 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
   )
     .run()
     .finally(() => bystanders.close())
-    .finally(applyV8Settings('reader'))
+    .finally(applyV8Settings(port === undefined ? 'reader' : 'serving reader'))
 }

@@ -186,7 +186,7 @@ export class Supervisor implements UnitProgram {
     const { revision } = values
     const environment = isUnset(values) ? undefined : await this.#environments.of(values.plain())
     // Nothing may be awaited between the look at the program's state and what follows from it.
-    const opened = port && (await this.#environments.open(values.plain()))
+    const opened = port && (await this.#environments.served(values.plain()))
     const serve = (): void => opened && port.serve(values, opened)
     const run = this.#run
     if (needsCurrentValues && run === undefined) this.#fatal ??= outdated

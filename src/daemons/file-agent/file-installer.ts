@@ -9,6 +9,7 @@ import type { CountersignClient } from '../../client/api/index.js'
 import { textsIn } from '../../domain/formats/settings/deliver.js'
 import {
   contactOf,
+  isUnset,
   replicasOf,
   retryMs,
   Unit,
@@ -324,6 +325,13 @@ export class FileInstaller implements Installer, Program {
     return plan.health !== undefined && (await askHealth(plan.health, variables, 'ignore')) === null
   }
 
+  #warnOfEmptyPort(values: Values): void {
+    for (const prefix of this.#options.plan.serve?.prefixes ?? []) {
+      if (isUnset([...values].filter(([path]) => path.startsWith(prefix))))
+        this.#check.warnOnce(`The port has no values from ${prefix}. Check its spelling.`)
+    }
+  }
+
   #recover(): Promise<void> {
     return (this.#recovered ??= recover(this.#options.memory, this.#options.warn))
   }
@@ -359,7 +367,7 @@ export class FileInstaller implements Installer, Program {
       const former = step.fallback && { values: step.fallback, opened: await open(step.fallback) }
       const fallback = former && renderFiles(plan, former.opened)
       const previous = former ?? this.#served
-      // A service that starts anew in its reload reads the port once, and must find there what its files have.
+      // A service that starts again in its reload reads the port once, and must find there what its files have.
       const serve = (isNew: boolean): void => {
         this.#served = isNew ? { values, opened } : previous
         if (this.#served !== undefined) port?.serve(this.#served.values, this.#served.opened)
@@ -384,6 +392,7 @@ export class FileInstaller implements Installer, Program {
         this.#check.warnOnce,
       )
       serve(true)
+      this.#warnOfEmptyPort(values)
       // The memory is no guide here, because it does not record files that had the right content already.
       const contents = new Map(rendered.map((file) => [file.to, contentOf(file)]))
       this.#drift.expect((file) => (memory.mayBeBehind ? null : (contents.get(file) ?? null)))

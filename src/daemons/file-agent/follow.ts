@@ -1,4 +1,5 @@
 /** Runs the agent: reads the configuration, follows it, and hands it to the plan's installer. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { writeReadMode } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { watchedIn, type Range } from '../../base/prefixes.js'
@@ -16,10 +17,13 @@ import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
 import { rangeWithLayouts, rangeWithMeant, readingOf, rememberedRange } from './layouts-above.js'
 import { markPlan } from './mark-plan.js'
-import { Memory } from './memory.js'
+import { configurationOf, Memory } from './memory.js'
 import { recover } from './put-in-place.js'
 import { readModeOf, type Plan } from './read-plan.js'
+import { openValues } from './render-files.js'
 import { openToken } from './serve-plan.js'
+
+const serveMemoryAfterMs = 1_000
 
 interface AgentOptions extends InstallerOptions {
   /** It must verify what it reads. */
@@ -58,7 +62,7 @@ export async function runAgent(options: AgentOptions): Promise<void> {
 
 async function follow(options: AgentOptions): Promise<void> {
   const { plan, memory, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
-  const { range, listing, outage } = await readFirst(options)
+  const { range, listing, outage } = await whileServingMemory(options, readFirst(options))
   const stop = new AbortController()
   const { signal } = stop
   const end = (): void => {
@@ -75,6 +79,8 @@ async function follow(options: AgentOptions): Promise<void> {
   const installer =
     options.createInstaller?.(options, end) ??
     new FileInstaller(options, { ...range, client, ledger, firstValues })
+  // The memory does not say when its values were confirmed.
+  let isConfirmed = outage === undefined
   const feed: Feed = new Feed({
     client,
     upstreams,
@@ -98,11 +104,12 @@ async function follow(options: AgentOptions): Promise<void> {
         report({ event: 'resuming', error })
       },
       fresh: (wasStale) => {
+        isConfirmed = true
         if (wasStale) report({ event: 'fresh', revision: feed.revision })
       },
     },
   })
-  options.port?.dateBy(() => feed.follower.freshness.ageMs)
+  options.port?.dateBy(() => (isConfirmed ? feed.follower.freshness.ageMs : undefined))
   if (outage === undefined) await feed.list()
   if (isOnce) {
     if (outage) warn(`${staleError(outage, feed.revision).message} (${outage.code})`)
@@ -131,6 +138,16 @@ interface Start {
   readonly listing?: Listing
   /** Why the agent starts from its memory. */
   readonly outage?: CountersignError
+}
+
+/** A running program gets only its defaults from a port without values, so it must not wait long for a cluster that is down. */
+async function whileServingMemory(options: AgentOptions, reading: Promise<Start>): Promise<Start> {
+  const { plan, memory, port, wallMs } = options
+  const { running, isOver } = memory.record(wallMs())
+  if (port === undefined || running === undefined || isOver === true) return reading
+  const isLate = await Promise.race([reading.then(() => false), delay(serveMemoryAfterMs, true)])
+  if (isLate) port.serve(running.values, await openValues(plan, configurationOf(running.values)))
+  return reading
 }
 
 async function readFirst(options: AgentOptions): Promise<Start> {

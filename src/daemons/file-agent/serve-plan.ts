@@ -34,7 +34,8 @@ export function readServe(fields: Fields, folder: string): ServePlan {
   checkPrefixes(prefixes)
   const [from = '', ...shared] = prefixes
   const file = { from, ...(shared.length > 0 && { shared }), to: 'the local port' }
-  const template = wholeFile({ ...file, format: 'json', allowEmpty: false })
+  // A program has defaults for its flags, and must lose its only one when that is rolled back.
+  const template = wholeFile({ ...file, format: 'json', allowEmpty: true })
   return { address, tokenFile, prefixes, template }
 }
 

@@ -30,7 +30,7 @@ export class ServedValues implements ConfigSource {
   #paths: readonly string[]
   #revision: number
   readonly #firstRevision: number
-  readonly #ageMs: () => number
+  readonly #ageMs: () => number | undefined
   /** The latest write of each path since the start, oldest first. A stream that resumes gets only these. */
   readonly #writes = new Map<string, Write>()
   readonly #listeners = new Set<(writes: readonly Write[]) => void>()
@@ -53,7 +53,7 @@ export class ServedValues implements ConfigSource {
     history: () => [],
   }
 
-  constructor(values: Values, ageMs: () => number = () => 0) {
+  constructor(values: Values, ageMs: () => number | undefined = () => undefined) {
     this.#ageMs = ageMs
     this.#values = values
     this.#paths = pathsOf(values)
@@ -123,7 +123,8 @@ export class ServedValues implements ConfigSource {
   }
 
   status(): ReturnType<ConfigSource['status']> {
-    const certified = { size: 0, ageMs: this.#ageMs() }
+    const ageMs = this.#ageMs()
+    const certified = ageMs === undefined ? null : { size: 0, ageMs }
     return { ready: true, machine: { appliedIndex: this.#revision }, audit: { certified } }
   }
 

@@ -29,8 +29,8 @@ export interface LocalPort {
   readonly url: string
   /** From now on the port answers with these values, and with the secrets among them that are opened. */
   serve(values: Values, opened: OpenedValues): void
-  /** `ageMs` says how long ago a node has confirmed the values. Answers have it as `Age`. */
-  dateBy(ageMs: () => number): void
+  /** `ageMs` says how long ago a node has confirmed the values, if that is known. Answers have it as `Age`. */
+  dateBy(ageMs: () => number | undefined): void
   close(): Promise<void>
 }
 
@@ -69,7 +69,7 @@ export function createLocalServer({
   unexpected,
 }: PortOptions): Pick<LocalPort, 'serve' | 'dateBy'> & { readonly server: FastifyInstance } {
   let served: { readonly source: ServedValues; readonly flags: Flags } | undefined
-  let ageMs = (): number => 0
+  let ageMs = (): number | undefined => undefined
   const current = (): NonNullable<typeof served> => {
     if (served !== undefined) return served
     throw whyNotReady()
@@ -111,7 +111,9 @@ export function createLocalServer({
 /** A file agent also has the values of its files, which may be those of another program. */
 function ownValues(prefixes: readonly string[], values: Values, opened: OpenedValues): Values {
   const layouts = new Set(prefixes.flatMap((prefix) => layoutPathsOver(prefix)))
-  const own = [...values].filter(([path]) => covers(prefixes, path) || layouts.has(path))
+  const own = [...values].filter(
+    ([path]) => opened.values.has(path) && (covers(prefixes, path) || layouts.has(path)),
+  )
   return new Values(
     values.revision,
     own.map(([path, { revision }]) => [path, { value: opened.values.get(path) ?? null, revision }]),
@@ -124,14 +126,14 @@ function requireToken(server: FastifyInstance, token: string): void {
     const bytes = Buffer.from(typeof given === 'string' ? given : '')
     return bytes.length === expected.length && timingSafeEqual(bytes, expected)
   }
-  const isAdmitted = ({ headers, routeOptions, query }: FastifyRequest): boolean =>
-    is(whole, headers['x-api-key']) ||
-    is(whole, headers.authorization?.replace(/^bearer +/i, '')) ||
-    (routeOptions.url === eventsRoute && is(ofStream, (query as { token?: unknown }).token)) ||
-    routeOptions.config.probe !== undefined
+  const hasToken = ({ headers }: FastifyRequest): boolean =>
+    is(whole, headers['x-api-key']) || is(whole, headers.authorization?.replace(/^bearer +/i, ''))
+  const needsNone = ({ routeOptions: { url, config }, query }: FastifyRequest): boolean =>
+    config.probe !== undefined ||
+    (url === eventsRoute && is(ofStream, (query as { token?: unknown }).token))
   server.addHook('onRequest', (request, reply, done) => {
     void reply.header('cache-control', 'no-store')
-    if (isAdmitted(request)) return done()
+    if (hasToken(request) || needsNone(request)) return done()
     void reply.header('www-authenticate', 'Bearer')
     const message =
       'This port needs its token, as "Authorization: Bearer TOKEN". exec gives it to the program in COUNTERSIGN_SERVE_TOKEN, and a file agent keeps it in the file that its plan names.'

@@ -58,15 +58,24 @@ function flagAt(config: ConfigValues, key: string): Json | undefined {
   }
 }
 
-/**
- * For anybody: only the flags that are marked as public, and of those only results. `content` changes when one of them
- * does.
- */
-export function publicFlagsIn(config: ConfigValues): Flags & { readonly content: string } {
+/** Says whether a mark may publish what is at the flag's path. Both are full paths. */
+export type MayPublish = (
+  mark: string,
+  flag: { readonly path: string; readonly value: Json },
+) => boolean
+
+/** For anybody: only the flags that are marked as public, and of those only results. `content` changes when one of them does. */
+export function publicFlagsIn(
+  config: ConfigValues,
+  mayPublish: MayPublish,
+): Flags & { readonly content: string } {
+  const marks = config.pathOf(publicFlagsFolder)
   const marked = [...config.list(publicFlagsFolder)].flatMap(([rest, mark]) => {
     const key = rest.split('/').map(nameOfSegment).join('/')
-    const flag = mark === true ? flagAt(config, key) : undefined
-    return flag === undefined ? [] : [[key, flag] as const]
+    const value = mark === true ? flagAt(config, key) : undefined
+    if (value === undefined) return []
+    const path = config.pathOf(flagsFolder + key)
+    return mayPublish(marks + rest, { path, value }) ? [[key, value] as const] : []
   })
   const all = new Map(marked.map(([key, flag]) => [key, withoutDetails(evaluatorOf(key, flag))]))
   return { content: canonicalText(marked), all: () => all, find: (key) => all.get(key) }
@@ -78,7 +87,7 @@ const withheld = {
   why: 'This flag is malformed, or its value has rules or a secret in it.',
 } as const
 
-/** The reason why a flag is malformed may quote it, and the value of a folder or of a mistyped flag may have rules in it. */
+/** The reason why a flag is malformed may quote it, and the value of a mistyped flag may have rules in it. */
 function withoutDetails(evaluate: Evaluator): Evaluator {
   return (user) => {
     const found = evaluate(user)
@@ -91,7 +100,7 @@ function withoutDetails(evaluate: Evaluator): Evaluator {
 function showsRules(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false
   const has = (...names: readonly string[]): boolean => names.every((name) => name in value)
-  if (has('variants', 'rules') || has('match', 'variant') || has('ciphertext', 'keyReference'))
-    return true
+  const hasList = isObject(value) && Array.isArray(value['rules']) && value['rules'].some(isObject)
+  if (hasList || has('match') || has('ciphertext', 'keyReference')) return true
   return Object.values<Json>(value).some(showsRules)
 }

@@ -55,7 +55,7 @@ export function* explainArrival(
 
 function wayOf(unit: KnownUnit, paths: readonly string[]): keyof typeof withoutTurns | 'in turns' {
   if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return 'unknown'
-  if (!isRestartDue(unit) && takesLive(unit, paths)) return 'live'
+  if (takesLive(unit, paths)) return 'live'
   if (isRestartDue(unit) || isOnlyWritten(unit)) return 'at a restart'
   const [kind] = readModeTextIn(unit.labels).split(' ', 1)
   if (kind === 'library') return 'in place'

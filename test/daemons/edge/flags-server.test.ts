@@ -42,7 +42,9 @@ async function openEdge(t: Test, connectionsMax = 100) {
       const written = Object.entries(set).map(([name, value]) => ({
         path: name.startsWith('/') ? name : `/prod/shop/${name}`,
         content: contentOf(value),
-        ...{ modRevision: revision, previousModRevision: 0, createRevision: 0 },
+        modRevision: revision,
+        previousModRevision: 0,
+        createRevision: 0,
       }))
       view.apply({ revision, at: 0, changeId: String(revision), written })
       flags.changed()
@@ -74,6 +76,7 @@ await t.test('only a marked flag is served, until its mark goes', async (t) => {
   t.match(await (await edge.post(all)).json(), {
     errorDetails: /base URL must end with the prefix/,
   })
+  t.match(await (await edge.post(`/prod/shop${all}/%zz`)).json(), { errorCode: 'GENERAL' })
   edge.write({ 'public-flags/checkout': false })
   t.strictSame(await edge.keys(), [])
 })
@@ -87,7 +90,9 @@ await t.test(
       sound: forGlobexAnd(40),
       malformed: flagWith({ globex: 1, variant: 'on' }),
       mistyped: { varients: { on: true }, otherwise: 'on', rules },
-      'folder/inner': forGlobexAnd(40),
+      foreign: { variations: [true], rules: [{ clauses: ['globex'] }] },
+      'folder/inner': 'globex',
+      'folder/flag': forGlobexAnd(40),
       'imported/variants/on': true,
       'imported/otherwise': 'on',
       'imported/rules': rules,
@@ -97,6 +102,7 @@ await t.test(
       'sound',
       'malformed',
       'mistyped',
+      'foreign',
       'folder',
       'imported',
       'imported/rules',
@@ -106,7 +112,7 @@ await t.test(
       Object.fromEntries(Object.entries(flags).map(([key, flag]) => [`flags/${key}`, flag])),
     )
     edge.write(Object.fromEntries(marked.map((key) => [`public-flags/${key}`, true])))
-    t.strictSame([...(await edge.keys())].sort(), marked.toSorted())
+    t.strictSame([...(await edge.keys())].sort(), marked.filter((key) => key !== 'folder').sort())
     for (const route of ['', ...marked.map((key) => `/${key}`)])
       t.notMatch(await (await edge.post(`/prod/shop${all}${route}`)).text(), 'globex', route)
     t.match(await (await edge.post(`/prod/shop${all}/imported`)).json(), { value: true })
@@ -118,10 +124,11 @@ await t.test('a mark that all may read does not publish a restricted flag', asyn
   const restrict = (paths: readonly string[]) =>
     edge.write({ '/sys/readers/shop': { paths, people: ['alice'], groups: [] } })
   edge.write({ 'flags/a': 1, 'flags/b': 2, 'public-flags/a': true, 'public-flags/b': true })
-  restrict(['/prod/shop/flags/b'])
+  edge.write({ 'flags/c/GET~20~2Forders': 3, 'public-flags/c/GET~20/orders': true })
+  restrict(['/prod/shop/flags/b', '/prod/shop/flags/c/**'])
   t.strictSame(await edge.keys(), ['a'])
   restrict(['/prod/shop/**'])
-  t.strictSame(await edge.keys(), ['a', 'b'])
+  t.strictSame(await edge.keys(), ['a', 'b', 'c/GET /orders'])
 })
 
 await t.test('a stream hears of public flags, and of nothing else', async (t) => {

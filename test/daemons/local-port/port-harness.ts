@@ -30,6 +30,7 @@ export async function openPort(
     unexpected: (error) => t.error(error),
   })
   t.teardown(() => port.close())
+  port.dateBy(() => 0)
   const get = (path: string, headers: object = {}, init: RequestInit = {}): Promise<Response> =>
     fetch(port.url + path, {
       ...init,

@@ -21,6 +21,7 @@ await t.test('only loopback and sockets are addresses', (t) => {
   t.strictSame(parse('unix:///run/a.sock'), { path: '/run/a.sock' })
   for (const text of ['0.0.0.0:7600', '10.0.0.1:7600', '[::]:1', 'example.com:1', '7600', 'unix:'])
     t.throws(() => parse(text), { code: 'INPUT_INVALID' }, text)
+  t.throws(() => parse(`unix:${'a'.repeat(100)}`), { message: /more than 103 bytes/ })
   t.notOk('OFREP_ENDPOINT' in variablesOfPort('unix:///run/a.sock', token))
   t.end()
 })

@@ -2,7 +2,7 @@
 /** Real programs get flags and values from the local port of `exec` and of the file agent. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { invite } from '../../../cluster/testing/outages/debian/operators.js'
@@ -19,7 +19,7 @@ if (process.argv[2] === 'check') process.exit((await mode()) === 'bad' ? 1 : 0)
 console.log('started', process.env.POOL, Object.keys(process.env).filter((name) => /^flags/.test(name)).length)
 for (let last; ; await new Promise((resolve) => setTimeout(resolve, 100))) {
   const { POOL, PASSWORD } = await ask(COUNTERSIGN_SERVE_URL + '/config/prod/shop/?tree', { headers: { authorization: 'Bearer ' + COUNTERSIGN_SERVE_TOKEN } })
-  const line = ['has', await mode(), POOL, typeof PASSWORD === 'string' ? PASSWORD : 'closed'].join(' ')
+  const line = ['has', await mode(), POOL, PASSWORD ?? 'closed'].join(' ')
   if (line !== last) console.log((last = line) + '.')
 }`
 
@@ -46,7 +46,7 @@ const program = ['--serve=127.0.0.1:0', '--', process.execPath, 'shop.mjs']
 const health = `--health=${process.execPath} shop.mjs check`
 const joined = [`--dir=${beside('joined')}`, '--timeout=2m']
 
-function start(owner: typeof t, ...words: readonly string[]): StartedProgram {
+function start(owner: Test, ...words: readonly string[]): StartedProgram {
   const started = startProgram(owner, words, { cwd })
   // The program of a killed `exec` would run on.
   owner.teardown(async () => {
@@ -156,7 +156,8 @@ writeFileSync(beside('work', 'sidecar.json'), JSON.stringify({ service: 'shop', 
 async function untilServed(name: string, expected: unknown): Promise<unknown> {
   const read = async (): Promise<unknown> => {
     const headers = { 'x-api-key': readFileSync(beside('work', 'token'), 'utf8') }
-    return (await fetch(`http://${listen}/config/prod/shop/${name}`, { headers })).json()
+    const answer = await fetch(`http://${listen}/config/prod/shop/${name}`, { headers })
+    return answer.ok ? answer.json() : answer.status
   }
   const attempt = () => read().catch(() => undefined)
   return stage.until(`${name} to be served`, attempt, (value) => value === expected, 120_000)
@@ -171,6 +172,16 @@ await t.test('a sidecar needs no files, and an init container makes its token', 
   await carry(mode('d'))
   await untilServed('flags/mode', 'd')
   t.equal(readFileSync(beside('work', 'token'), 'utf8'), token)
+})
+
+await t.test('a sidecar loses its only flag when that is rolled back', async (t) => {
+  const only = { service: 'shop', serve: { ...serve, from: '/prod/shop/only/' } }
+  writeFileSync(beside('work', 'only.json'), JSON.stringify(only))
+  await start(t, 'agent', 'only.json', ...joined).printed('The port has no values')
+  const changeId = await carry('--set=/prod/shop/only/flags/x=true')
+  await untilServed('only/flags/x', true)
+  await run(stage, 'rollback', changeId, '--as=bob')
+  t.equal(await untilServed('only/flags/x', 404), 404)
 })
 
 await t.test('beside files, the port has what the service has loaded', async (t) => {
@@ -195,7 +206,7 @@ await t.test('beside files, the port has what the service has loaded', async (t)
 await t.test('both start while the cluster is down', async (t) => {
   await stage.cluster.stop()
   const soon = [`--dir=${beside('joined')}`, '--timeout=2s']
-  start(t, 'agent', 'sidecar.json', ...soon)
+  start(t, 'agent', 'sidecar.json', ...joined)
   await start(t, 'exec', ...soon, ...program).printed('has b 2 opened.')
   t.equal(await untilServed('flags/mode', 'd'), 'd')
 })
