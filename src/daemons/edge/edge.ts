@@ -1,5 +1,7 @@
 /** An edge is a non-voting copy of the configuration that keeps serving when its upstreams are down. */
 import { ServedReceipts } from './served-receipts.js'
+import type { CountersignError } from '../../base/errors.js'
+import { warn } from '../../client/library/config.js'
 import { prefixesIn } from '../../base/prefixes.js'
 import { Callers } from '../../server/api/access/index.js'
 import {
@@ -38,6 +40,9 @@ export interface EdgeOptions extends CopyOptions, ReportsOptions {
 
 const fewReaders = 1000
 
+/** Strangers reach the port for flags, so a fault there must not stop the edge, on which services depend. */
+const warnOf = ({ code, message }: CountersignError): void => warn(`${message} (${code})`)
+
 export interface Edge {
   readonly url: string
   readonly grpcAddress: string | null
@@ -70,7 +75,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const port = new EdgePort({ receipts, replica, level, wallMs, clusterId, isReady })
   const forBrowsers =
     flags &&
-    createFlagsServer({ ...flags, replica, isReady, connectionsMax: httpMax, unexpected: failed })
+    createFlagsServer({ ...flags, replica, isReady, connectionsMax: httpMax, unexpected: warnOf })
   const reports = new EdgeReports(copy, port.present, options)
   const unreadable = new UnreadablePaths(copy, options)
   const undo: (() => unknown)[] = [

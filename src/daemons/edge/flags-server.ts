@@ -67,7 +67,13 @@ export function createFlagsServer(options: FlagsOptions): FlagsServer {
   addProbes(server, { isReady })
   addFailures(server, routes, unexpected)
   const changed = (): void => {
-    for (const prefix of events.prefixes) flags.refresh(prefix)
+    for (const prefix of events.prefixes) {
+      try {
+        flags.refresh(prefix)
+      } catch (thrown) {
+        unexpected(CountersignError.from(thrown))
+      }
+    }
   }
   return { server, changed }
 }
