@@ -7,8 +7,8 @@ import {
 } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readCurrent } from '../../client/api/index.js'
-import { listedValueOf, readFlagFor } from '../../client/changes/index.js'
-import type { StoredFlag } from '../../domain/flags/index.js'
+import { listedValueOf, readFlagFor, refuseRestrictedSteps } from '../../client/changes/index.js'
+import { percentIn, type StoredFlag } from '../../domain/flags/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../core/signing/index.js'
 import { jsonOrString } from '../changes/change-options.js'
@@ -38,6 +38,8 @@ export async function readChoices(
     await mapInGroups(paths, async (path) => {
       const words = typed.flat().flatMap(([at, text]) => (at === path ? wordsIn(text) : []))
       const flag = await readFlagFor(client, path, words, (text) => session.output.warn(text))
+      if (flag !== undefined && words.some((word) => percentIn(word) !== undefined))
+        await refuseRestrictedSteps(client, flag.path)
       return [path, flag] as const
     }),
   )

@@ -13,6 +13,7 @@ import { splitList } from '../../base/text.js'
 import {
   refusalOfSecrets,
   refuseMalformedFlags,
+  refuseRestrictedSteps,
   withCurrentSteps,
   type NamedStanding,
 } from '../../client/changes/index.js'
@@ -133,9 +134,10 @@ async function keptChoices(
       return allowed
     }
     const current = await withCurrentSteps(client, allowed)
-    if (current !== undefined)
-      session.output.note(`The steps of ${allowed.path} get today's rules.`)
-    return current ?? allowed
+    if (current === undefined) return allowed
+    await refuseRestrictedSteps(client, allowed.path)
+    session.output.note(`The steps of ${allowed.path} get today's rules.`)
+    return current
   }
   return mapInGroups(kept, (choice) => mapInGroups(choice, renewed))
 }

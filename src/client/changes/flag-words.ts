@@ -1,5 +1,11 @@
 /** Composes the short words for flags, such as `50%` and `off`, from what the cluster holds. */
-import { isPath, isSystemPath, type AllowedValues } from '../../core/approval/index.js'
+import {
+  isPath,
+  isPrivacy,
+  isSystemPath,
+  standingPathOf,
+  type AllowedValues,
+} from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
@@ -13,9 +19,10 @@ import {
   wordFor,
   type StoredFlag,
 } from '../../domain/flags/index.js'
-import type { ProposedOp } from '../api/index.js'
+import type { CountersignClient, ProposedOp } from '../api/index.js'
 import { readStoredFlag, type FlagSource } from '../api/internal.js'
 import type { ChangeRequest, FlagWord, TypedWord } from './change-request.js'
+import { mayQuote, readRestrictions } from './restrictions.js'
 
 type Warn = (text: string) => void
 
@@ -96,6 +103,20 @@ export function listedValueOf(stored: StoredFlag, { path, word, plain }: TypedWo
   const meaning = meaningOfWord(stored, word, plain)
   if (meaning.kind === 'value') return meaning.value
   throw badInput(`${path}: ${meaning.why}`, meaning.next)
+}
+
+/** A step is a copy of its flag, in a document that the flag's restrictions do not cover. Throws INPUT_INVALID. */
+export async function refuseRestrictedSteps(
+  client: Pick<CountersignClient, 'list'>,
+  path: string,
+): Promise<void> {
+  // A private cluster shows its standing approvals only to members.
+  const restrictions = (await readRestrictions(client)).filter((one) => !isPrivacy(one))
+  if (mayQuote(restrictions, [path], [standingPathOf('any')])) return
+  throw badInput(
+    `${path} is restricted, and a standing approval of its steps would show its rules to those who may not read them.`,
+    'Allow only its kill switch, and propose each percentage as an ordinary change.',
+  )
 }
 
 const readFlagOf = (source: FlagSource, path: string): ReturnType<typeof readStoredFlag> =>

@@ -46,6 +46,7 @@ export {
   findFlagWord,
   listedValueOf,
   readFlagFor,
+  refuseRestrictedSteps,
   withCurrentSteps,
   withFlagWords,
 } from './flag-words.js'

@@ -398,8 +398,11 @@ export class Unit {
       if (outcome === 'later') return outcome
       if (reason === 'cut-off') void this.#wentBack(program, values.revision)
     }
-    this.#turns.leave(action.alone !== undefined || reason === 'start')
-    this.#share = random()
+    // What passes in place uses no turn, so the wait for the other values goes on.
+    if (action.alone === undefined || action.isTurn === true) {
+      this.#turns.leave(action.alone !== undefined || reason === 'start')
+      this.#share = random()
+    }
     if (this.#record.running !== undefined) program.probe(this.#record.running.values)
     return 'done'
   }

@@ -4,7 +4,7 @@ import { LiveConfig } from '../../client/library/config.js'
 import { Values } from '../../client/replica/index.js'
 import { everyMember, isAtOrBelow } from '../../core/approval/index.js'
 import { flagFoldersOf, hasVariants, publicFlagsFolder } from '../../domain/flags/index.js'
-import { layoutPathsOver } from '../../domain/formats/settings/tree.js'
+import { isEmptyMapping, layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import { publicFlagsIn, type Flags } from '../ofrep/index.js'
 import type { Replica } from './replica.js'
 
@@ -63,7 +63,9 @@ export class PublicFlags {
     const restricted = entries.map(({ path }) => path).filter((path) => !sees(path))
     return publicFlagsIn(new LiveConfig(prefix, new Values(0, stored)), (mark, { path, value }) => {
       // The mark of a plain folder would also publish all that is added to it later.
-      if (view.get(path) === undefined && !hasVariants(value)) return false
+      const own = view.get(path)?.content
+      const isFolder = own === undefined || isEmptyMapping(valueOf(own))
+      if (isFolder && !hasVariants(value) && !isEmptyMapping(value)) return false
       // Those who approve an open mark may not be allowed to read a restricted flag, and must not publish it.
       return !sees(mark) || !restricted.some((one) => isAtOrBelow(one, path))
     })

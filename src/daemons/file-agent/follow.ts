@@ -143,10 +143,16 @@ interface Start {
 /** A running program gets only its defaults from a port without values, so it must not wait long for a cluster that is down. */
 async function whileServingMemory(options: AgentOptions, reading: Promise<Start>): Promise<Start> {
   const { plan, memory, port, wallMs } = options
-  const { running, isOver } = memory.record(wallMs())
-  if (port === undefined || running === undefined || isOver === true) return reading
-  const isLate = await Promise.race([reading.then(() => false), delay(serveMemoryAfterMs, true)])
-  if (isLate) port.serve(running.values, await openValues(plan, configurationOf(running.values)))
+  const { running, isOver, verdict, ends } = memory.record(wallMs())
+  // Values that the unit's decision might not start with are left to that decision.
+  const isSound =
+    isOver !== true && verdict !== 'failed' && ends.every(({ atMs }) => atMs > wallMs())
+  if (port === undefined || running === undefined || !isSound) return reading
+  if (await Promise.race([reading.then(() => true), delay(serveMemoryAfterMs, false)]))
+    return reading
+  const opened = await openValues(plan, configurationOf(running.values))
+  if ([...opened.secrets.values()].every(({ kind }) => kind === 'opened'))
+    port.serve(running.values, opened)
   return reading
 }
 

@@ -72,7 +72,8 @@ export function publicFlagsIn(
   const marks = config.pathOf(publicFlagsFolder)
   const marked = [...config.list(publicFlagsFolder)].flatMap(([rest, mark]) => {
     const key = rest.split('/').map(nameOfSegment).join('/')
-    const value = mark === true ? flagAt(config, key) : undefined
+    // `pathOf` would take a final slash for that of a folder, and name another path than the flag's.
+    const value = mark === true && !key.endsWith('/') ? flagAt(config, key) : undefined
     if (value === undefined) return []
     const path = config.pathOf(flagsFolder + key)
     return mayPublish(marks + rest, { path, value }) ? [[key, value] as const] : []

@@ -229,3 +229,18 @@ await t.test('a malformed flag is refused before anybody signs', async (t) => {
     'anybody who reaches an edge can then get the results of the flag checkout; its rules stay private',
   )
 })
+
+await t.test(
+  'a restricted flag gets a kill switch, and no steps that would show its rules',
+  async (t) => {
+    const { settle, said } = await flagTeam(t, onOff(customers('acme'), share(10)))
+    await settle('propose --private')
+    await settle(allowSteps)
+    const readers = { paths: [flagPath], people: ['alice', 'bob', 'carol'], groups: [] }
+    await settle('propose --title Restrict', ...set(readers, '/sys/readers/flags'))
+    await settle('propose --title Later', ...set(onOff(customers('globex'), share(10))))
+    for (const line of [allowSteps.replace('checkout', 'other'), 'allow checkout --renew'])
+      t.match(await said(line), /INPUT_INVALID.*is restricted/, line)
+    t.match(await said(`allow kill --by developers --set ${flagPath}=off`), /^change \w+ +OPEN/m)
+  },
+)

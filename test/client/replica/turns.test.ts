@@ -132,6 +132,7 @@ for (const answer of ['wait', 'stopped'] as const) {
       )
       t.equal(await unit.secondsFor(5, '/a', 'off', rollback), 0)
       await unit.become('healthy')
+      t.equal(await unit.secondsFor(6, '/a', 'of 3', rollback), null, 'nor may its undoing pass')
       await unit.clock.pass(120_000)
       t.equal(unit.valueAt('/b'), undefined, 'the replica keeps its place')
       t.same([unit.said(), gapsIn(unit.reports.at(-1) ?? {}, 'ahead')], [[2], [5]])

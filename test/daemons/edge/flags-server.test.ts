@@ -91,6 +91,7 @@ await t.test(
       malformed: flagWith({ globex: 1, variant: 'on' }),
       mistyped: { varients: { on: true }, otherwise: 'on', rules },
       foreign: { variations: [true], rules: [{ clauses: ['globex'] }] },
+      folder: {},
       'folder/inner': 'globex',
       'folder/flag': forGlobexAnd(40),
       'imported/variants/on': true,
@@ -125,6 +126,7 @@ await t.test('a mark that all may read does not publish a restricted flag', asyn
     edge.write({ '/sys/readers/shop': { paths, people: ['alice'], groups: [] } })
   edge.write({ 'flags/a': 1, 'flags/b': 2, 'public-flags/a': true, 'public-flags/b': true })
   edge.write({ 'flags/c/GET~20~2Forders': 3, 'public-flags/c/GET~20/orders': true })
+  edge.write({ 'flags/c/x~2F': 4, 'public-flags/c/x~2F': true })
   restrict(['/prod/shop/flags/b', '/prod/shop/flags/c/**'])
   t.strictSame(await edge.keys(), ['a'])
   restrict(['/prod/shop/**'])

@@ -65,6 +65,8 @@ function* listOffers(
     // A temporary change ends as a whole, also if only some of its paths were overwritten.
     const isEnd = writes.some(({ kind }) => kind === 'end')
     const target = applyWrites(isEnd ? afterEnds : running, missed, writes)
+    // What undoes a switch that has passed may bring back a value of the change that waits.
+    if (isInPlace && running.ahead.length > 0 && writes.some(isUndoing)) continue
     if (isInPlace && (yield* ask('interrupts', target.values))) continue
     if (checkForGap(situation, writes, target.values) !== null) continue
     if ((yield* checkLeniently(situation, target.values)) !== null) continue
