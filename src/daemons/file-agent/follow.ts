@@ -145,8 +145,7 @@ async function whileServingMemory(options: AgentOptions, reading: Promise<Start>
   const { plan, memory, port, wallMs } = options
   const { running, isOver, verdict, ends } = memory.record(wallMs())
   // Values that the unit's decision might not start with are left to that decision.
-  const isSound =
-    isOver !== true && verdict !== 'failed' && ends.every(({ atMs }) => atMs > wallMs())
+  const isSound = !isOver && verdict !== 'failed' && ends.every(({ atMs }) => atMs > wallMs())
   if (port === undefined || running === undefined || !isSound) return reading
   if (await Promise.race([reading.then(() => true), delay(serveMemoryAfterMs, false)]))
     return reading
