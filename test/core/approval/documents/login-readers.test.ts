@@ -64,7 +64,11 @@ await t.test('an issuer is an https URL, or plain HTTP on the same machine', asy
     'https://login.example.com\n',
     7,
   ])
-    t.match(verdictWith({ issuer }), /login\.issuer.* must be an https URL/, JSON.stringify(issuer))
+    t.match(
+      verdictWith({ issuer }),
+      /login\.issuer.* must be the https URL/,
+      JSON.stringify(issuer),
+    )
 })
 
 await t.test('each limit is accepted, and one more is refused', async (t) => {
