@@ -36,9 +36,11 @@ async function routes(): Promise<readonly string[]> {
   const found: string[] = []
   subscribe('fastify.initialization', (message) => {
     const { fastify } = message as { readonly fastify: FastifyInstance }
-    fastify.addHook('onRoute', ({ method, url }) => {
+    fastify.addHook('onRoute', ({ method, url, config }) => {
       const pattern = url.replace(/^\/page\/.*/, '/page/*')
-      if (method !== 'HEAD') found.push(`${String(method)} ${pattern}`)
+      // All methods and spellings of a health check have one handler.
+      if (config?.probe) found.push(config.probe === 'liveness' ? 'GET /healthz' : 'GET /readyz')
+      else if (method !== 'HEAD') found.push(`${String(method)} ${pattern}`)
     })
   })
   // No request is sent, so stubs are enough to register the routes.
