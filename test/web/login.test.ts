@@ -134,6 +134,8 @@ await t.test(
     })
     await logIn(page, 'erin.lee@corp.example')
     await page.getByRole('link', { name: 'Ask to join' }).click()
+    // The view that is being left has a field with the same label.
+    await page.getByText('You ask to join as').waitFor()
     const id = page.getByLabel('Your id in the cluster')
     t.equal(await id.inputValue(), 'erin-lee')
     await id.fill('bob')
