@@ -79,6 +79,8 @@ function View({ route }: { readonly route: Route }) {
       return <Batch only={route.query['change']} />
     case 'standing':
       return <Standing query={route.query} />
+    case 'flags':
+      return null
     case 'services':
       return <Services query={route.query} />
     case 'service':
@@ -111,6 +113,8 @@ function View({ route }: { readonly route: Route }) {
       return <JoinByLogin />
     case 'invitation':
       return <Join key={route.id} token={route.id} />
+    case 'people':
+      return null
     case 'add':
       return <Add key={location.hash} query={route.query} />
     case 'verify':

@@ -9,6 +9,7 @@ import { keyLink } from './keys/key-link.js'
 import { FollowKey } from './keys/key-status.js'
 import { useSigner } from './keys/signer.js'
 import { useLogin } from './login/login.js'
+import { Navigation } from './navigation.js'
 import { HealthLine, StaleWarning } from './nodes/connection.js'
 import { onDemand } from './parts/on-demand.js'
 import { Time } from './parts/time.js'
@@ -16,16 +17,6 @@ import type { Route } from './routes.js'
 import { useLive } from './store.js'
 
 const ExampleBar = onDemand(async () => (await import('./example/example-bar.js')).ExampleBar)
-
-const tabs = [
-  { href: '#/', name: 'Overview', views: ['overview', 'timeline', 'nodes', 'node'] },
-  { href: '#/changes', name: 'Changes', views: ['changes', 'change', 'review', 'rollback'] },
-  { href: '#/services', name: 'Services', views: ['services', 'service'] },
-  { href: '#/values', name: 'Values', views: ['values', 'value', 'propose', 'standing'] },
-  { href: '#/deployments', name: 'Deployments', views: ['deployments'] },
-  { href: '#/incidents', name: 'Incidents', views: ['incidents', 'incident'] },
-  { href: '#/audit', name: 'Audit', views: ['audit', 'verify', 'evidence'] },
-]
 
 export function Shell({
   route,
@@ -51,17 +42,7 @@ export function Shell({
           <img src={addressOf('/page/icon.svg')} alt="" />
           {cluster ?? 'Countersign'}
         </a>
-        <nav aria-label="Views">
-          {tabs.map(({ href, name, views }) => (
-            <a
-              key={href}
-              href={href}
-              aria-current={views.includes(route.view) ? 'page' : undefined}
-            >
-              {name}
-            </a>
-          ))}
-        </nav>
+        <Navigation view={route.view} />
         <HealthLine />
         <Find />
         <a
