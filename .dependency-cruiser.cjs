@@ -51,7 +51,7 @@ const allowed = {
   'tasks/provisioning': { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
 
   daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server'], node: 'any' },
-  web: { types: ['domain/formats', 'server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
+  web: { types: ['server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }
 
@@ -111,8 +111,6 @@ const innerDoors = [
 /** These nest and write paths but load no parser, so the library, the page and a node may import them too. */
 const settingsTree =
   '^src/domain/formats/settings/(tree|deliver|sealed-parts|several-prefixes|undeliverable|without-parsers)\\.ts$'
-/** The page makes and verifies evidence too. */
-const evidence = '^src/tasks/evidence/index\\.ts$'
 
 /** These are entered through their subfolders, or not at all. */
 const withoutIndex = ['base', 'server/api', 'daemons', 'web', 'cli']
@@ -274,9 +272,9 @@ const rulesForAll = [
     name: 'library-stays-small',
     comment: "The library that services install must not depend on the operators' tools.",
     from: {
-      path: '^src/(domain/wording/review|client/api|client/replica|client/library|server|web)/',
+      path: '^src/(domain/wording/review|client/api|client/replica|client/library|server)/',
     },
-    to: { path: [tools, '^src/domain/formats/'], pathNot: [settingsTree, evidence] },
+    to: { path: [tools, '^src/domain/formats/'], pathNot: settingsTree },
   },
   {
     name: 'cli-installs-nothing',

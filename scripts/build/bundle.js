@@ -10,6 +10,7 @@ import { billOfMaterials } from './bill-of-materials.js'
 import { bundleProgram } from './bundle-program.js'
 import { copyOpenedFiles, licencesOf } from './bundled-packages.js'
 import { PackageChanges } from './package-changes.js'
+import { withoutNode } from './without-node.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -115,11 +116,11 @@ async function bundleViews() {
     input: path.join(page, 'main.tsx'),
     platform: 'browser',
     tsconfig: path.join(page, 'tsconfig.json'),
-    resolve: { alias: { ...inBrowser.alias, [ed25519Library]: ed25519InBrowser } },
+    resolve: { alias: { [ed25519Library]: ed25519InBrowser } },
     transform: { target: inBrowser.target, inject: { Buffer: [inBrowser.inject[0], 'Buffer'] } },
     treeshake: { moduleSideEffects: false },
     preserveEntrySignatures: false,
-    plugins: [changes.guard],
+    plugins: [withoutNode(inBrowser.alias['node:crypto']), changes.guard],
   })
   const { output } = await made.write({
     dir: web,

@@ -91,6 +91,11 @@ export function currentRevision(): number {
   return live.get().nodeState?.revision ?? 0
 }
 
+/** Returns the time of the cluster's log, or 0 until the node has answered. */
+export function currentLogTimeMs(): number {
+  return live.get().nodeState?.status.logTimeMs ?? 0
+}
+
 export function listen(): void {
   connect()
   setInterval(() => {

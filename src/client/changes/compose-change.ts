@@ -7,12 +7,11 @@ import {
   readLevel,
   titleOf,
   type Composed,
-  type CountersignClient,
   type OpenedRevision,
   type Preview,
   type ProposeInput,
 } from '../api/index.js'
-import type { NamedStanding } from '../api/internal.js'
+import type { NamedStanding, ClusterReads } from '../api/internal.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { badInput, failure, usage } from '../../base/failures.js'
 import { momentText } from '../../domain/formats/index.js'
@@ -38,7 +37,7 @@ export interface ComposedChange {
 
 /** `next` makes it a further revision of an existing change, or a new change with a given id. */
 export async function composeChange(
-  client: CountersignClient,
+  client: ClusterReads,
   request: ChangeRequest,
   author: Author,
   next?: Pick<ProposeInput, 'changeId' | 'revision' | 'previousDigest'>,

@@ -4,8 +4,14 @@ import { CountersignError } from '../../base/errors.js'
 import { failure, ignoreFailure } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import { titleOf, type CountersignClient } from '../api/index.js'
-import { entriesAt, findUses, leavesAsItIs, type NamedStanding } from '../api/internal.js'
+import { titleOf } from '../api/index.js'
+import {
+  entriesAt,
+  findUses,
+  leavesAsItIs,
+  type NamedStanding,
+  type ClusterReads,
+} from '../api/internal.js'
 import { renewalCommand } from '../../domain/wording/documents/index.js'
 import { escapeSentence, unusableText } from '../../domain/wording/review/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
@@ -17,7 +23,7 @@ type Next = Parameters<typeof composeChange>[3]
 type Routine = ComposedChange & { readonly remarks: readonly string[] }
 
 export async function composeRoutine(
-  client: CountersignClient,
+  client: ClusterReads,
   request: ChangeRequest,
   author: Author,
   next?: Next,
@@ -54,7 +60,7 @@ export async function composeRoutine(
 
 /** Returns the id of a running temporary change whose values the proposal only repeats. */
 async function findExtended(
-  client: CountersignClient,
+  client: ClusterReads,
   { reviewed: { diff } }: ComposedChange,
 ): Promise<string | undefined> {
   if (!diff.every(leavesAsItIs)) return undefined
@@ -66,7 +72,7 @@ async function findExtended(
 }
 
 async function composeUnderApproval(
-  client: CountersignClient,
+  client: ClusterReads,
   request: ChangeRequest,
   author: Author,
   next?: Next,
@@ -109,7 +115,7 @@ async function composeUnderApproval(
 }
 
 /** Choosing a value again matters while it has an end, or while some units have another one. */
-async function isSettled(client: CountersignClient, use: ComposedChange): Promise<boolean> {
+async function isSettled(client: ClusterReads, use: ComposedChange): Promise<boolean> {
   const paths = use.reviewed.diff.map(({ path }) => path)
   const [entries, temporary] = await Promise.all([
     entriesAt(client, paths),
@@ -129,7 +135,7 @@ const obstacleTexts: Readonly<Partial<Record<ErrorCode, string>>> = {
 
 /** Returns undefined unless the nodes say that this author could not propose the change with a title either. */
 async function whyNotProposable(
-  client: CountersignClient,
+  client: ClusterReads,
   request: ChangeRequest,
   { rate: _rate, isAccepted: _isAccepted, ...author }: Author,
   next: Next,
@@ -149,7 +155,7 @@ export const isChoice = (use: NamedStanding | undefined): boolean =>
   use?.document.choices !== undefined
 
 async function composeUse(
-  client: CountersignClient,
+  client: ClusterReads,
   use: NamedStanding,
   request: ChangeRequest,
   author: Author,

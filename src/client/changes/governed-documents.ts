@@ -16,8 +16,9 @@ import {
   type PersonKey,
 } from '../../core/approval/index.js'
 import { unlessRefused } from '../../base/failures.js'
-import type { CountersignClient, ProposedOp } from '../api/index.js'
-import type { ChangeSummary, EntryView, KeyStanding } from '../../domain/queries/index.js'
+import type { ProposedOp } from '../api/index.js'
+import type { ClusterReads, ListedChange } from '../api/internal.js'
+import type { EntryView, KeyStanding } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 
 export interface Governance {
@@ -31,7 +32,7 @@ export interface Governance {
 }
 
 export async function readGovernance(
-  client: CountersignClient,
+  client: ClusterReads,
   genesis: Genesis,
   options: { readonly local?: boolean } = {},
 ): Promise<Governance> {
@@ -104,7 +105,7 @@ export const nodePath = (id: string): string => `/sys/nodes/${id}`
 
 /** Returns the approved nodes, sorted by id. */
 export async function readNodes(
-  client: CountersignClient,
+  client: ClusterReads,
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<readonly GenesisNode[]> {
   const { value: entries } = await client.list('/sys/nodes/', options)
@@ -114,9 +115,9 @@ export async function readNodes(
 }
 
 export async function openChangeOf(
-  client: CountersignClient,
+  client: ClusterReads,
   id: string,
-): Promise<ChangeSummary | undefined> {
+): Promise<ListedChange | undefined> {
   const { value: changes } = await client.listChanges({
     states: openStates,
     prefix: nodePath(id),
@@ -132,7 +133,7 @@ export interface NamedFreeze extends Freeze {
 export const freezePrefix = '/sys/freezes/'
 
 /** Returns the freezes, sorted by start time. */
-export async function readFreezes(client: CountersignClient): Promise<readonly NamedFreeze[]> {
+export async function readFreezes(client: ClusterReads): Promise<readonly NamedFreeze[]> {
   const { value } = await client.list(freezePrefix)
   const found = value.flatMap(({ path, content }): NamedFreeze[] => {
     if (content.kind !== 'value') return []

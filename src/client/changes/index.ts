@@ -21,6 +21,7 @@ export {
   secretTextsFailure,
   secretTextsMessage,
   signedReason,
+  type ClusterReads,
   type LeftOut,
   type NamedStanding,
   type PreviousVersion,

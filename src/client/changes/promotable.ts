@@ -3,13 +3,8 @@ import { promotionsFrom, type Path, type Promotion } from '../../core/approval/i
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { EntryView, HistoryView } from '../../domain/queries/index.js'
-import {
-  readCurrent,
-  readLevel,
-  type CountersignClient,
-  type OpenedRevision,
-} from '../api/index.js'
-import { readPolicies } from '../api/internal.js'
+import { readCurrent, readLevel, type OpenedRevision } from '../api/index.js'
+import { readPolicies, type ClusterReads } from '../api/internal.js'
 import { isSameWritten, openChange, shownState } from '../../domain/wording/review/index.js'
 import { compareEnvironments, environmentsOf, withUsualPromotion } from './environments.js'
 import { findChangeId } from './read-change.js'
@@ -53,7 +48,7 @@ export interface Promotable {
 type Governed = Parameters<typeof promotionsFrom>[0] & Awaited<ReturnType<typeof readPolicies>>
 
 export async function findPromotable(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   given: string,
 ): Promise<Promotable> {
@@ -82,7 +77,7 @@ export async function findPromotable(
 }
 
 async function findCandidates(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   given: string,
 ): Promise<Promotable> {
@@ -127,11 +122,7 @@ async function findCandidates(
 /** Two environments that had no value in common during this many writes are taken to differ on purpose. */
 const writesComparedMax = 20
 
-async function lagsBehind(
-  client: CountersignClient,
-  source: Path,
-  target: Content,
-): Promise<boolean> {
+async function lagsBehind(client: ClusterReads, source: Path, target: Content): Promise<boolean> {
   const past = await pastContents(client, source, { limit: writesComparedMax })
   return past.some((one) => isSameWritten(one, target))
 }
@@ -146,7 +137,7 @@ function hasParts(content: Content): boolean {
 }
 
 async function fromPlace(
-  client: CountersignClient,
+  client: ClusterReads,
   governed: Governed,
   place: string,
 ): Promise<Promotable> {
@@ -193,7 +184,7 @@ async function fromPlace(
 
 /** Newest first. */
 async function pastContents(
-  client: CountersignClient,
+  client: ClusterReads,
   path: Path,
   page: { readonly limit: number; readonly before?: number },
 ): Promise<readonly Content[]> {
@@ -205,7 +196,7 @@ const contentOf = ({ content }: HistoryView): Content =>
 
 /** Begins with the write whose value an end has brought back, because a temporary change and its end are no edit. */
 async function pastWrites(
-  client: CountersignClient,
+  client: ClusterReads,
   path: Path,
   page: Parameters<typeof pastContents>[2],
 ): Promise<readonly HistoryView[]> {

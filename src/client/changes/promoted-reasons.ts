@@ -4,7 +4,7 @@ import { ignoring } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { promotionLink } from '../../base/stored-marks.js'
 import { falseAlarmsIn, withoutFalseAlarms } from '../../domain/risk/index.js'
-import type { CountersignClient } from '../api/index.js'
+import type { ClusterReads } from '../api/internal.js'
 import { mayQuote, readReadership } from './restrictions.js'
 import { openChange, reasonLine } from '../../domain/wording/review/index.js'
 import type { Candidate } from './promotable.js'
@@ -25,7 +25,7 @@ interface Quoted {
 }
 
 export async function quoteSources(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: Hex32,
   taken: readonly Candidate[],
   alsoWritten: Iterable<string> = [],

@@ -14,6 +14,7 @@ import {
   manyEntriesAt,
   previousVersions,
   warnOfLeftOut,
+  type ClusterReads,
   type PreviousVersion,
 } from '../api/internal.js'
 import {
@@ -162,14 +163,14 @@ async function targetOf(
 }
 
 /** Resolves an id, or a unique prefix of one, to the full change id. */
-export async function findChangeId(client: CountersignClient, text: string): Promise<string> {
+export async function findChangeId(client: ClusterReads, text: string): Promise<string> {
   const [found = ''] = await findChangeIds(client, [text])
   return found
 }
 
 /** Resolves several ids or prefixes. Two of them may name the same change. */
 export async function findChangeIds(
-  client: CountersignClient,
+  client: ClusterReads,
   texts: readonly string[],
 ): Promise<readonly string[]> {
   const found: string[] = []
@@ -179,7 +180,7 @@ export async function findChangeIds(
   return found
 }
 
-async function idsBeginning(client: CountersignClient, idPrefix: string): Promise<string[]> {
+async function idsBeginning(client: ClusterReads, idPrefix: string): Promise<string[]> {
   const { value: changes } = await client.listChanges({ idPrefix })
   // Older nodes ignore `idPrefix` and list all changes.
   return changes.map(({ changeId }) => changeId).filter((id) => id.startsWith(idPrefix))

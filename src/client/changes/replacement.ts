@@ -12,14 +12,15 @@ import { CountersignError } from '../../base/errors.js'
 import { badInput, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView, DiffView } from '../../domain/queries/index.js'
-import { readLevel, requestOf, type CountersignClient, type ProposalSource } from '../api/index.js'
+import { readLevel, requestOf, type ProposalSource } from '../api/index.js'
+import type { ClusterReads } from '../api/internal.js'
 import { isSameWritten, openChange } from '../../domain/wording/review/index.js'
 import type { ChangeRequest } from './change-request.js'
 import { findChangeId } from './read-change.js'
 
 /** Adds the rollout's other writes to the request. `source` reads the rollout's paths as they were before it. */
 export async function asReplacement(
-  client: CountersignClient,
+  client: ClusterReads,
   request: ChangeRequest,
   clusterId: string,
 ): Promise<{ readonly request: ChangeRequest; readonly source: ProposalSource }> {
@@ -74,7 +75,7 @@ export function refuseMereRollback(body: ProposeBody, diff: readonly DiffView[])
   )
 }
 
-export async function isReplaceable(client: CountersignClient, changeId: Hex16): Promise<boolean> {
+export async function isReplaceable(client: ClusterReads, changeId: Hex16): Promise<boolean> {
   return whyNotReplaceable((await client.getChange(changeId)).value) === undefined
 }
 
@@ -85,7 +86,7 @@ function whyNotReplaceable({ state, rollout, wayBack: rollback }: ChangeView): s
   return rollback.steps.length === 0 ? 'it has no rollback' : undefined
 }
 
-function readingAt(client: CountersignClient, base: ReadonlyMap<Path, number>): ProposalSource {
+function readingAt(client: ClusterReads, base: ReadonlyMap<Path, number>): ProposalSource {
   return {
     notAfter: () => client.notAfter(),
     list: (prefix, options) => client.list(prefix, options),

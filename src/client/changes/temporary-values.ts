@@ -5,7 +5,7 @@ import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import type { ChangeSummary, EntryView, HistoryView } from '../../domain/queries/index.js'
-import type { CountersignClient } from '../api/index.js'
+import type { ClusterReads } from '../api/internal.js'
 import { isSameWritten } from '../../domain/wording/review/index.js'
 
 export interface TemporaryValue {
@@ -21,7 +21,7 @@ const contentOf = (write: HistoryView | undefined): TemporaryValue['lasting'] =>
   write?.content.kind === 'deleted' ? undefined : write?.content
 
 export async function readTemporaryValues(
-  client: CountersignClient,
+  client: ClusterReads,
   isWanted: (path: Path) => boolean,
 ): Promise<ReadonlyMap<Path, TemporaryValue>> {
   const listed = (await client.listStanding()).value.temporary

@@ -3,7 +3,6 @@ import { pushAll } from '../../base/lists.js'
 import { earlierObjections } from '../../client/api/in-browser.js'
 import { escapeLine, groupLinked, planBatch } from '../../domain/wording/review/index.js'
 import type { WaitingAnswer, WaitingRow } from '../../server/api/admin/index.js'
-import { nodeChanges } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { readVersions, type Versions } from '../changes/previous-versions.js'
@@ -12,7 +11,8 @@ import { waitingShownMax } from '../find/waiting.js'
 import { fetchJson } from '../http.js'
 import type { Signer } from '../keys/signer.js'
 import { routeWith } from '../routes.js'
-import { settle, valueIn } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { settle, valueIn } from '../settled.js'
 
 export interface BatchChange extends OpenedChange {
   readonly versions: Versions
@@ -81,7 +81,7 @@ async function withObjections(
   return {
     ...found,
     sourceUnits: await readSourceUnits(found.change),
-    objections: await earlierObjections(nodeChanges, found.change, found.opened.body),
+    objections: await earlierObjections(nodeClient, found.change, found.opened.body),
   }
 }
 

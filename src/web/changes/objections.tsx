@@ -1,30 +1,16 @@
 import { isOpen } from '../../core/approval/index.js'
-import {
-  earlierObjections,
-  warnOfLeftOut,
-  type ObjectionSource,
-} from '../../client/api/in-browser.js'
+import { earlierObjections, warnOfLeftOut } from '../../client/api/in-browser.js'
 import { escapeLine, revokedKeyText, shownReport } from '../../domain/wording/review/index.js'
 import { isTrueCopyText } from '../../domain/wording/documents/index.js'
-import type { ChangeAnswer } from '../../server/api/admin/index.js'
-import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { listChanges, listFolder, nodeValues, useSettled, valueIn } from '../values/node-values.js'
-import { changeIn, changePath, type OpenedChange } from './open-answer.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled } from '../settled.js'
+import type { OpenedChange } from './open-answer.js'
 import { SourceFailure } from './source-failure.js'
-
-export const nodeChanges: ObjectionSource = {
-  history: nodeValues.history,
-  listChanges,
-  async getChange(changeId) {
-    const answer = valueIn(await fetchJson<ChangeAnswer>(changePath(changeId, undefined)))
-    return { value: changeIn(answer.change), revision: 0 }
-  },
-}
 
 /** What speaks against signing, apart from the content. */
 export function Objections({ shown }: { readonly shown: OpenedChange }) {
@@ -61,14 +47,8 @@ export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
 }
 
 export function LeftOut({ change, opened }: Pick<OpenedChange, 'change' | 'opened'>) {
-  const source = {
-    ...nodeChanges,
-    ...nodeValues,
-    listChanges,
-    list: (at: string) => listFolder(at),
-  }
   const answer = useSettled(
-    () => warnOfLeftOut(source, change, opened.rationale),
+    () => warnOfLeftOut(nodeClient, change, opened.rationale),
     [opened.contentDigest, change.state, useSigner()?.keyId].join(),
   )
   if (answer.kind === 'waiting') return null
@@ -86,7 +66,7 @@ export function LeftOut({ change, opened }: Pick<OpenedChange, 'change' | 'opene
 function EarlierObjections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
   const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
   const answer = useSettled(
-    () => earlierObjections(nodeChanges, change, opened.body),
+    () => earlierObjections(nodeClient, change, opened.body),
     [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),
   )
   if (answer.kind === 'failed') {

@@ -1,6 +1,5 @@
 /** Verifies the old values of a difference in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { verifyOldValues, withDelivery } from '../../client/api/in-browser.js'
 import {
@@ -12,8 +11,10 @@ import {
   type RollbackWrites,
   type ShownDiff,
 } from '../../domain/wording/review/index.js'
-import { fetchBytes, type Settled } from '../http.js'
-import { firstEntries, nodeValues, settle, useSettled } from '../values/node-values.js'
+import { fetchBytes } from '../http.js'
+import { nodeClient } from '../node-client.js'
+import { valueIn } from '../settled.js'
+import { useSettled } from '../settled.js'
 import { checkWrites } from './call-check-worker.js'
 import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
 
@@ -22,7 +23,7 @@ import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
  */
 export function verifyDiff(claimed: ClaimedDiff, clusterId: string): Promise<readonly ShownDiff[]> {
   return verifyOldValues(claimed, {
-    history: async (path, page) => orThrow(await settle(() => nodeValues.history(path, page))),
+    history: nodeClient.history,
     async unconfirmed(changeId, writes) {
       const isGenesis = changeId === ''
       const proof = await bytesAt(isGenesis ? '/genesis' : `/receipts/${changeId}`)
@@ -38,8 +39,8 @@ type Diffs = Pick<OpenedChange, 'diff' | 'rollbackDiff'>
 /** Adds what layouts make of a verified diff, and of its rollback plan, for readers. */
 export async function delivered({ diff, rollbackDiff }: Diffs, clusterId: string): Promise<Diffs> {
   const source: Parameters<typeof withDelivery>[1] = {
-    get: async (path) => orThrow(await settle(() => nodeValues.get(path))),
-    first: async (prefix, limit) => orThrow(await settle(() => firstEntries(prefix, limit))),
+    get: nodeClient.get,
+    first: async (prefix, limit) => (await nodeClient.list(prefix, { limit })).value,
     verify: (claimed) => verifyDiff(claimed, clusterId),
     readsFiles: true,
   }
@@ -115,12 +116,5 @@ export function useRollbackWrites(shown: OpenedChange): RollbackWrites {
 }
 
 async function bytesAt(route: string): Promise<Uint8Array> {
-  return new Uint8Array(orThrow(await fetchBytes(route)))
-}
-
-function orThrow<T>(answer: Settled<T>): T {
-  if (answer.kind === 'ready') return answer.value
-  const { code, message } = answer.failure
-  const known = Object.hasOwn(errorTable, code) ? (code as ErrorCode) : 'UNREACHABLE'
-  throw new CountersignError(known, message)
+  return new Uint8Array(valueIn(await fetchBytes(route)))
 }

@@ -2,13 +2,14 @@ import { previousVersions } from '../../client/api/in-browser.js'
 import { useSigner } from '../keys/signer.js'
 import { Panel } from '../parts/layout.js'
 import { Source } from '../parts/release-diff.js'
-import { listChanges, nodeValues, useSettled } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled } from '../settled.js'
 import type { OpenedChange } from './open-answer.js'
 
 export type Versions = Awaited<ReturnType<typeof previousVersions>>
 
 export function readVersions({ change, opened }: OpenedChange): Promise<Versions> {
-  return previousVersions({ ...nodeValues, listChanges }, change, opened.body)
+  return previousVersions(nodeClient, change, opened.body)
 }
 
 export function PreviousVersions({ shown }: { readonly shown: OpenedChange }) {

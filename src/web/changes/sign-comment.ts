@@ -4,7 +4,7 @@ import { composeComment } from '../../client/api/in-browser.js'
 import { verifiedComment, type Signatory } from '../../domain/wording/review/index.js'
 import type { Settled } from '../http.js'
 import { send, type Signer } from '../keys/signer.js'
-import { settle, valueIn } from '../values/node-values.js'
+import { settle, valueIn } from '../settled.js'
 import { readOpened, type OpenedChange } from './open-answer.js'
 import { checkTexts } from './secret-texts.js'
 

@@ -6,7 +6,7 @@ import { fetchJson } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { useBeat } from '../parts/time.js'
 import { shortTimeText } from '../parts/units.js'
-import { useRefreshed } from '../values/node-values.js'
+import { useRefreshed } from '../settled.js'
 
 const sourcesAskedMax = 20
 const refreshMs = 5000

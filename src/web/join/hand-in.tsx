@@ -7,7 +7,7 @@ import { keyRequestOf } from '../keys/key-request.js'
 import type { Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
-import { useSettled } from '../values/node-values.js'
+import { useSettled } from '../settled.js'
 
 const repeatAfterMs = 5000
 

@@ -9,7 +9,7 @@ import { keepSigner, takeSigner, type Signer } from '../keys/signer.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Notice, Panel } from '../parts/layout.js'
 import type { StatusView } from '../store.js'
-import { useAttempt } from '../values/node-values.js'
+import { useAttempt } from '../settled.js'
 
 interface NewKeyProps {
   readonly terms: Pick<Terms, 'id' | 'clusterId'>

@@ -18,7 +18,8 @@ import { Notice, PageHeader } from '../parts/layout.js'
 import { routeWith, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { editOf } from '../values/edits.js'
-import { nodeValues, useSettled, valueIn } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled, valueIn } from '../settled.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import type { RequestsAnswer } from './requests.js'
 
@@ -96,7 +97,7 @@ async function readInvited({ id, code, clusterId }: Wanted, requests: RequestsAn
   const { terms } = request
   const [keyPath, personPath] = [`/sys/keys/${terms.keyId}`, `/sys/people/${id}`]
   const groupPaths = terms.groups.map((name) => `/sys/groups/${name}`)
-  const { entries } = await readCurrent(nodeValues, [
+  const { entries } = await readCurrent(nodeClient, [
     keyPath,
     personPath,
     servicePath(id),

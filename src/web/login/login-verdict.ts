@@ -8,7 +8,7 @@ import {
   type Confirmed,
 } from '../../domain/wording/review/index.js'
 import { postJson } from '../http.js'
-import { useSettled } from '../values/node-values.js'
+import { useSettled } from '../settled.js'
 
 export function useLoginVerdict(
   body: ProposeBody,

@@ -5,7 +5,8 @@ import { proposalOfLogin, type OpenedLoginRequest } from '../../client/api/invit
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { editOf } from '../values/edits.js'
-import { firstEntries, useSettled } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled } from '../settled.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { ConfirmedKey } from './confirmed-key.js'
 
@@ -17,7 +18,10 @@ interface Props {
 }
 
 export function ProposeLogin({ request, issuer, email, isContested }: Props) {
-  const entries = useSettled(() => firstEntries('/sys/groups/', Infinity), request.keyId)
+  const entries = useSettled(
+    async () => (await nodeClient.list('/sys/groups/')).value,
+    request.keyId,
+  )
   const [chosen, setChosen] = useState<readonly string[]>([])
   const [isDone, setDone] = useState(false)
   const intro = (

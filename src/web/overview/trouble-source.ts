@@ -1,34 +1,29 @@
 /** Adapts the node's HTTP routes to what `readTrouble` asks for. */
 import type { TroubleSource } from '../../client/api/in-browser.js'
-import type { ChangeAnswer, IncidentAnswer, TimelineAnswer } from '../../server/api/admin/index.js'
-import { changeIn } from '../changes/open-answer.js'
-import { fetchJson } from '../http.js'
+import type { IncidentAnswer, TimelineAnswer } from '../../server/api/admin/index.js'
 import { routeWith } from '../routes.js'
-import { listFolder, nodeValues, valueIn } from '../values/node-values.js'
-
-const read = async <T>(route: string): Promise<T> => valueIn(await fetchJson<T>(route))
+import { nodeClient, readRoute } from '../node-client.js'
 
 /** Reports of units are read each time. What comes from the log is read once, so make a new source when that moves. */
 export function troubleSource(): Omit<TroubleSource, 'list'> {
   return {
-    get: remembering((path) => nodeValues.get(path)),
-    change: remembering(async (id) =>
-      changeIn((await read<ChangeAnswer>(`/changes/${id}`)).change),
-    ),
-    service: (name) => read(routeWith('/service', { name })),
-    adoption: (id) => read(`/changes/${id}/adoption`),
-    incident: async (id) => (await read<{ incident: IncidentAnswer }>(`/incidents/${id}`)).incident,
+    get: remembering((path) => nodeClient.get(path)),
+    change: remembering(async (id) => (await nodeClient.getChange(id)).value),
+    service: (name) => readRoute(routeWith('/service', { name })),
+    adoption: (id) => readRoute(`/changes/${id}/adoption`),
+    incident: async (id) =>
+      (await readRoute<{ incident: IncidentAnswer }>(`/incidents/${id}`)).incident,
     async events(query) {
       const route = routeWith('/timeline', { ...query, only: 'events' })
-      const { events, differences } = await read<TimelineAnswer>(route)
+      const { events, differences } = await readRoute<TimelineAnswer>(route)
       return events.map((event) => ({ ...event, difference: differences[event.changeId] }))
     },
   }
 }
 
-/** Lists each folder once, because that takes a request for every policy and group. */
+/** Lists each folder once, because every service asks for the same policies and groups. */
 export const rulesSource = (): Pick<TroubleSource, 'list'> => ({
-  list: remembering((prefix) => listFolder(prefix)),
+  list: remembering((prefix) => nodeClient.list(prefix)),
 })
 
 /** A failure is not remembered. */

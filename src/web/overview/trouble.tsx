@@ -12,7 +12,7 @@ import { linkTo } from '../routes.js'
 import { serviceLink } from '../services/links.js'
 import { useStandingList } from '../standing/standing-list.js'
 import type { StatusView } from '../store.js'
-import { useRefreshed, useValuesVersion } from '../values/node-values.js'
+import { useRefreshed, useValuesVersion } from '../settled.js'
 import { rulesSource, troubleSource } from './trouble-source.js'
 
 const refreshMs = 3000

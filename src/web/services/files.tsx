@@ -9,7 +9,8 @@ import { Answered, Empty } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { firstEntries, nodeValues, useRefreshed } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useRefreshed } from '../settled.js'
 
 const settingsMax = 2000
 const linesAtOnce = 500
@@ -49,7 +50,9 @@ async function readFiles(
 ): Promise<{ readonly files: readonly CurrentFile[]; readonly isWhole: boolean }> {
   const prefix = place.slice(0, place.lastIndexOf('/') + 1)
   const [own, above] = await Promise.all([
-    place === prefix ? firstEntries(prefix, settingsMax + 1) : readPaths([place]),
+    place === prefix
+      ? nodeClient.list(prefix, { limit: settingsMax + 1 }).then(({ value }) => value)
+      : readPaths([place]),
     // A layout further up may be restricted. The settings are then shown without it.
     readPaths(layoutPathsOver(prefix)).catch(() => []),
   ])
@@ -58,7 +61,7 @@ async function readFiles(
 }
 
 async function readPaths(paths: readonly string[]): Promise<readonly EntryView[]> {
-  const { entries } = await readCurrent(nodeValues, paths)
+  const { entries } = await readCurrent(nodeClient, paths)
   return paths.flatMap((path) => entries.get(path) ?? [])
 }
 

@@ -7,7 +7,7 @@ import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { linkTo } from '../routes.js'
-import { useAttempt, valueIn } from '../values/node-values.js'
+import { useAttempt, valueIn } from '../settled.js'
 
 export function ActionButton({
   changeId,

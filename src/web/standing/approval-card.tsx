@@ -9,7 +9,6 @@ import { readCurrent } from '../../client/api/in-browser.js'
 import { escapeLine, standingWarning, arrivalTexts } from '../../domain/wording/review/index.js'
 import { standingText, stepsTexts, renewalCommand } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
-import { nodeChanges } from '../changes/objections.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
@@ -17,7 +16,8 @@ import { Notice } from '../parts/layout.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { nodeValues, useAttempt, useRefreshed } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useAttempt, useRefreshed } from '../settled.js'
 import { ActionButton } from './action-button.js'
 import { ApprovalState } from './approval-state.js'
 import { Choice, Current, type ChosenValue } from './choice.js'
@@ -46,8 +46,8 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
   const [clicks, setClicks] = useState(0)
   const read = useRefreshed(async () => {
     const [{ entries }, { value }] = await Promise.all([
-      readCurrent(nodeValues, paths),
-      nodeChanges.getChange(changeId),
+      readCurrent(nodeClient, paths),
+      nodeClient.getChange(changeId),
     ])
     return { current: entries, warnings: value.warnings ?? [], arrival: arrivalTexts(value) }
   }, [version, clicks, signer?.keyId].join())
@@ -120,7 +120,6 @@ function UsableChoice({
 }) {
   const { lasts, stages } = approval.document
   const signer = useSigner()
-  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const obstacle = useObstacles()('propose')
   const { attempt, isBusy, failure } = useAttempt()
   const [done, setDone] = useState<Submitted | null>(null)
@@ -130,9 +129,7 @@ function UsableChoice({
     const request = { ops, asserts: [], dependsOn: [] }
     setDone(null)
     attempt(async () =>
-      setDone(
-        await signUse({ approval, request, seen: current, signer, logTimeMs }).finally(reread),
-      ),
+      setDone(await signUse({ approval, request, seen: current, signer }).finally(reread)),
     )
   }
   const isOffered = mayChoose(approval, signer?.person)

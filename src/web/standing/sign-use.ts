@@ -9,10 +9,10 @@ import {
 import { flagOfRulesPath, isStepOf, stepOf } from '../../domain/flags/index.js'
 import { listedFlagOf, outdatedStepsText } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
-import { nodeChanges } from '../changes/objections.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
-import { firstEntries, nodeValues, valueIn } from '../values/node-values.js'
-import { proposalSource, withRequiredStages } from '../values/proposal-source.js'
+import { nodeClient } from '../node-client.js'
+import { valueIn } from '../settled.js'
+import { withRequiredStages } from '../values/required-stages.js'
 
 interface Use {
   readonly approval: StandingView
@@ -20,7 +20,6 @@ interface Use {
   /** The values that the person saw. The use replaces those or nothing. */
   readonly seen: ReadonlyMap<string, Pick<EntryView, 'modRevision'>>
   readonly signer: Signer
-  readonly logTimeMs: number
 }
 
 export async function signUse(use: Use): Promise<Submitted> {
@@ -41,10 +40,7 @@ async function refuseOutdatedSteps({ approval, request }: Use): Promise<void> {
       (one) => one.path === path && listedFlagOf(one) !== undefined,
     )
     if (step === undefined || !isNamedByShare) continue
-    const stored = await readStoredFlag(
-      { ...nodeValues, firstEntries },
-      flagOfRulesPath(path) ?? path,
-    )
+    const stored = await readStoredFlag(nodeClient, flagOfRulesPath(path) ?? path)
     if (stored?.path !== path || isStepOf(path, step, stored.value)) continue
     const why = outdatedStepsText(approval.name, path)
     throw new CountersignError('NOT_COVERED', `Nothing was signed. ${why}`)
@@ -52,17 +48,17 @@ async function refuseOutdatedSteps({ approval, request }: Use): Promise<void> {
 }
 
 async function attempt(
-  { approval, seen, signer, logTimeMs }: Use,
+  { approval, seen, signer }: Use,
   request: ProposalRequest & { readonly title: string },
 ): ReturnType<typeof send> {
   const { clusterId, person, keyId } = signer
-  const { message, diff } = await composeProposal(proposalSource(logTimeMs), request, {
+  const { message, diff } = await composeProposal(nodeClient, request, {
     clusterId,
     person,
     keyId,
     // A use has the stages for the risk tier of its approval.
     async rate() {
-      const { tier, riskDigest } = (await nodeChanges.getChange(approval.changeId)).value
+      const { tier, riskDigest } = (await nodeClient.getChange(approval.changeId)).value
       return tier === 'none' || riskDigest === 'none' ? undefined : tier
     },
   })

@@ -12,8 +12,8 @@ import { Notice, Panel } from '../parts/layout.js'
 import { EndTag } from '../parts/routine-tags.js'
 import { TitleLink } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
-import { useLive } from '../store.js'
-import { nodeValues, useAttempt, valueIn } from '../values/node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useAttempt, valueIn } from '../settled.js'
 import { ActionButton } from './action-button.js'
 import { signUse } from './sign-use.js'
 import { mayChoose } from './standing-list.js'
@@ -90,7 +90,6 @@ interface ExtendProps {
 
 /** Starts the time again, as another use of the same standing approval. */
 function Extend({ changeId, forMs, approval, signer }: ExtendProps) {
-  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const obstacle = useObstacles()('propose')
   const { attempt, isBusy, failure } = useAttempt()
   const longest = approval.document.lasts
@@ -99,14 +98,14 @@ function Extend({ changeId, forMs, approval, signer }: ExtendProps) {
     const { change, opened } = valueIn(
       await readOpened({ changeId, clusterId: signer.clusterId }, undefined),
     )
-    const { entries: seen } = await readCurrent(nodeValues, change.paths)
+    const { entries: seen } = await readCurrent(nodeClient, change.paths)
     // The list shows no reason or ticket, so those are not signed again.
     const {
       reason: _reason,
       ticket: _ticket,
       ...request
-    } = await requestOfExtension(nodeValues, { change, opened }, lasts)
-    await signUse({ approval, request, seen, signer, logTimeMs })
+    } = await requestOfExtension(nodeClient, { change, opened }, lasts)
+    await signUse({ approval, request, seen, signer })
   }
   return (
     <>

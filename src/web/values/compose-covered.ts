@@ -16,14 +16,14 @@ import type { OpenedChange } from '../changes/open-answer.js'
 import { preview } from '../keys/preview.js'
 import type { Signer } from '../keys/signer.js'
 import { currentFeatureLevel } from '../store.js'
-import { valueIn } from './node-values.js'
-import { proposalSource, withRequiredStages } from './proposal-source.js'
+import { nodeClient } from '../node-client.js'
+import { valueIn } from '../settled.js'
+import { withRequiredStages } from './required-stages.js'
 
 type Request = ProposalRequest & { readonly title: string }
 
 interface Composing {
   readonly signer: Signer
-  readonly logTimeMs: number
   /** For a revision: the change as it is now. */
   readonly replaced: OpenedChange | undefined
   readonly isOrdinary: boolean
@@ -40,13 +40,13 @@ export interface Covered {
 }
 
 export async function composeCovered(request: Request, composing: Composing): Promise<Covered> {
-  const { signer, logTimeMs, replaced, isOrdinary } = composing
+  const { signer, replaced, isOrdinary } = composing
   const mayBeChoice =
     !isOrdinary &&
     replaced === undefined &&
     hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
   const { uses, misses } = mayBeChoice
-    ? await findUses(proposalSource(logTimeMs), request, signer.person)
+    ? await findUses(nodeClient, request, signer.person)
     : { uses: [], misses: [] }
   const refusals: string[] = []
   for (const { approval: use, request: asUse } of uses) {
@@ -84,9 +84,9 @@ async function previewed(
   return staged === undefined ? first : attempt(staged)
 }
 
-function composed(request: Request, { signer, logTimeMs, replaced }: Composing): Promise<Proposal> {
+function composed(request: Request, { signer, replaced }: Composing): Promise<Proposal> {
   const { clusterId, person, keyId } = signer
-  return composeProposal(proposalSource(logTimeMs), request, {
+  return composeProposal(nodeClient, request, {
     clusterId,
     person,
     keyId,

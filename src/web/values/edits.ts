@@ -13,7 +13,7 @@ import { escapeLine } from '../../domain/wording/review/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import { readTypedJson } from './typed-json.js'
-import { listFolder } from './node-values.js'
+import { nodeClient } from '../node-client.js'
 
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
 export type EditForm = 'json' | 'text' | 'secret' | 'kept' | 'delete'
@@ -158,6 +158,9 @@ export async function opOf(
 
 /** Finds the services that get a secret unless its author names others. */
 async function readChoice(path: string, had?: readonly string[]): Promise<RecipientChoice> {
-  const lists = await Promise.all([listFolder('/sys/people/'), listFolder('/sys/services/')])
+  const lists = await Promise.all([
+    nodeClient.list('/sys/people/'),
+    nodeClient.list('/sys/services/'),
+  ])
   return chooseRecipients(recordsAmong(lists.flatMap(({ value }) => value)), path, had)
 }

@@ -17,7 +17,8 @@ import { checkTexts } from '../changes/secret-texts.js'
 import type { Signer } from '../keys/signer.js'
 import { composeCovered, type Covered } from './compose-covered.js'
 import { opOf, type Edit } from './edits.js'
-import { nodeValues, valueIn } from './node-values.js'
+import { nodeClient } from '../node-client.js'
+import { valueIn } from '../settled.js'
 import { stillCurrent } from './revising.js'
 
 export interface Draft {
@@ -45,7 +46,6 @@ export interface Prepared extends Proposal, Pick<Covered, 'use'> {
 
 interface Circumstances {
   readonly signer: Signer
-  readonly logTimeMs: number
   /** The open change that the form revises, if any. */
   readonly revises: OpenedChange | undefined
   /** The change with whose values the form began, if any. */
@@ -56,7 +56,7 @@ interface Circumstances {
 export async function prepare(
   draft: Draft,
   fixed: ProposalRequest,
-  { signer, logTimeMs, revises, copies }: Circumstances,
+  { signer, revises, copies }: Circumstances,
 ): Promise<Prepared> {
   const failure = checkTexts({
     ...(draft.title !== fixed.title && { title: draft.title }),
@@ -73,7 +73,7 @@ export async function prepare(
   const reason = draft.reason.trim()
   const ticket = draft.ticket.trim()
   const lasts = draft.lasts.trim()
-  const documents = verifiedDocuments(nodeValues, (claimed) =>
+  const documents = verifiedDocuments(nodeClient, (claimed) =>
     verifyDiff(claimed, signer.clusterId),
   )
   const request = {
@@ -98,7 +98,6 @@ export async function prepare(
   }
   const { proposal, answer, use, remarks } = await composeCovered(entered, {
     signer,
-    logTimeMs,
     replaced,
     isExtension,
     isOrdinary: draft.isOrdinary === true,
@@ -116,7 +115,7 @@ export async function prepare(
     !isExtension &&
     ordinaryInstead(fixed, answer.result.refusal)
   if (ordinary) {
-    const staged = await prepare(draft, ordinary, { signer, logTimeMs, revises })
+    const staged = await prepare(draft, ordinary, { signer, revises })
     return { ...staged, warnings: [ordinaryInsteadText, ...staged.warnings] }
   }
   // The refusal is shown by itself, so only its advice is left to say.
@@ -138,7 +137,7 @@ export async function prepare(
 }
 
 async function warningFor(path: string): Promise<string> {
-  const [last] = (await nodeValues.history(path, { limit: 1 })).value
+  const [last] = (await nodeClient.history(path, { limit: 1 })).value
   const who = last === undefined || last.author === '' ? 'Somebody' : escapeLine(last.author)
   return `${who} changed ${escapeLine(path)} while you were editing. The difference shows what you would overwrite.`
 }

@@ -24,7 +24,7 @@ import { UnderStanding } from '../parts/routine-tags.js'
 import { Facts } from '../parts/table.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { settle, valueIn } from './node-values.js'
+import { settle, valueIn } from '../settled.js'
 import type { Prepared } from './prepare.js'
 import { ApprovalsRestart, SinceReplaced } from './revising.js'
 

@@ -10,11 +10,10 @@ import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
-import { useLive } from '../store.js'
 import { EditFields } from './edit-fields.js'
 import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
-import { settle } from './node-values.js'
+import { settle } from '../settled.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
 import { Preview } from './preview.js'
 import { TicketField, useTicketNeed, type TicketNeed } from './ticket-field.js'
@@ -50,7 +49,6 @@ export function ProposalForm({
 }) {
   const signer = useSigner()
   const obstacle = useObstacles()('propose')
-  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   // A draft that began with an earlier revision would undo the later one.
   const [address] = useState(location.hash + (revises?.opened.contentDigest ?? ''))
   const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
@@ -97,7 +95,7 @@ export function ProposalForm({
     setPreviewed({
       draft: asked,
       signer,
-      outcome: await settle(() => prepare(asked, fixed, { signer, logTimeMs, revises, copies })),
+      outcome: await settle(() => prepare(asked, fixed, { signer, revises, copies })),
     })
     setAsking(false)
   }

@@ -18,7 +18,8 @@ import { TitleLink } from '../parts/user-text.js'
 import type { Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { editOf, newEdit, putOf, withPresentReaders, type Edit } from './edits.js'
-import { firstEntries, nodeValues, useSettled, valueIn } from './node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled, valueIn } from '../settled.js'
 import { PathTrail } from './path-trail.js'
 import { ProposalForm } from './proposal-form.js'
 import { refuseClosed } from './revising.js'
@@ -46,7 +47,7 @@ export function Propose({ query }: { readonly query: Query }) {
 function Extension(requested: RequestedChange) {
   const request = useSettled(async () => {
     const { change, opened } = valueIn(await readOpened(requested, undefined))
-    if (change.end?.state === 'running') return requestOfExtension(nodeValues, { change, opened })
+    if (change.end?.state === 'running') return requestOfExtension(nodeClient, { change, opened })
     throw new CountersignError(
       'INPUT_INVALID',
       'Only a temporary change that is running can be extended. Propose its values again instead.',
@@ -124,7 +125,7 @@ function Source({
 }
 
 async function editAt(path: string, { from, delete: isDeletion }: Query): Promise<Edit> {
-  const entry = (await readCurrent(nodeValues, [path])).entries.get(path)
+  const entry = (await readCurrent(nodeClient, [path])).entries.get(path)
   const content = from === undefined ? entry?.content : await contentAt(path, Number(from))
   const edit =
     content === undefined ? { ...newEdit(path), isNew: false } : editOf(putOf(path, content))
@@ -137,7 +138,7 @@ async function editAt(path: string, { from, delete: isDeletion }: Query): Promis
 }
 
 async function contentAt(path: string, revision: number) {
-  const [write] = (await nodeValues.history(path, { limit: 1, before: revision + 1 })).value
+  const [write] = (await nodeClient.history(path, { limit: 1, before: revision + 1 })).value
   if (write?.modRevision === revision && write.content.kind !== 'deleted') return write.content
   throw new CountersignError(
     'UNKNOWN_PATH',
@@ -149,8 +150,7 @@ async function startLike(changeId: string, clusterId: string): Promise<Start> {
   const earlier = valueIn(await readOpened({ changeId, clusterId }, undefined))
   // The copy belongs to the person who signs it, not to the original agent or its sponsor.
   const { sponsor: _sponsor, provenance: _origin, ...request } = requestOf(earlier.opened, false)
-  const list = async (prefix: string) => ({ value: await firstEntries(prefix, Infinity) })
-  const ops = await rebaseLayouts({ ...nodeValues, list }, earlier.opened.body, request.ops)
+  const ops = await rebaseLayouts(nodeClient, earlier.opened.body, request.ops)
   return startFrom(earlier, { ...request, ops })
 }
 

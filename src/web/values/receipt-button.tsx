@@ -3,7 +3,7 @@ import { shortId } from '../../base/short-id.js'
 import { fetchBytes } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
 import { saveFile } from '../save-file.js'
-import { useAttempt, valueIn } from './node-values.js'
+import { useAttempt, valueIn } from '../settled.js'
 
 export function ReceiptButton({ changeId }: { readonly changeId: string }) {
   const { attempt, failure } = useAttempt()

@@ -8,7 +8,7 @@ import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { RevisionChanges } from '../changes/since-revision.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
-import { valueIn } from './node-values.js'
+import { valueIn } from '../settled.js'
 
 export function refuseClosed({ state }: ChangeView): void {
   if (isOpen(state)) return

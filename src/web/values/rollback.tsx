@@ -29,7 +29,8 @@ import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
-import { nodeValues, useSettled, useValuesVersion } from './node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled, useValuesVersion } from '../settled.js'
 import { ProposalForm } from './proposal-form.js'
 
 export function Rollback({ query }: { readonly query: Query }) {
@@ -108,7 +109,7 @@ async function against(
   writes: readonly { path: string; after: EntryContent | undefined }[],
 ): Promise<readonly DiffView[]> {
   const { entries } = await readCurrent(
-    nodeValues,
+    nodeClient,
     writes.map(({ path }) => path),
   )
   return writes.map(({ path, after }) => {
@@ -244,7 +245,7 @@ function Ask({
 function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
   const { wayBack: rollback, changeId } = change
   const inverse = useSettled(async () => {
-    const request = await requestOfInverse(nodeValues, change)
+    const request = await requestOfInverse(nodeClient, change)
     return {
       request,
       diff: await against(request.ops.map((op) => ({ path: op.path, after: contentOf(op) }))),

@@ -13,7 +13,8 @@ import { readPolicies, type ProposalRequest } from '../../client/api/in-browser.
 import { escapeLine, plainWords } from '../../domain/wording/review/index.js'
 import { Field } from '../parts/layout.js'
 import { useFeatureLevel } from '../store.js'
-import { listFolder, useSettled } from './node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled } from '../settled.js'
 import type { Draft } from './prepare.js'
 
 export interface TicketNeed {
@@ -28,7 +29,7 @@ export function useTicketNeed(draft: Draft, fixed: ProposalRequest): TicketNeed 
   const featureLevel = useFeatureLevel()
   const isOffered = hasFeature(featureLevel, 'tickets')
   const policies = useSettled(
-    async () => (isOffered ? readPolicies({ list: (prefix) => listFolder(prefix) }) : null),
+    async () => (isOffered ? readPolicies(nodeClient) : null),
     String(isOffered),
   )
   const paths = [...fixed.ops, ...draft.edits].map(({ path }) => path).filter(isPath)

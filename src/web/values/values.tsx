@@ -15,7 +15,7 @@ import { linkTo, routeWith, type Query } from '../routes.js'
 import { ServicesOfPath } from '../services/links.js'
 import { useFeatureLevel } from '../store.js'
 import { covers, FreezeNotice, useFreezes } from '../timeline/freezes.js'
-import { useValuesVersion } from './node-values.js'
+import { useValuesVersion } from '../settled.js'
 import { PathTrail } from './path-trail.js'
 
 const pageLength = 50

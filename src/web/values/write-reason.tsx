@@ -1,17 +1,17 @@
 import { Reasons } from '../../client/api/in-browser.js'
 import { reasonLine } from '../../domain/wording/review/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
-import { nodeChanges } from '../changes/objections.js'
 import { useSigner } from '../keys/signer.js'
 import { UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
-import { useSettled } from './node-values.js'
+import { nodeClient } from '../node-client.js'
+import { useSettled } from '../settled.js'
 
 /** Why a value was written or rolled back, unless the title says it already. */
 export function WriteReason({ write }: { readonly write: HistoryView }) {
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   const answer = useSettled(
-    async () => clusterId && new Reasons(nodeChanges, clusterId).ofWrite(write),
+    async () => clusterId && new Reasons(nodeClient, clusterId).ofWrite(write),
     [clusterId, write.changeId, useSigner()?.keyId].join(),
   )
   const line = reasonLine(answer.kind === 'ready' ? (answer.value ?? '') : '')

@@ -19,7 +19,7 @@ import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
-import { useSettled, valueIn } from '../values/node-values.js'
+import { useSettled, valueIn } from '../settled.js'
 
 export interface LeafPosition {
   readonly filter: LeafFilter

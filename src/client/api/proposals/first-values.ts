@@ -6,10 +6,7 @@ import type { CurrentEntries } from '../../../domain/wording/review/index.js'
 import type { CountersignClient } from '../types.js'
 import type { ProposalRequest } from './request.js'
 
-export interface FolderSource extends Partial<Pick<CountersignClient, 'list'>> {
-  /** Returns the first values under a prefix. It is for a source whose `list` suits only small folders. */
-  readonly firstEntries?: (prefix: string, count: number) => Promise<readonly EntryView[]>
-}
+export type FolderSource = Partial<Pick<CountersignClient, 'list'>>
 
 /** True if the author has chosen no rollout, and all paths are in an empty folder of a service's scope. */
 export async function mayBeFirstValues(
@@ -19,20 +16,19 @@ export async function mayBeFirstValues(
 ): Promise<boolean> {
   if (stages !== undefined || rollback !== undefined || isOneOfSeveral === true) return false
   if (ops.some(({ path }) => current.entries.has(path))) return false
-  const folder = documentsIn('person', await readVisible(source, '/sys/people/', Infinity))
+  const folder = documentsIn('person', await readVisible(source, '/sys/people/'))
     .flatMap((person) => (person.status === 'active' ? (serviceScopeOf(person) ?? []) : []))
     .find((prefix) => ops.every(({ path }) => path.startsWith(prefix)))
-  return folder !== undefined && (await readVisible(source, folder, 1)).length === 0
+  return folder !== undefined && (await readVisible(source, folder, { limit: 1 })).length === 0
 }
 
 async function readVisible(
   source: FolderSource,
   prefix: string,
-  count: number,
+  page: { readonly limit?: number } = {},
 ): Promise<readonly EntryView[]> {
   try {
-    if (source.firstEntries !== undefined) return await source.firstEntries(prefix, count)
-    return (await source.list?.(prefix, { reader: 'tree' }))?.value ?? []
+    return (await source.list?.(prefix, { reader: 'tree', ...page }))?.value ?? []
   } catch (error) {
     if (CountersignError.from(error).code === 'NOT_A_READER') return []
     throw error

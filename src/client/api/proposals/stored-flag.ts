@@ -79,9 +79,7 @@ export async function readFolder(
 ): Promise<readonly EntryView[] | undefined> {
   const [prefix, limit] = [`${folder}/`, flagValuesMax + 1]
   try {
-    const entries = source.firstEntries
-      ? await source.firstEntries(prefix, limit)
-      : (await source.list?.(prefix, { reader: 'tree', limit }))?.value
+    const entries = (await source.list?.(prefix, { reader: 'tree', limit }))?.value
     return entries?.length === limit ? undefined : entries
   } catch (thrown) {
     if (thrown instanceof CountersignError && thrown.code === 'NOT_A_READER') return undefined

@@ -1,24 +1,6 @@
-/** What the client's code needs from the node to compose a proposal. */
 import type { Stage } from '../../core/approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import {
-  notAfterBy,
-  type composeProposal,
-  type ProposalRequest,
-} from '../../client/api/in-browser.js'
-import type { CountersignClient } from '../../client/api/index.js'
-import { firstEntries, listFolder, nodeValues } from './node-values.js'
-
-export function proposalSource(
-  logTimeMs: number,
-): Parameters<typeof composeProposal>[0] & Pick<CountersignClient, 'list'> {
-  return {
-    ...nodeValues,
-    firstEntries,
-    list: (prefix: string) => listFolder(prefix),
-    notAfter: () => Promise.resolve(notAfterBy(Date.now(), logTimeMs)),
-  }
-}
+import type { ProposalRequest } from '../../client/api/in-browser.js'
 
 /** Returns the use of a standing approval with the stages that its refusal spells out, if it was refused for those. */
 export function withRequiredStages<Request extends ProposalRequest>(
