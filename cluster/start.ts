@@ -1,4 +1,4 @@
-/** `npm start`: runs three nodes and a service. The first run creates the example cluster, with a change that waits. */
+/** `npm start`: runs three nodes and the example's services. The first run creates the example cluster, with a change that waits. */
 import path from 'node:path'
 import { crashWhenStalled, exitOnCrash } from '../src/base/crash.js'
 import { errorTable } from '../src/base/error-table.js'
@@ -12,7 +12,7 @@ import {
   type ClusterFile,
 } from '../src/tasks/provisioning/launcher/index.js'
 import { isExample, proposeFirstChange } from './example/first-change.js'
-import { startService } from './example/service.js'
+import { runExample } from './example/run-example.js'
 import { runProgram } from './testing/harness/program.js'
 
 const streams = new StandardStreams()
@@ -59,17 +59,18 @@ async function start(): Promise<number> {
     print(made.stdout.trimEnd())
   }
   const lines = next.split('\n')
-  let stopService: (() => Promise<void>) | undefined
+  let stopServices: (() => Promise<void>) | undefined
   const serving = async (file: ClusterFile): Promise<void> => {
     if (!isExample(file)) return
     try {
-      if (await proposeFirstChange(file)) lines.unshift('', ...invitationTo(file))
-      stopService = startService(file, print)
+      const isNew = await proposeFirstChange(file)
+      if (isNew) lines.unshift('', ...invitationTo(file))
+      stopServices = runExample(file, isNew, print)
     } catch (error) {
       print(`The example change was not proposed. The next start tries again.\n${String(error)}`)
     }
   }
-  const stopping = async (): Promise<void> => stopService?.()
+  const stopping = async (): Promise<void> => stopServices?.()
   const code = await runCluster({ directory, next: lines, print, serving, stopping })
   return code === 0 ? 0 : errorTable.NODES_ENDED.exit
 }

@@ -1,89 +1,65 @@
-/** Adds the service `checkout` to the example cluster, with the commands that a team would use. It can resume after a stop. */
+/** Invites a service to the example cluster, and gives it its first values. */
 import { existsSync } from 'node:fs'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { CountersignClient } from '../../src/client/api/index.js'
-import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
-import { People } from '../testing/harness/people.js'
-import type { Background } from './background.js'
+import { placeOf, type ExampleService } from './services.js'
+import { approve, carry, runAsAlice, type Setup } from './setup.js'
 
-export interface Setup {
-  readonly file: ClusterFile
-  readonly client: CountersignClient
-  readonly background: Background
-  /** The service's own cluster folder. */
-  readonly joined: string
-}
-
-const prefix = '/prod/checkout/'
-const titles = { values: 'Set up the example service', person: 'Add the example service' }
 const requestTriesMax = 20
 
-export async function addService(setup: Setup): Promise<void> {
-  const { client, background, joined } = setup
-  const invitationFile = path.join(joined, '..', 'invitation')
+export async function addService(setup: Setup, service: ExampleService): Promise<void> {
+  const { file, client, background } = setup
+  const { id, prefix } = service
+  const [joined, title] = [placeOf(file, id, 'cluster'), `Add the example service ${id}`]
+  const invitationFile = placeOf(file, id, 'invitation')
   const { value: people } = await client.list('/sys/people/')
-  const wasAdded = people.some((entry) => entry.path === '/sys/people/checkout')
+  const wasAdded = people.some((entry) => entry.path === `/sys/people/${id}`)
   if (wasAdded && !existsSync(invitationFile)) {
-    throw new Error('The cluster already has a member named checkout.')
+    throw new Error(`The cluster already has a member named ${id}.`)
   }
-  const isMember = (await approve(setup, titles.person)) || wasAdded
+  const isMember = (await approve(setup, title)) || wasAdded
   if (!isMember) {
     // A `join` that was killed may have left half of a key file.
     await rm(joined, { recursive: true, force: true })
-    const printed = await runAsAlice(setup, ['invite', 'checkout', '--reads', prefix, '--no-wait'])
+    const printed = await runAsAlice(setup, ['invite', id, '--reads', prefix, '--no-wait'])
     await writeFile(invitationFile, /countersign join (\S+)/.exec(printed)?.[1] ?? '')
   }
-  const joining = background.run([
-    'join',
-    await readFile(invitationFile, 'utf8'),
-    '--dir',
-    joined,
-    '--yes',
-  ])
+  const invitation = await readFile(invitationFile, 'utf8')
+  const joining = background.run(['join', invitation, '--dir', joined, '--yes'])
   if (!isMember) {
-    await setFirstValue(setup)
-    await proposeMember(setup)
-    await approve(setup, titles.person)
+    await proposeMember(setup, id, title)
+    await approve(setup, title)
   }
   await joining
 }
 
-/** `exec` does not start a program that has no values. */
-async function setFirstValue(setup: Setup): Promise<void> {
-  await approve(setup, titles.values)
+/** `exec` does not start a program that has no values. A secret can be sealed only for a service that has joined. */
+export async function setFirstValues(
+  setup: Setup,
+  { id, prefix, values, secret }: ExampleService,
+): Promise<void> {
   if ((await setup.client.list(prefix)).value.length > 0) return
-  await runAsAlice(setup, ['propose', '--set', `${prefix}currency=EUR`, '--title', titles.values])
-  await approve(setup, titles.values)
+  const words = Object.entries(values).flatMap(([name, value]) => [
+    '--set',
+    `${prefix}${name}=${JSON.stringify(value)}`,
+  ])
+  if (secret !== undefined) {
+    const secretFile = placeOf(setup.file, id, secret)
+    await writeFile(secretFile, `an example for ${id}`)
+    words.push('--seal', `${prefix}${secret}=${secretFile}`)
+  }
+  await carry(setup, `Set up the example service ${id}`, ['propose', ...words])
 }
 
 /** The command fails until `join` has handed in its request. */
-async function proposeMember(setup: Setup): Promise<void> {
+async function proposeMember(setup: Setup, id: string, title: string): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     try {
-      await runAsAlice(setup, ['person', 'add', 'checkout', '--title', titles.person])
+      await runAsAlice(setup, ['person', 'add', id, '--title', title])
       return
     } catch (thrown) {
       if (tries === requestTriesMax) throw thrown
       await delay(250, undefined, { signal: setup.background.signal })
     }
   }
-}
-
-function runAsAlice({ file, background }: Setup, words: readonly string[]): Promise<string> {
-  return background.run([...words, '--dir', file.directory, '--as', 'alice', '--yes'])
-}
-
-/** Approves as bob and carol. Returns false if alice has no open change with this title. */
-async function approve({ file, client }: Setup, title: string): Promise<boolean> {
-  const { value: open } = await client.listChanges({ states: ['OPEN'] })
-  const found = open.find((change) => change.title === title && change.author === 'alice')
-  if (found === undefined) return false
-  const people = await People.read(file.directory, file.clusterId)
-  for (const person of ['bob', 'carol'] as const) {
-    const { value: change } = await client.getChange(found.changeId)
-    if (change.state === 'OPEN') await client.decide(people.approve(person, change))
-  }
-  return true
 }

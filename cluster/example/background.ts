@@ -7,6 +7,12 @@ import { programPath, withoutOwnClusters } from '../testing/harness/program.js'
 
 const preload = new URL('./end-with-parent.js', import.meta.url).href
 
+interface RunOptions {
+  readonly cwd?: string
+  /** The exit code that is expected, if it is not 0. */
+  readonly exitCode?: number
+}
+
 export class Background {
   readonly #logFile: string
   readonly #stop = new AbortController()
@@ -21,8 +27,8 @@ export class Background {
   }
 
   /** Returns the command's stdout, and rejects if it fails. Its stderr goes to the log. */
-  run(words: readonly string[], cwd?: string): Promise<string> {
-    const run = this.#run(words, cwd)
+  run(words: readonly string[], options: RunOptions = {}): Promise<string> {
+    const run = this.#run(words, options)
     this.#runs.push(Promise.allSettled([run]))
     return run
   }
@@ -32,7 +38,7 @@ export class Background {
     await Promise.all(this.#runs)
   }
 
-  async #run(words: readonly string[], cwd: string | undefined): Promise<string> {
+  async #run(words: readonly string[], { cwd, exitCode = 0 }: RunOptions): Promise<string> {
     this.signal.throwIfAborted()
     // The user's own variables could name another person or identity.
     const variables = Object.entries(process.env).filter(
@@ -54,7 +60,7 @@ export class Background {
       once(child, 'exit'),
     ])
     this.signal.removeEventListener('abort', kill)
-    if (child.exitCode === 0) return stdout
+    if (child.exitCode === exitCode) return stdout
     throw new Error(
       `\`countersign ${words[0] ?? ''}\` ended with ${child.signalCode ?? `exit code ${String(child.exitCode)}`}.`,
     )

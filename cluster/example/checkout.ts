@@ -1,4 +1,4 @@
-/** The service of the example cluster. It knows nothing of Countersign, and reads its settings from its environment. */
+/** A service of the example cluster. It knows nothing of Countersign, and reads its settings from its environment. */
 import { createServer } from 'node:http'
 
 const { currency = 'EUR', items = '20', retries = '0' } = process.env

@@ -3,8 +3,11 @@ import { isFolderGlob } from './service-scope.js'
 
 /** While no rule demands a promotion, people may still promote between the two environments that `init` has set up. */
 export function usualPromotionOf(rules: readonly Rule[]): Rule | undefined {
-  const [from, to] = ['low-risk', 'config'].map((name) => {
-    const [glob = '', ...others] = rules.flatMap(({ id, paths }) => (id === name ? paths : []))
+  // The example cluster calls its rule for production `prod-default`.
+  const [from, to] = [['low-risk'], ['config', 'prod-default']].map((names) => {
+    const [glob = '', ...others] = rules.flatMap(({ id, paths }) =>
+      names.includes(id) ? paths : [],
+    )
     return others.length === 0 && isFolderGlob(glob) ? glob.slice(0, -2) : undefined
   })
   if (from === undefined || to === undefined || rules.some(({ promote }) => promote))

@@ -1,0 +1,92 @@
+/** Fills the example cluster and runs its services under `exec`. Nothing waits for that, and the cluster works without it. */
+import { existsSync } from 'node:fs'
+import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { splitAddress } from '../../src/base/address.js'
+import { messageOf } from '../../src/base/errors.js'
+import { connect } from '../../src/client/api/index.js'
+import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
+import { addService, setFirstValues } from './add-service.js'
+import { Background } from './background.js'
+import { addDeployments, addStaging, addSwitch } from './routine.js'
+import { checkout, otherServices, placeOf, type ExampleService } from './services.js'
+import type { Setup } from './setup.js'
+
+const trialsLevel = 16
+
+type Print = (line: string) => void
+
+/** `isNew` says that the cluster has had no change before this start. Returns a function that stops the services. */
+export function runExample(file: ClusterFile, isNew: boolean, print: Print): () => Promise<void> {
+  const logFile = path.join(file.directory, 'logs', 'example.log')
+  const background = new Background(logFile)
+  const report = (what: string) => (thrown: unknown) => {
+    if (background.signal.aborted) return
+    print(`\n${what} ${messageOf(thrown)}`)
+    if (existsSync(logFile)) print(`See ${path.relative(process.cwd(), logFile)}`)
+  }
+  const client = connect({ addresses: file.nodes.map((node) => node.client), ca: file.ca })
+  const setup = { file, client, background }
+  const start = async (service: ExampleService): Promise<void> => {
+    if (!hasJoined(file, service)) {
+      await mkdir(placeOf(file, service.id, 'app'), { recursive: true })
+      await addService(setup, service)
+    }
+    await setFirstValues(setup, service)
+    run(setup, service, print).catch(report(`The example service ${service.id} is not running.`))
+  }
+  const fill = async (): Promise<void> => {
+    // Only a cluster that began with them gets these changes, because an older one has become its owner's.
+    const unfinished = path.join(file.directory, 'example-unfinished')
+    if (isNew) await writeFile(unfinished, '')
+    await rm(logFile, { force: true })
+    if ((await client.status()).featureLevel < trialsLevel) {
+      throw new Error(
+        `This cluster is older than trials. To start over with a new one, stop it and delete ${file.directory}`,
+      )
+    }
+    await start(checkout)
+    const isUnfinished = existsSync(unfinished)
+    if (isUnfinished) await addStaging(setup)
+    for (const service of otherServices)
+      if (isUnfinished || hasJoined(file, service)) await start(service)
+    if (!isUnfinished) return
+    await addSwitch(setup)
+    await addDeployments(setup)
+    await rm(unfinished)
+    print(
+      '\nThe example is complete: it also has a flag with its switch, and a deployment that waits.',
+    )
+  }
+  void fill()
+    .catch(report('The example is not complete.'))
+    .finally(() => client.close())
+  return () => background.stop()
+}
+
+function hasJoined(file: ClusterFile, { id }: ExampleService): boolean {
+  return existsSync(path.join(placeOf(file, id, 'cluster'), 'services', `${id}.json`))
+}
+
+async function run(
+  { file, background }: Setup,
+  service: ExampleService,
+  print: Print,
+): Promise<void> {
+  const { id, prefix, program, portOffset, options } = service
+  const app = placeOf(file, id, 'app')
+  const script = path.join(app, `${program}.mjs`)
+  await copyFile(path.join(import.meta.dirname, `${program}.js`), script)
+  // A trial sees only files that everybody may read.
+  await Promise.all([chmod(app, 0o755), chmod(script, 0o644)])
+  const page = file.nodes[0]?.status ?? ''
+  const { host, port } = splitAddress(page)
+  const url = new URL(`http://${page}/`)
+  url.port = String(port + portOffset)
+  const command = [process.execPath, path.basename(script), host, url.port]
+  background.signal.throwIfAborted()
+  const gap = service === checkout ? '\n' : ''
+  print(`${gap}Starting the example service ${id} at ${url.href}. It reads ${prefix}.`)
+  const words = ['exec', '--dir', placeOf(file, id, 'cluster'), ...options, '--health', url.href]
+  await background.run([...words, '--', ...command], { cwd: app })
+}

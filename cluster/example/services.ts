@@ -1,0 +1,66 @@
+/** The services of the example cluster: two programs, each in staging and in production. */
+import path from 'node:path'
+import type { Json } from '../../src/core/signing/index.js'
+import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
+
+export interface ExampleService {
+  readonly id: string
+  readonly prefix: string
+  readonly program: 'checkout' | 'mailer'
+  /** It listens this far above the first node's page, so that several example clusters can run at once. */
+  readonly portOffset: number
+  /** Further options of `exec`. */
+  readonly options: readonly string[]
+  readonly values: Readonly<Record<string, Json>>
+  /** The name of its secret. */
+  readonly secret?: string
+}
+
+/** The README has its reader try changes with this one. */
+export const checkout: ExampleService = {
+  id: 'checkout',
+  prefix: '/prod/checkout/',
+  program: 'checkout',
+  portOffset: 50,
+  options: ['--trial'],
+  values: { currency: 'EUR' },
+}
+
+export const flagName = 'flags/weekly-digest'
+
+function mailer(id: string, prefix: string, portOffset: number, percent: number): ExampleService {
+  const rules = [
+    { match: { plan: 'pro' }, variant: 'on' },
+    { percent, variant: 'on' },
+  ]
+  const flag = { variants: { on: true, off: false }, otherwise: 'off', rules }
+  return {
+    id,
+    prefix,
+    program: 'mailer',
+    portOffset,
+    options: ['--serve', '127.0.0.1:0'],
+    values: { sender: 'news@shop.example', [flagName]: flag },
+    secret: 'smtp_password',
+  }
+}
+
+export const mailerInProduction = mailer('mailer', '/prod/mailer/', 51, 10)
+
+export const otherServices: readonly ExampleService[] = [
+  mailerInProduction,
+  mailer('mailer-staging', '/staging/mailer/', 52, 50),
+  {
+    ...checkout,
+    id: 'checkout-staging',
+    prefix: '/staging/checkout/',
+    portOffset: 53,
+    options: [],
+    values: { currency: 'EUR', items: 30 },
+  },
+]
+
+/** Returns the path of a file or folder that belongs to a service. */
+export function placeOf({ directory }: ClusterFile, id: string, name: string): string {
+  return path.join(directory, id, name)
+}
