@@ -38,6 +38,10 @@ const Values = onDemand(async () => (await import('./values/values.js')).Values)
 const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
 const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
+const Undo = onDemand(async () => (await import('./follow-ups/undo-rollback.js')).UndoRollback)
+const Promotion = onDemand(async () => (await import('./follow-ups/promote.js')).Promotion)
+const Emergency = onDemand(async () => (await import('./follow-ups/emergency.js')).Emergency)
+const Redact = onDemand(async () => (await import('./follow-ups/redact.js')).Redact)
 const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
 const JoinByLogin = onDemand(async () => (await import('./login/join-by-login.js')).JoinByLogin)
@@ -92,7 +96,14 @@ function View({ route }: { readonly route: Route }) {
     case 'propose':
       return <Propose key={location.hash} query={route.query} />
     case 'rollback':
+      if ('undo' in route.query) return <Undo key={location.hash} query={route.query} />
       return <Rollback key={location.hash} query={route.query} />
+    case 'promote':
+      return <Promotion key={location.hash} query={route.query} />
+    case 'emergency':
+      return <Emergency key={location.hash} query={route.query} />
+    case 'redact':
+      return <Redact key={location.hash} query={route.query} />
     case 'deployments':
       return <Deployments query={route.query} />
     case 'nodes':

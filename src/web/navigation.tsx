@@ -35,7 +35,10 @@ const sections: readonly Section[] = [
     place('Incidents', 'incidents', 'incident'),
     place('Nodes', 'nodes', 'node'),
   ),
-  section('Changes', place('Changes', 'changes', 'change', 'review', 'rollback')),
+  section(
+    'Changes',
+    place('Changes', 'changes', 'change', 'review', 'rollback', 'promote', 'emergency', 'redact'),
+  ),
   section(
     'Configuration',
     place('Services', 'services', 'service'),

@@ -1,5 +1,6 @@
 /** The client's reads over the node's HTTP routes, so that the page composes changes with the code of the commands. */
 import { CountersignError } from '../base/errors.js'
+import { ignoring } from '../base/failures.js'
 import { pushAll } from '../base/lists.js'
 import { notAfterBy } from '../client/api/in-browser.js'
 import type { Read } from '../client/api/index.js'
@@ -33,10 +34,16 @@ export const nodeClient: ClusterReads = {
     if (entry !== null) return { value: entry, revision }
     throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
   },
-  list: (prefix, options = {}) =>
-    allPages(options.limit, pageSizes.entries, (limit, after) =>
+  async list(prefix, options = {}) {
+    const under = await allPages(options.limit, pageSizes.entries, (limit, after) =>
       readRoute<EntriesAnswer>(routeWith('/values/entries', { prefix, after, limit })),
-    ),
+    )
+    // Without its slash, a prefix also means the path itself.
+    const own = prefix.endsWith('/')
+      ? undefined
+      : await nodeClient.get(prefix).catch(ignoring('UNKNOWN_PATH'))
+    return own ? { ...under, value: [own.value, ...under.value].slice(0, options.limit) } : under
+  },
   history: (path, query = {}) =>
     allPages(query.limit, pageSizes.writes, async (limit, before = query.before) => {
       const route = routeWith('/values/history', { path, limit, before })

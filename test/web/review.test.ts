@@ -307,7 +307,7 @@ await t.test('an emergency shows its deadline, and a rollout its stages', async 
       'rollout',
       staged,
       rollout,
-      /Stage 1 of 3, paused[^]*replicas with region=eu[^]*It was paused by dave/,
+      /\(stage 1 of 3\); paused[^]*replicas with region=eu[^]*It was paused by dave/,
     ],
   ] as const) {
     const { page } = await pageHarnessOf(t, harness, '/key')

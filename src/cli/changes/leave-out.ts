@@ -1,25 +1,9 @@
 /** A promotion leaves nothing out unless its author says so: with `--leave-out`, or in answer to a question. */
-import type { Path } from '../../core/approval/index.js'
 import { badInput, cancelled } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { leftOutTexts, type LeftOut } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
-
-interface Write {
-  readonly changeId?: string
-  readonly source?: Path
-  readonly path?: Path | undefined
-}
-
-/** `place` is a path or prefix on either side, or `rest-of:CHANGE` for all that is not taken from that change. */
-export function isAt(place: string, { changeId, source, path }: Write): boolean {
-  const id = /^rest-of:([0-9a-f]{4,})$/.exec(place)?.[1]
-  if (id !== undefined) return changeId?.startsWith(id) === true
-  return [path, source].some((one) =>
-    place.endsWith('/') ? one?.startsWith(place) : one === place,
-  )
-}
 
 const optionsMax = 5
 

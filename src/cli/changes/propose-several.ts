@@ -1,20 +1,17 @@
 /** Proposes what has different readers as separate changes: the values of `--rewrite`, and those of `--promote`. */
-import { listOf, textOf } from '../../base/unknown-json.js'
-import { definedFields } from '../../base/defined-fields.js'
 import {
-  limits,
   features,
   hasFeature,
   folderOfLayout,
   isLayoutPath,
   layoutValue,
   parseLayout,
+  type Hex16,
   type Path,
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, withAdvice } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { shortId } from '../../base/short-id.js'
 import { partMark } from '../../base/stored-marks.js'
 import {
   composeChange,
@@ -27,16 +24,16 @@ import {
 } from '../../client/changes/index.js'
 import {
   type RewritePlan,
+  afterRewrites,
   lostLines,
+  placesToRewrite,
   planRewrite,
+  refuseHeldBack,
+  requestOfRewrite,
+  rewriteBefore,
   splitLayout,
 } from '../../tasks/file-sync/index.js'
-import {
-  readLevel,
-  titleOf,
-  type CountersignClient,
-  type ProposedOp,
-} from '../../client/api/index.js'
+import { readLevel, type CountersignClient, type ProposedOp } from '../../client/api/index.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -73,83 +70,32 @@ export async function proposeAfterRewrites(
 ): Promise<readonly Awaited[]> {
   const client = await session.client()
   const [author, { signer }] = [await ratingAuthor(session), await session.signer()]
-  const compose = (awaited: readonly Awaited[] = []): Promise<ComposedChange> => {
-    const ids = [...request.dependsOn, ...awaited.map(({ changeId }) => changeId)]
-    // The nodes hold it back until all rewrites are active, also those that it cannot name.
-    return composeChange(client, { ...request, dependsOn: ids.slice(-limits.dependsOnMax) }, author)
-  }
+  const compose = (earlier: readonly Hex16[] = []): Promise<ComposedChange> =>
+    composeChange(client, afterRewrites(request, earlier), author)
   const { result } = (await previewMessage(client, (await compose()).message, signer)) ?? {}
-  const { details } = result?.kind === 'refused' ? result.refusal : {}
-  const places = listOf(details?.['rewrite']).map((place) => textOf(place))
+  const places = result?.kind === 'refused' ? placesToRewrite(result.refusal) : []
   if (places.length === 0) return proposeChange(session, compose)
-  const title = 'Write the same values again'
-  const reason = `So that no reader needs what this hides: ${request.title ?? ''}`
-  const rewrite = {
-    ops: [],
-    asserts: [],
-    dependsOn: [],
-    title,
-    reason,
-    ...definedFields(request, ['ticket']),
-  }
-  return proposePlan(session, rewrite, await planFor(places), compose)
+  return proposePlan(session, rewriteBefore(request), await planFor(places), compose)
 }
 
 async function proposePlan(
   session: Session,
   request: ChangeRequest,
-  { entries, rewrites, remarks }: RewritePlan,
-  composeLast?: (earlier: readonly Awaited[]) => Promise<ComposedChange>,
+  plan: RewritePlan,
+  composeLast?: (earlier: readonly Hex16[]) => Promise<ComposedChange>,
 ): Promise<readonly Awaited[]> {
   const client = await session.client()
-  const paths = new Set(rewrites.flatMap(({ ops }) => ops.map(({ path }) => path)))
-  await refuseHeldBack(
-    client,
-    entries.flatMap(({ path, changeId }) => (paths.has(path) ? changeId : [])),
-  )
-  for (const remark of remarks) session.output.warn(escapeLine(remark))
+  await refuseHeldBack(client, plan)
+  for (const remark of plan.remarks) session.output.warn(escapeLine(remark))
   // A value that is written meanwhile must make the change stale, and not be undone by it.
-  const existing = new Set(entries.map(({ path }) => path))
-  const base = onBaseOf(entries, null, client)
-  const parts = composeLast ? [...rewrites, composeLast] : rewrites
-  return proposeEach(session, parts, async (part, place, earlier) => {
+  const base = onBaseOf(plan.entries, null, client)
+  const parts = composeLast ? [...plan.rewrites, composeLast] : plan.rewrites
+  return proposeEach(session, parts, async (part, _place, awaited) => {
+    const earlier = awaited.map(({ changeId }) => changeId)
     if (typeof part === 'function') return part(earlier)
-    const { ops, notSecret, losesNames } = part
-    // That a path is asserted to be missing tells the nodes that its deletion is no mistake.
-    const missing = ops.filter(({ path, action }) => action === 'delete' && !existing.has(path))
-    const awaited = earlier.filter((_, at) => losesNames && rewrites[at]?.takesNames === true)
-    const composed = await composeRewrite(session, base, {
-      ...request,
-      ops,
-      asserts: [...request.asserts, ...missing.map(({ path }) => ({ path, modRevision: 0 }))],
-      title: `${titleOf(request) ?? 'Write the same values again'}${place}`,
-      notSecret: [...(request.notSecret ?? []), ...notSecret.map((path) => ({ path }))],
-      dependsOn: [...request.dependsOn, ...awaited.map(({ changeId }) => changeId)],
-    })
-    return { ...composed, isRewrite: true }
+    const rewrite = requestOfRewrite(plan, request, part, { earlier, count: parts.length })
+    return { ...(await composeRewrite(session, base, rewrite)), isRewrite: true }
   })
-}
-
-/** A node answers for at most this many changes at once. */
-const changesPerQuestion = 100
-
-/** Units that hold a change back run with earlier values. A rewrite would not carry those, and a restriction could then hide them. */
-async function refuseHeldBack(
-  client: CountersignClient,
-  written: readonly string[],
-): Promise<void> {
-  const all = [...new Set(written)]
-  while (all.length > 0) {
-    const changeIds = all.splice(0, changesPerQuestion)
-    const { value } = await client.adoption({ changeIds })
-    const heldBack = value.find(({ states }) => (states.refused ?? 0) > 0)
-    if (heldBack === undefined) continue
-    const id = shortId(heldBack.changeId)
-    throw badInput(
-      `Some replicas refuse change ${id}, so they would refuse a rewrite of its values too.`,
-      `First correct those values, or roll the change back. See why they refuse it: countersign show ${id}`,
-    )
-  }
 }
 
 /** A rollback could bring the old layout back. So a rewrite gets stages and a rollback only if the nodes or its author ask for them. */

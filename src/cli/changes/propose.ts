@@ -1,5 +1,4 @@
 import { Option, type Command } from 'commander'
-import { deploymentsPrefix, isOpen } from '../../core/approval/index.js'
 import { requestOf } from '../../client/api/index.js'
 import {
   addChangeOptions,
@@ -10,6 +9,9 @@ import {
 import {
   composeRoutine,
   copyAsEmergency,
+  isMidRollout,
+  mayRepeatValues,
+  titleOfHurry,
   mergeRequests,
   readChange,
   Reasons,
@@ -134,12 +136,9 @@ export function define(command: Command, open: OpenSession): void {
         request = hurried
           ? copyAsEmergency(opened, { ...copy, ops }, requested)
           : mergeRequests({ ...copy, ops }, requested)
-        // Approvers see no difference in the values, so the title must say what the emergency does.
-        if (isStaged(hurried) && requested.ops.length === 0 && options.title === undefined)
-          request = {
-            ...request,
-            title: `Give change ${shortId(change.changeId)} to all replicas at once`,
-          }
+        const isHurry = hurried && isMidRollout(hurried) && requested.ops.length === 0
+        if (isHurry && options.title === undefined)
+          request = { ...request, title: titleOfHurry(change) }
       }
       if (options.extend !== undefined)
         request = await extending(session, options.extend, requested)
@@ -172,22 +171,15 @@ export function define(command: Command, open: OpenSession): void {
       if (names.includes(option.name())) option.helpGroup(heading)
 }
 
-/** The values of such a change are set already, but have not reached every replica. */
-const isStaged = (change: ChangeView | undefined): boolean =>
-  change?.state === 'ACTIVE' && (change.rollout?.state ?? 'everywhere') !== 'everywhere'
-
 /** `copied` is the ordinary change whose place the emergency takes. */
 async function proposeEmergency(
   session: Session,
   compose: () => Promise<ComposedChange>,
   copied: ChangeView | undefined,
 ): Promise<readonly Awaited[]> {
-  // A gate with --max-age waits for a value that is there already.
-  const mayRenew =
-    copied && isOpen(copied) && copied.paths.every((path) => path.startsWith(deploymentsPrefix))
   const awaited = await proposeChange(session, async () => ({
     ...(await compose()),
-    ...((isStaged(copied) || mayRenew) && { isRewrite: true }),
+    ...(copied && mayRepeatValues(copied) && { isRewrite: true }),
   })).catch((thrown: unknown) => throwWithRuleAdvice(session, thrown))
   if (copied) await warnOfWaiting(session, copied)
   if (copied) session.output.note(await linkedLines(session, copied))

@@ -11,8 +11,9 @@ import {
   ordinaryInstead,
   ordinaryInsteadText,
   previewMessage,
-  requestOfUndoneRollback,
+  requestOfUndoing,
   readChange,
+  stagesAgainText,
   type ComposedChange,
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -94,16 +95,13 @@ async function proposeInverse(
     const { change, opened } = found
     const isFirst = asked === undefined
     const request = {
-      ...(await (undo ? requestOfUndoneRollback : requestOfInverse)(client, change)),
+      ...(await (undo ? requestOfUndoing(client, found) : requestOfInverse(client, change))),
       ...definedFields({ title, ticket, reason }),
     }
-    if (undo && change.rollout?.state === 'ended') {
-      if (isFirst)
-        session.output.note('It never reached its last stage, so it goes through its stages again.')
+    if (request.isPlanCopied === true) {
+      if (isFirst) session.output.note(stagesAgainText)
       asked = Promise.resolve(undefined)
-      const { isUnstaged: _unstaged, rollback: _rollback, ...values } = request
-      const plan = definedFields(opened.body, ['stages', 'rollback'])
-      return composeChange(client, { ...values, ...plan, isPlanCopied: true }, author)
+      return composeChange(client, request, author)
     }
     if (isFirst && !undo && isAbortOnly(opened.body) && change.rollout?.state === 'everywhere') {
       session.output.warn('This change gave up its rollback. Check that the old values still work.')

@@ -5,16 +5,19 @@ import {
   curedText,
   describeRollback,
   isExplainedByUnits,
+  nextStagePhrase,
   plainText,
   plainWords,
   renderPhrase,
   rollbackNeedsText,
+  rolloutPhrase,
   selectionText,
   stageText,
   timingText,
   ungrantedPlanText,
   waiverNeedsText,
   type Phrase,
+  type RolloutProgress,
 } from '../../domain/wording/review/index.js'
 import { isTrueCopyText, stageNumberText } from '../../domain/wording/documents/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
@@ -22,7 +25,6 @@ import type {
   ChangeView,
   EntryRollout,
   RollbackView,
-  RolloutSummary,
   RolloutView,
 } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
@@ -38,15 +40,8 @@ interface Options {
   readonly detail?: Detail
 }
 
-/** Returns a phrase such as "has reached all units", to follow the name of the change. */
-export function rolloutText(
-  rollout: RolloutSummary & { readonly until?: number },
-  options: Options,
-): string {
-  const { state, share } = rollout
-  if (state === 'everywhere') return 'has reached all replicas'
-  const some = share === 0 ? 'the replicas with its labels' : `${share} % of the replicas`
-  return `has reached ${some} (${stageNumberText(rollout)}); ${nextText(rollout, options)}`
+export function rolloutText(rollout: RolloutProgress, { style, nowMs }: Options): string {
+  return colouredText(rolloutPhrase(rollout, nowMs), style)
 }
 
 /** A note for a path whose new value is still being rolled out. */
@@ -80,14 +75,13 @@ export function rolloutLines(
   const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
   const cured = curedText(rollout)
   const current = plan[stage]
-  const next =
-    state === 'ended' && change.end !== undefined
-      ? 'ended before its last stage'
-      : // Just after a resume or a waiver, nothing holds it but the next tick.
-        nextText(
-          state === 'held' && holds.length === 0 ? { ...rollout, state: 'running' } : rollout,
-          options,
-        )
+  // Just after a resume or a waiver, nothing holds it but the next tick.
+  const progress =
+    state === 'held' && holds.length === 0 ? { ...rollout, state: 'running' as const } : rollout
+  const next = colouredText(
+    nextStagePhrase({ ...progress, hasEnd: change.end !== undefined }, options.nowMs),
+    style,
+  )
   const where =
     isBrief && !isOver && current !== undefined
       ? `${stageText(current)} (${stageNumberText(rollout)}); `
@@ -126,29 +120,6 @@ function stageLines(rollout: RolloutView, isOver: boolean, style: Style): string
 }
 
 const isAboutReports = ({ details }: Refusal): boolean => details?.['waitsFor'] === 'reports'
-
-function nextText(
-  { state, stage, stages, until }: RolloutSummary & { readonly until?: number },
-  { style, nowMs }: Options,
-): string {
-  const what = stage + 1 < stages ? 'next stage' : 'ends'
-  switch (state) {
-    case 'planned':
-      return 'starts when the change is active'
-    case 'running':
-      if (until === undefined) return `${what} after this stage has baked`
-      if (until <= nowMs) return `${what} any moment now`
-      return `${what} ${distanceText(until, nowMs)} (${timeText(until)})`
-    case 'held':
-      return style.yellow('on hold')
-    case 'paused':
-      return style.yellow('paused')
-    case 'everywhere':
-      return 'complete'
-    case 'ended':
-      return 'rolled back before its last stage'
-  }
-}
 
 function pauseText(
   { at, by, emergency, standing }: NonNullable<RolloutView['paused']>,

@@ -46,5 +46,4 @@ export {
   type NamedStanding,
 } from './proposals/standing.js'
 export { requestOfExtension } from './proposals/extension.js'
-export { withoutOrdinaryTerms } from './proposals/emergency-terms.js'
 export { readStoredFlag } from './proposals/stored-flag.js'

@@ -99,7 +99,7 @@ export async function composeChange(
 }
 
 /** The reason of an earlier revision may quote a promoted change already. */
-function wholeReason({ reason, promoted }: ChangeRequest): string | undefined {
+export function wholeReason({ reason, promoted }: ChangeRequest): string | undefined {
   const added = (promoted?.reasons ?? []).filter((text) => reason?.includes(text) !== true)
   return added.length === 0 ? reason : [reason, ...added].filter(Boolean).join('\n')
 }

@@ -1,7 +1,6 @@
 /** Reads and composes changes with verified diffs, for the command line and the MCP server. */
 export {
   earlierTierOf,
-  findLeftOut,
   findSecretTexts,
   leftOutTexts,
   ordinaryInstead,
@@ -16,7 +15,6 @@ export {
   refusalOfSecrets,
   refuseMalformedFlags,
   requestOfExtension,
-  requestOfUndoneRollback,
   resealValue,
   secretTextsFailure,
   secretTextsMessage,
@@ -40,7 +38,7 @@ export { adoptionIfKnown } from './adoption-if-known.js'
 export { awaitTrials } from './await-trials.js'
 export { standingIfKnown } from './standing-if-known.js'
 export { prepareComment } from './prepare-comment.js'
-export { composeChange, type ComposedChange } from './compose-change.js'
+export { composeChange, wholeReason, type ComposedChange } from './compose-change.js'
 export { isDrillFolder, refuseProductionChange } from './drill.js'
 export { compareEnvironments, environmentsOf } from './environments.js'
 export {
@@ -51,7 +49,20 @@ export {
   withCurrentSteps,
   withFlagWords,
 } from './flag-words.js'
-export { findPromotable, type Candidate, type Promotable } from './promotable.js'
+export { findPromotionTargets, type Candidate } from './promotable.js'
+export {
+  checkPromotion,
+  findOmissions,
+  isTakenByName,
+  keptTexts,
+  planPromotion,
+  withPromotion,
+  type PromotionChoice,
+  type PromotionPlan,
+  type WhyKept,
+} from './promotion.js'
+export { findCopies, findStoppedBackups, redactionTexts, requestOfRedaction } from './redaction.js'
+export { requestOfUndoing, stagesAgainText } from './undo-rollback.js'
 export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
 export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
@@ -65,7 +76,6 @@ export {
 } from './verified-diff.js'
 export { WhatIf } from './what-if.js'
 export { mayQuote, readReadership, readRestrictions } from './restrictions.js'
-export { quoteSources } from './promoted-reasons.js'
 export { isReplaceable } from './replacement.js'
 export { readByMajority } from './majority-read.js'
 export { composeRoutine, isChoice } from './compose-routine.js'
@@ -74,7 +84,7 @@ export {
   temporaryChangeText,
   type TemporaryValue,
 } from './temporary-values.js'
-export { copyAsEmergency } from './emergency-copy.js'
+export { copyAsEmergency, isMidRollout, mayRepeatValues, titleOfHurry } from './emergency-copy.js'
 export { lookUpDerivedId } from './derived-id.js'
 export type { AuthorAccess, Warn } from './author-access.js'
 export { explainUnsatisfiable, type Requesters } from './requesters.js'

@@ -76,15 +76,28 @@ export async function findPromotable(
   return { ...found, candidates }
 }
 
+/** Returns the prefixes to which rules promote some of these paths. */
+export async function findPromotionTargets(
+  client: ClusterReads,
+  paths: readonly Path[],
+): Promise<readonly string[]> {
+  const promotions = promotionsFrom(await readPromotionRules(client), paths)
+  return [...new Set(promotions.map(({ promote }) => promote.to))]
+}
+
+async function readPromotionRules(client: ClusterReads): Promise<Governed> {
+  return {
+    ...withUsualPromotion(await readPolicies(client)),
+    featureLevel: await readLevel(client),
+  }
+}
+
 async function findCandidates(
   client: ClusterReads,
   clusterId: string,
   given: string,
 ): Promise<Promotable> {
-  const governed = {
-    ...withUsualPromotion(await readPolicies(client)),
-    featureLevel: await readLevel(client),
-  }
+  const governed = await readPromotionRules(client)
   if (given.includes('/')) return fromPlace(client, governed, given)
   const changeId = await findChangeId(client, given)
   const { value: view } = await client.getChange(changeId)

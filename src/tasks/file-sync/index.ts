@@ -79,3 +79,10 @@ export {
 export type { ImportTask, ImportReporter, ImportTerms } from './propose/task.js'
 export { sealTargetsOf } from './secrets/seal-targets.js'
 export { retryingConflicts } from './propose/conflicts.js'
+export {
+  afterRewrites,
+  placesToRewrite,
+  refuseHeldBack,
+  requestOfRewrite,
+  rewriteBefore,
+} from './plan/rewrite-requests.js'

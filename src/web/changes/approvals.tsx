@@ -17,12 +17,13 @@ import {
 } from '../../domain/wording/review/index.js'
 import type { ChangeView, Explanation } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
+import { Advice } from '../parts/advice.js'
+import { ChangeLinks } from '../parts/change-link.js'
 import { Notice } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'
 import { UnderStanding } from '../parts/routine-tags.js'
 import { Age, Time, useNow } from '../parts/time.js'
 import { Signatures } from './change-table.js'
-import { ChangeLinks } from './conditions.js'
 
 export function Approvals({ change }: { readonly change: ChangeView }) {
   const { explanation, activation, review } = change
@@ -40,9 +41,6 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
         ))}
         {change.rules.some(asksForDeviceBound) && (
           <p>Only approvals with a device-bound key count.</p>
-        )}
-        {explanation.mayWithdraw.length > 0 && (
-          <p class="quiet small">Can withdraw: {namesText(explanation.mayWithdraw)}</p>
         )}
         {rejecters.length > 0 && (
           <p class="change-rejected">
@@ -68,7 +66,7 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
       )}
       {change.standing !== undefined && activation.standing !== undefined && (
         <p>
-          It took effect <UnderStanding name={change.standing} />, which change{' '}
+          It took effect <UnderStanding name={change.standing} />, which{' '}
           <ChangeLinks ids={[activation.standing]} /> approved.
         </p>
       )}
@@ -105,9 +103,8 @@ function RequiredApprovals({
     <>
       {groups.map(({ first: { policy, rule, line, group }, filledBy, empty, candidates }) => (
         <div key={`${policy}/${rule}/${line}`}>
-          <p>
-            {filledBy.length} of {filledBy.length + empty} from <strong>{escapeLine(group)}</strong>{' '}
-            <span class="quiet small">{escapeLine(`${policy}/${rule}`)}</span>
+          <p title={`Rule ${policy}/${rule}`}>
+            {filledBy.length} of {filledBy.length + empty} from <strong>{escapeLine(group)}</strong>
           </p>
           <ul class="signatures">
             {filledBy.map((signer) => (
@@ -159,7 +156,9 @@ export function Obstacles({
     const waitsFor = awaitedChanges(obstacle)
     return (
       <Notice key={code + message} tone={isTooLate ? 'warn' : undefined}>
-        {obstacleText(obstacle)}{' '}
+        <span title={code}>
+          <Advice of={obstacleText(obstacle)} />
+        </span>{' '}
         {typeof until === 'number' && (
           <>
             The wait ends at <Time ms={until} isShort />.{' '}
@@ -171,7 +170,6 @@ export function Obstacles({
             See <ChangeLinks ids={waitsFor} />.{' '}
           </>
         )}
-        <code class="quiet small">{escapeLine(code)}</code>
       </Notice>
     )
   })

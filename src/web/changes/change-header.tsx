@@ -1,6 +1,8 @@
 /** What stands above the difference of a change: what it is, where it writes, who wants it and why. */
+import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { isOpen, standingWrittenBy } from '../../core/approval/index.js'
+import { promotedIn, promotionLink } from '../../base/stored-marks.js'
 import { firstFew } from '../../base/wording.js'
 import { escapeLine, shownReport, signedRating } from '../../domain/wording/review/index.js'
 import { standingText } from '../../domain/wording/documents/index.js'
@@ -12,6 +14,7 @@ import { RiskTag } from '../parts/risk-tag.js'
 import { EndTag } from '../parts/routine-tags.js'
 import { Age } from '../parts/time.js'
 import { UserProse, UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
 import { ToService } from '../services/links.js'
 import { Deadline } from './approvals.js'
 import { TermLine } from './conditions.js'
@@ -80,7 +83,7 @@ function Reason({ text }: { readonly text: string | undefined }) {
   const folded = [...falseAlarmsIn(text)].filter((path) => !shownMarks.has(path))
   return (
     <div class="change-reason" role="group" aria-label="Reason">
-      <UserProse of={isLong && !isWhole ? `${start} …` : text} />
+      <UserProse of={isLong && !isWhole ? `${start} …` : text} lineOf={withSourceLink} />
       {folded.length > 0 && <UserProse of={`Not a secret: ${firstFew(folded, 3)}`} />}
       {isLong && (
         <button type="button" class="plain" onClick={() => setWhole(!isWhole)}>
@@ -88,5 +91,20 @@ function Reason({ text }: { readonly text: string | undefined }) {
         </button>
       )}
     </div>
+  )
+}
+
+/** A promotion names its source by the whole id, which a link says in less room. */
+function withSourceLink(line: string): ComponentChildren {
+  const [id] = promotedIn(line)
+  if (id === undefined || !line.startsWith(promotionLink(id))) return line
+  return (
+    <>
+      Promotes{' '}
+      <a href={linkTo(['changes', id])} title={id}>
+        an earlier change
+      </a>
+      {line.slice(promotionLink(id).length)}
+    </>
   )
 }

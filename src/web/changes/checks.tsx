@@ -10,8 +10,9 @@ import {
   type ShownResult,
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
+import { Advice } from '../parts/advice.js'
 import { Badge, type Tone } from '../parts/badge.js'
-import { Panel } from '../parts/layout.js'
+import { Fold } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'
 import { UserProse } from '../parts/user-text.js'
 
@@ -25,8 +26,9 @@ const toneOfState: Readonly<Record<ShownCheck['state'], Tone>> = {
 export function Checks({ change }: { readonly change: ChangeView }) {
   const checks = checksBesideTrials(change)
   if (checks.length === 0) return null
+  const isPassed = checks.every(({ state }) => state === 'passed')
   return (
-    <Panel title="Checks" class="change-checks">
+    <Fold title="Checks" class="change-checks" gist={isPassed && 'all passed'} isOpen={!isPassed}>
       <ul aria-label="Checks">
         {checks.map((check) => (
           <Check key={[check.name, ...check.by].join()} check={check} />
@@ -35,10 +37,10 @@ export function Checks({ change }: { readonly change: ChangeView }) {
       {isOpen(change) &&
         checkAdvice(change.changeId, checks).map((text) => (
           <p key={text} class="quiet small">
-            {text}
+            <Advice of={text} />
           </p>
         ))}
-    </Panel>
+    </Fold>
   )
 }
 

@@ -102,6 +102,7 @@ function graveFindings({ change, diff, report }: OpenedChange): readonly Concern
 function jumpTo(places: readonly string[]): void {
   const target = places.map((place) => document.querySelector<HTMLElement>(place)).find(Boolean)
   if (target == null) return
+  target.closest('details.fold')?.setAttribute('open', '')
   target.tabIndex = -1
   target.focus({ preventScroll: true })
   target.scrollIntoView({ block: target.offsetHeight > innerHeight / 2 ? 'start' : 'center' })

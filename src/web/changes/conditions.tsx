@@ -13,13 +13,11 @@ import {
   type TermContext,
 } from '../../domain/wording/review/index.js'
 import type { RollbackView } from '../../domain/queries/index.js'
-import { Id } from '../parts/badge.js'
-import { Panel } from '../parts/layout.js'
+import { Fold, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
-import { capitalised, Phrases, Words } from '../parts/phrases.js'
+import { AdvicePhrases, capitalised, Phrases, Words } from '../parts/phrases.js'
 import { ValueDiff } from '../parts/value-diff.js'
-import { linkTo } from '../routes.js'
 import type { OpenedChange } from './open-answer.js'
 import { useSentences } from './use-sentences.js'
 
@@ -66,15 +64,6 @@ export function Conditions({ terms }: { readonly terms: readonly Term[] }) {
   )
 }
 
-export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
-  return ids.map((id, at) => (
-    <>
-      {at > 0 && ', '}
-      <Id of={id} to={linkTo(['changes', id])} />
-    </>
-  ))
-}
-
 /** Shows how the change can be undone. Approving the change also approves this rollback. */
 export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened } = shown
@@ -84,12 +73,22 @@ export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
   const written = shown.rollbackDiff
   const ungranted = ungrantedPlanText(opened.body, rollback)
   if (!isKnown && written.length === 0) return null
+  const isStaged = change.rollout !== undefined
+  const head = isKnown && describeRollback(rollback, { nowMs: Date.now(), isStaged, stepsMax }).head
+  // The usual rollback only brings the old values back, and is folded.
+  const isUnusual =
+    written.length > 0 || ungranted !== undefined || (rollback?.stays.length ?? 0) > 0
   return (
-    <Panel title="Rollback" class="change-rollback">
+    <Fold
+      title="Rollback"
+      class="change-rollback"
+      gist={head && <Words of={head} />}
+      isOpen={isUnusual}
+    >
       {ungranted !== undefined && <p>{ungranted}</p>}
-      {isKnown && <RollbackTerms rollback={rollback} isStaged={change.rollout !== undefined} />}
+      {isKnown && <RollbackTerms rollback={rollback} isStaged={isStaged} />}
       {written.length > 0 && <PlannedWrites shown={shown} />}
-    </Panel>
+    </Fold>
   )
 }
 
@@ -127,7 +126,7 @@ export function RollbackTerms({
   const watched = `watches the metrics ${signals.map(escapeLine).join(', ')}`
   return (
     <div class="clauses">
-      <Phrases of={[head, ...details, ...(signals.length === 0 ? [] : [watched])]} />
+      <AdvicePhrases of={[head, ...details, ...(signals.length === 0 ? [] : [watched])]} />
     </div>
   )
 }

@@ -9,6 +9,7 @@ import {
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { ReviewLinked } from '../batch/review-linked.js'
+import { Promote } from '../follow-ups/links.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
@@ -57,6 +58,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
     return (
       <div class="decide">
         {awaitsPeople && <CannotSign obstacle={obstacleTo('approve', change)} />}
+        <Promote change={change} />
         <NextChange change={change} />
       </div>
     )
@@ -108,6 +110,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
           Extend …
         </a>
       )}
+      <Promote change={change} />
       <TalkButtons shown={shown} />
       {lead === 'approve' && <ReviewLinked shown={shown} person={signer.person} />}
       {!allowed.includes('rollback') && <NextChange change={change} />}
@@ -184,7 +187,7 @@ const worthAnotherTry: ReadonlySet<string> = new Set([
   ...(['STALE', 'EXPIRED', 'VOIDED', 'REJECTED', 'WITHDRAWN', 'ENDED'] as const),
 ])
 
-/** Links to the actions that need a new change: a rollback, or proposing again. */
+/** Links to the actions that need a new change: a rollback, undoing one, or proposing again. */
 function NextChange({ change }: { readonly change: ChangeView }) {
   const { changeId } = change
   const state = shownState(change)
@@ -192,6 +195,13 @@ function NextChange({ change }: { readonly change: ChangeView }) {
     return (
       <a class="button" href={linkTo(['rollback'], { change: changeId })}>
         Roll back …
+      </a>
+    )
+  }
+  if (state === 'ROLLED_BACK') {
+    return (
+      <a class="button" href={linkTo(['rollback'], { change: changeId, undo: 1 })}>
+        Undo the rollback …
       </a>
     )
   }

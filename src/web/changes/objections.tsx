@@ -3,6 +3,7 @@ import { earlierObjections, warnOfLeftOut } from '../../client/api/in-browser.js
 import { escapeLine, revokedKeyText, shownReport } from '../../domain/wording/review/index.js'
 import { isTrueCopyText } from '../../domain/wording/documents/index.js'
 import { useSigner } from '../keys/signer.js'
+import { Advice } from '../parts/advice.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
@@ -34,7 +35,7 @@ export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
       {revoked !== undefined && <Notice tone="warn">{revoked}</Notice>}
       {change.warnings?.map((text) => (
         <Notice key={text} tone={isTrueCopyText(text) ? undefined : 'warn'}>
-          {escapeLine(text)}
+          <Advice of={escapeLine(text)} />
         </Notice>
       ))}
       {awaitsReport && (
@@ -58,7 +59,7 @@ export function LeftOut({ change, opened }: Pick<OpenedChange, 'change' | 'opene
       : [`What this promotion leaves out could not be read: ${answer.failure.message}`]
   return texts.map((text) => (
     <Notice key={text} tone="warn">
-      {escapeLine(text)}
+      <Advice of={escapeLine(text)} />
     </Notice>
   ))
 }

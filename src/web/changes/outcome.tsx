@@ -10,19 +10,22 @@ import {
   keptText,
   plainWords,
   replacementOf,
+  rolloutPhrase,
   selectionText,
   stageText,
   waiverNeedsText,
 } from '../../domain/wording/review/index.js'
 import type { ChangeView, RolloutView } from '../../domain/queries/index.js'
 import { Notice } from '../parts/layout.js'
+import { Advice } from '../parts/advice.js'
+import { ChangeLinks } from '../parts/change-link.js'
+import { Words } from '../parts/phrases.js'
 import { Age } from '../parts/time.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'
 import { ApprovalState } from '../standing/approval-state.js'
 import { ReceiptButton } from '../values/receipt-button.js'
 import { Obstacles } from './approvals.js'
-import { ChangeLinks } from './conditions.js'
 import type { OpenedChange } from './open-answer.js'
 import { Proof } from './proof.js'
 
@@ -48,9 +51,8 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
         </h2>
       )}
       {!isOver && closed?.reason !== undefined && (
-        <p>
-          {escapeLine(plainWords(closed.reason.message))}{' '}
-          <code class="quiet small">{escapeLine(closed.reason.code)}</code>
+        <p title={closed.reason.code}>
+          <Advice of={escapeLine(plainWords(closed.reason.message))} />
         </p>
       )}
       {end?.extendedBy !== undefined && (
@@ -109,7 +111,13 @@ function Rollout({
   const selected = selectionText(rollout)
   return (
     <>
-      <p>{rolloutText(rollout, change)}</p>
+      {state !== 'planned' && (
+        <p>
+          It{' '}
+          <Words of={rolloutPhrase({ ...rollout, hasEnd: change.end !== undefined }, Date.now())} />
+          .
+        </p>
+      )}
       {cured !== undefined && <p>{cured}</p>}
       <ol class="change-stages">
         {plan.map((each, at) => (
@@ -133,11 +141,4 @@ function Rollout({
       )}
     </>
   )
-}
-
-function rolloutText({ state, stage, stages }: RolloutView, { end }: ChangeView): string {
-  if (state === 'everywhere') return 'It has reached all replicas.'
-  if (state === 'ended')
-    return `It ${end === undefined ? 'was rolled back' : 'ended'} before its last stage.`
-  return `Stage ${stage + 1} of ${stages}, ${state === 'held' ? 'on hold' : state}.`
 }

@@ -1,5 +1,6 @@
 /** The summary of a risk report. `Differences` shows the findings about a path beside their lines. */
 import type { ComponentChildren } from 'preact'
+import { counted } from '../../base/wording.js'
 import {
   basisFacts,
   briefVerdictText,
@@ -13,16 +14,19 @@ import {
 } from '../../domain/wording/review/index.js'
 import { riskLabel, type Finding, type RiskReport, type Severity } from '../../domain/risk/index.js'
 import { Badge } from '../parts/badge.js'
-import { Panel } from '../parts/layout.js'
+import { Fold } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'
 import { RiskFindings, toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 import type { OpenedChange } from './open-answer.js'
 
+/** A mere note changes no decision, so it stands in the summary and not between the lines. */
+export const isBesideLine = ({ severity }: Finding): boolean => severity !== 'low'
+
 /** Returns all that is shown beside the lines of a change's difference. */
 export function findingsOf({ change, opened, report }: OpenedChange): readonly Finding[] {
   return [
-    ...(report?.findings ?? []),
+    ...(report?.findings.filter(isBesideLine) ?? []),
     ...findingsOfTrials(change),
     ...findingsOfChecks(change),
     ...findingsOfMarks(opened.rationale),
@@ -54,12 +58,17 @@ export function RiskSummary({
   /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
-  const { tier, basis, reasons } = report
+  const { tier, basis, reasons, findings, wayBack: rollback } = report
+  const label = riskLabel(tier, report)
+  const isOpen =
+    rollback.stays.length > 0 ||
+    basis?.harm !== undefined ||
+    findings.some((finding) => isBesideLine(finding) && !isAbout(finding, paths))
   const unevaluated = unevaluatedTexts(basis)
   const facts = basisFacts(basis)
   return (
-    <Panel title="Risk" class="risk" actions={children}>
-      <Verdict report={report} paths={paths} label={riskLabel(tier, report)} />
+    <Fold title="Risk" class="risk" gist={gistOf(report, label)} isOpen={isOpen}>
+      <Verdict report={report} paths={paths} label={label} />
       {facts.length + reasons.length > 0 && (
         <details>
           <summary>What the report went by</summary>
@@ -79,9 +88,20 @@ export function RiskSummary({
           ))}
         </details>
       )}
-    </Panel>
+      {children}
+    </Fold>
   )
 }
+
+function gistOf({ tier, findings }: RiskReport, label: string): string {
+  if (findings.length === 0) return label
+  return tier === 'low' && !findings.some(isBesideLine)
+    ? countText(findings)
+    : `${label}. ${countText(findings)}`
+}
+
+const isAbout = ({ path }: Finding, paths: readonly string[]): boolean =>
+  path !== undefined && paths.includes(path)
 
 function Verdict({
   report,
@@ -94,7 +114,7 @@ function Verdict({
 }) {
   const { rating, findings, omitted, wayBack: rollback } = report
   const verdict = briefVerdictText(report)
-  const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
+  const isBeside = (finding: Finding): boolean => isBesideLine(finding) && isAbout(finding, paths)
   return (
     <>
       <p>
@@ -114,6 +134,7 @@ function Verdict({
 }
 
 function countText(findings: readonly Finding[]): string {
+  if (!findings.some(isBesideLine)) return `${counted(findings.length, 'note')}.`
   if (findings.length === 1) return '1 finding.'
   const counts = (['high', 'medium', 'low'] as const).flatMap((level) => {
     const { length } = findings.filter(({ severity }) => severity === level)

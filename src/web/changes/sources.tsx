@@ -1,24 +1,33 @@
 /** The changes whose values a promotion takes, and how those have stood. */
 import { stoodSentences } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
-import { Panel } from '../parts/layout.js'
+import { Fold } from '../parts/layout.js'
 import { shortTimeText, Units } from '../parts/units.js'
-import { UserText } from '../parts/user-text.js'
-import { ChangeLinks } from './conditions.js'
+import { TitleLink } from '../parts/user-text.js'
 
 /** The page asks again and again for the units of each. */
 const withUnitsMax = 5
 
 export function Sources({ change: { sources = [] } }: { readonly change: ChangeView }) {
-  return sources.map((source, at) => (
-    <>
-      <Panel title="Promoted from" class="change-source">
-        <p>
-          <ChangeLinks ids={[source.changeId]} /> <UserText of={source.title} />
-        </p>
-        <p>{stoodSentences(source, shortTimeText).join(' ')}</p>
-      </Panel>
-      {at < withUnitsMax && <Units changeId={source.changeId} title="Its replicas now" />}
-    </>
-  ))
+  const [first] = sources
+  if (first === undefined) return null
+  const stood = (source: typeof first): string => stoodSentences(source, shortTimeText).join(' ')
+  return (
+    <Fold
+      title="Promoted from"
+      class="change-source"
+      gist={sources.length === 1 ? stood(first) : `${sources.length} changes`}
+      isOpen={sources.some(({ record }) => record?.units === 'unwell')}
+    >
+      {sources.map((source, at) => (
+        <div key={source.changeId} class="change-source-item">
+          <p>
+            <TitleLink of={source} />
+          </p>
+          <p>{stood(source)}</p>
+          {at < withUnitsMax && <Units changeId={source.changeId} title="Its replicas now" />}
+        </div>
+      ))}
+    </Fold>
+  )
 }

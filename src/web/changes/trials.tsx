@@ -11,6 +11,7 @@ import {
   type TrialRow,
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
+import { Advice } from '../parts/advice.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { ToService } from '../services/links.js'
 
@@ -58,7 +59,16 @@ export function Trials({
           ))}
         </details>
       )}
-      {advice.length > 0 && <p class="quiet small">{advice.join(' ')}</p>}
+      {advice.length > 0 && (
+        <details class="quiet small">
+          <summary>What to do next</summary>
+          {advice.map((text) => (
+            <p key={text}>
+              <Advice of={text} />
+            </p>
+          ))}
+        </details>
+      )}
     </div>
   )
 }

@@ -108,8 +108,7 @@ export function WaitingForAnybody({ list, isAll }: ListProps) {
         <List label={title} list={list} isOwn={false} isAll={isAll} />
       ) : (
         <Empty>
-          No open changes. Propose one on <a href={linkTo(['values'])}>any value</a>, or with{' '}
-          <code>countersign propose</code>.
+          No open changes. Propose one on <a href={linkTo(['values'])}>any value</a>.
         </Empty>
       )}
     </Panel>

@@ -6,7 +6,7 @@ import type { ServiceList } from '../../domain/queries/index.js'
 import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'
-import { Phrases } from '../parts/phrases.js'
+import { AdvicePhrases, Phrases } from '../parts/phrases.js'
 import { useBeat } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { serviceLink } from '../services/links.js'
@@ -88,11 +88,11 @@ function Card({ trouble, isFirst }: { readonly trouble: Trouble; readonly isFirs
 function Lines({ of }: { readonly of: readonly Phrase[] }) {
   return (
     <>
-      <Phrases of={of.slice(0, linesShown)} />
+      <AdvicePhrases of={of.slice(0, linesShown)} />
       {of.length > linesShown && (
         <details>
           <summary>{of.length - linesShown} more</summary>
-          <Phrases of={of.slice(linesShown)} />
+          <AdvicePhrases of={of.slice(linesShown)} />
         </details>
       )}
     </>
@@ -100,24 +100,19 @@ function Lines({ of }: { readonly of: readonly Phrase[] }) {
 }
 
 function Step({ step }: { readonly step: TroubleStep }) {
-  const { label, text, command } = step
-  const href = pageOf(step)
+  const { label, text } = step
   return (
     <p class="trouble-step">
-      {href === undefined ? (
-        <code>{command}</code>
-      ) : (
-        <a class="button" href={href}>
-          {label} …
-        </a>
-      )}
+      <a class="button" href={pageOf(step)}>
+        {label} …
+      </a>
       <span>{text}</span>
     </p>
   )
 }
 
 /** No button signs here, because the card moves while reports arrive. Each leads to the view that shows what is signed. */
-function pageOf({ kind, target }: TroubleStep): string | undefined {
+function pageOf({ kind, target }: TroubleStep): string {
   switch (kind) {
     case 'rollback':
       return linkTo(['rollback'], { change: target })
@@ -135,7 +130,8 @@ function pageOf({ kind, target }: TroubleStep): string | undefined {
     case 'emergency':
       return linkTo(['values'], { prefix: target })
     case 'hurry':
+      return linkTo(['emergency'], { change: target })
     case 'undo-rollback':
-      return undefined
+      return linkTo(['rollback'], { change: target, undo: 1 })
   }
 }

@@ -48,6 +48,30 @@ export function Panel({
   )
 }
 
+/** A panel that shows only its title and `gist` until it is opened. `isOpen` opens it, because it bears on a decision. */
+export function Fold({
+  title,
+  gist,
+  isOpen = false,
+  class: more = '',
+  children,
+}: {
+  readonly title: string
+  readonly gist?: ComponentChildren
+  readonly isOpen?: boolean
+  readonly class?: string
+  readonly children: ComponentChildren
+}) {
+  return (
+    <details class={`panel fold ${more}`} open={isOpen}>
+      <summary>
+        <h2>{title}</h2> <span class="gist">{gist}</span>
+      </summary>
+      {children}
+    </details>
+  )
+}
+
 /** Without a tone a notice only informs. `warn` is for what is late or risky. Screen readers announce `bad` at once. */
 export function Notice({
   tone,

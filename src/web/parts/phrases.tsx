@@ -3,6 +3,8 @@ import type { ComponentChildren } from 'preact'
 import { isTicket } from '../../core/approval/index.js'
 import { renderPhrase, type Mark, type Phrase } from '../../domain/wording/review/index.js'
 import { linkTo } from '../routes.js'
+import { Advice } from './advice.js'
+import { ChangeLink } from './change-link.js'
 import { Age, Time } from './time.js'
 
 /** Shows each phrase as a paragraph. */
@@ -10,6 +12,18 @@ export function Phrases({ of }: { readonly of: readonly Phrase[] }) {
   return of.map((line, at) => (
     <p key={at}>
       <Words of={line} />
+    </p>
+  ))
+}
+
+/** Like `Phrases`, with links in place of commands. */
+export function AdvicePhrases({ of }: { readonly of: readonly Phrase[] }) {
+  return of.map((line, at) => (
+    <p key={at}>
+      {renderPhrase(line, (mark) => mark).map((part) => {
+        if (typeof part === 'string') return <Advice of={part} />
+        return part.as === 'change' ? <ChangeLink id={part.id} /> : renderMark(part)
+      })}
     </p>
   ))
 }

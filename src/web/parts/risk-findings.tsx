@@ -5,6 +5,7 @@ import {
   severityText,
 } from '../../domain/wording/review/index.js'
 import type { Finding, Rating } from '../../domain/risk/index.js'
+import { Advice } from './advice.js'
 import { Unbroken } from './diff-line.js'
 
 export const toneOfRating = {
@@ -45,8 +46,8 @@ export function RiskFindings({
               {hasPaths && path !== undefined && <code>{escapeLine(path)}: </code>}
               <Unbroken text={escapeLine(message)} />
             </p>
-            <p class="quiet">
-              {escapeLine(advice)} <code class="small">{escapeLine(ruleId)}</code>
+            <p class="quiet" title={ruleId}>
+              <Advice of={escapeLine(advice)} />
             </p>
           </li>
         ))}

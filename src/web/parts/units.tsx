@@ -15,6 +15,7 @@ import type { ChangeView } from '../../domain/queries/index.js'
 import { useAnswer } from '../http.js'
 import { ToService } from '../services/links.js'
 import { useLive } from '../store.js'
+import { Advice } from './advice.js'
 import { Badge, type Tone } from './badge.js'
 import { Panel } from './layout.js'
 import { clockText, dayText } from './moments.js'
@@ -61,7 +62,9 @@ export function Units({
       </p>
       {waitsFor !== undefined && <p class="quiet">This stage: {waitsFor}</p>}
       {nextStepTexts(adoption).map((text) => (
-        <p key={text}>{text}</p>
+        <p key={text}>
+          <Advice of={text} />
+        </p>
       ))}
       <Stragglers label="Replicas without the values" of={adoption.stragglers} />
     </Panel>

@@ -1,4 +1,5 @@
 /** Text that users wrote. It is escaped and has its own direction, so it cannot reorder the words around it. */
+import type { ComponentChildren } from 'preact'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import { linkTo } from '../routes.js'
 
@@ -23,12 +24,19 @@ export function TitleLink({
 }
 
 /** A reason or a comment: each line has its own direction. */
-export function UserProse({ of }: { readonly of: string }) {
+export function UserProse({
+  of,
+  lineOf = (line) => line,
+}: {
+  readonly of: string
+  /** Gets each line once it is escaped. */
+  readonly lineOf?: (line: string) => ComponentChildren
+}) {
   return (
     <div class="prose">
       {of.split('\n').map((line, at) => (
         <p key={at} dir="auto">
-          {escapeLine(line)}
+          {lineOf(escapeLine(line))}
         </p>
       ))}
     </div>

@@ -49,15 +49,14 @@ export function Differences({ service }: { readonly service: ServiceDetail }) {
           {source.sealed > 0 && <>{uncomparedText(source)}: the nodes cannot open secrets. </>}
           {isPartial && 'Settings that you may not read are left out. '}
           {source.differing > rows.length && `These are the first ${rows.length}. `}
-          {rows.length > 0 && folder.endsWith('/') && (
-            <>
-              To see all values in full:{' '}
-              <code>
-                countersign diff {escapeLine(folder)} {escapeLine(source.folder)}
-              </code>
-            </>
-          )}
         </p>
+        {rows.length > 0 && folder.endsWith('/') && (
+          <p class="buttons">
+            <a class="button" href={linkTo(['promote'], { from: folder })}>
+              Promote to {to} …
+            </a>
+          </p>
+        )}
       </Panel>
     )
   })

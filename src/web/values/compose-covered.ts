@@ -9,6 +9,7 @@ import {
   type Proposal,
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
+import type { ClusterReads } from '../../client/changes/index.js'
 import { isSameWritten, unusableText } from '../../domain/wording/review/index.js'
 import { readReport } from '../../domain/risk/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
@@ -16,7 +17,6 @@ import type { OpenedChange } from '../changes/open-answer.js'
 import { preview } from '../keys/preview.js'
 import type { Signer } from '../keys/signer.js'
 import { currentFeatureLevel } from '../store.js'
-import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from './required-stages.js'
 
@@ -29,6 +29,9 @@ interface Composing {
   readonly isOrdinary: boolean
   /** It writes the current values again, with another end. */
   readonly isExtension: boolean
+  /** It has a purpose even if it alters no value. */
+  readonly mayRepeat: boolean
+  readonly client: ClusterReads
 }
 
 export interface Covered {
@@ -40,13 +43,13 @@ export interface Covered {
 }
 
 export async function composeCovered(request: Request, composing: Composing): Promise<Covered> {
-  const { signer, replaced, isOrdinary } = composing
+  const { signer, replaced, isOrdinary, client } = composing
   const mayBeChoice =
     !isOrdinary &&
     replaced === undefined &&
     hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
   const { uses, misses } = mayBeChoice
-    ? await findUses(nodeClient, request, signer.person)
+    ? await findUses(client, request, signer.person)
     : { uses: [], misses: [] }
   const refusals: string[] = []
   for (const { approval: use, request: asUse } of uses) {
@@ -64,10 +67,10 @@ async function previewed(
   request: Request,
   composing: Composing,
 ): Promise<Pick<Covered, 'proposal' | 'answer'>> {
-  const { isExtension } = composing
+  const { isExtension, mayRepeat } = composing
   const attempt = async (asked: Request): Promise<Pick<Covered, 'proposal' | 'answer'>> => {
     const proposal = await composed(asked, composing)
-    if (!isExtension && proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
+    if (!mayRepeat && proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
       throw new CountersignError(
         'INPUT_INVALID',
         'This changes nothing, so there is nothing to propose.',
@@ -84,9 +87,9 @@ async function previewed(
   return staged === undefined ? first : attempt(staged)
 }
 
-function composed(request: Request, { signer, replaced }: Composing): Promise<Proposal> {
+function composed(request: Request, { signer, replaced, client }: Composing): Promise<Proposal> {
   const { clusterId, person, keyId } = signer
-  return composeProposal(nodeClient, request, {
+  return composeProposal(client, request, {
     clusterId,
     person,
     keyId,

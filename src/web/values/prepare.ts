@@ -4,10 +4,16 @@ import {
   ordinaryInstead,
   ordinaryInsteadText,
   type Proposal,
-  type ProposalRequest,
   verifiedDocuments,
-  withoutOrdinaryTerms,
 } from '../../client/api/in-browser.js'
+import {
+  copyAsEmergency,
+  mayRepeatValues,
+  mergeRequests,
+  wholeReason,
+  type ChangeRequest,
+  type ClusterReads,
+} from '../../client/changes/index.js'
 import { withoutFalseAlarms } from '../../domain/risk/index.js'
 import { escapeLine, timelyResult } from '../../domain/wording/review/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
@@ -40,6 +46,8 @@ export interface Prepared extends Proposal, Pick<Covered, 'use'> {
   readonly warnings: readonly string[]
   /** The reason whose digest the message has. Empty if there is none. */
   readonly rationale: string
+  /** True if that has more than its author typed, such as the reason of a promoted change. */
+  readonly isReasonExtended: boolean
   /** For a revision: the change as it is now. */
   readonly replaced: OpenedChange | undefined
 }
@@ -50,13 +58,15 @@ interface Circumstances {
   readonly revises: OpenedChange | undefined
   /** The change with whose values the form began, if any. */
   readonly copies?: OpenedChange | undefined
+  /** Set for a change that writes the same values again. It answers with those from which that was planned. */
+  readonly rewrites?: ClusterReads | undefined
 }
 
 /** `fixed` holds the fields that the form cannot edit, such as the stages of a copied change. */
 export async function prepare(
   draft: Draft,
-  fixed: ProposalRequest,
-  { signer, revises, copies }: Circumstances,
+  fixed: ChangeRequest,
+  { signer, revises, copies, rewrites }: Circumstances,
 ): Promise<Prepared> {
   const failure = checkTexts({
     ...(draft.title !== fixed.title && { title: draft.title }),
@@ -68,17 +78,21 @@ export async function prepare(
   const replaced = revises && (await stillCurrent(revises))
   const { edits, isEmergency, isManual } = draft
   const isHurried = isEmergency && copies?.change.kind === 'config'
-  const kept = isHurried ? withoutOrdinaryTerms(copies.opened.body, fixed) : fixed
-  const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = kept
-  const reason = draft.reason.trim()
   const ticket = draft.ticket.trim()
   const lasts = draft.lasts.trim()
   const documents = verifiedDocuments(nodeClient, (claimed) =>
     verifyDiff(claimed, signer.clusterId),
   )
+  const ops = await Promise.all(edits.map((edit) => opOf(edit, documents)))
+  const given = { ops, asserts: [], dependsOn: [], reason: draft.reason.trim() }
+  const copiedReason = withoutFalseAlarms(copies?.opened.rationale) ?? ''
+  const merged = isHurried
+    ? copyAsEmergency(copies.opened, { ...fixed, reason: copiedReason }, given)
+    : mergeRequests(fixed, given)
+  const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = merged
+  const reason = wholeReason(merged)?.trim() ?? ''
   const request = {
     ...terms,
-    ops: [...fixed.ops, ...(await Promise.all(edits.map((edit) => opOf(edit, documents))))],
     title: draft.title.trim(),
     ...(reason !== '' && { reason }),
     ...(ticket !== '' && { ticket }),
@@ -100,6 +114,9 @@ export async function prepare(
     signer,
     replaced,
     isExtension,
+    mayRepeat:
+      isExtension || rewrites !== undefined || (isHurried && mayRepeatValues(copies.change)),
+    client: rewrites ?? nodeClient,
     isOrdinary: draft.isOrdinary === true,
   })
   const moved = proposal.diff.filter(({ path, modRevision }) => {
@@ -115,8 +132,8 @@ export async function prepare(
     !isExtension &&
     ordinaryInstead(fixed, answer.result.refusal)
   if (ordinary) {
-    const staged = await prepare(draft, ordinary, { signer, revises })
-    return { ...staged, warnings: [ordinaryInsteadText, ...staged.warnings] }
+    const staged = await prepare(draft, ordinary, { signer, revises, rewrites })
+    return { ...staged, warnings: [...(rewrites ? [] : [ordinaryInsteadText]), ...staged.warnings] }
   }
   // The refusal is shown by itself, so only its advice is left to say.
   const advice = answer.timing?.refusal?.details?.['next']
@@ -132,6 +149,7 @@ export async function prepare(
     warnings: [...remarks, ...warnings],
     answer: { ...answer, result: timelyResult(answer) },
     rationale: proposal.rationale ?? '',
+    isReasonExtended: (proposal.rationale ?? '').trim() !== given.reason,
     replaced,
   }
 }

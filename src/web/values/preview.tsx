@@ -1,4 +1,6 @@
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import type { Refusal } from '../../base/errors.js'
 import {
   conditionTerms,
   escapeLine,
@@ -13,22 +15,35 @@ import { readReport, type RiskReport } from '../../domain/risk/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { Conditions, inLocalTime, RollbackTerms, termRows } from '../changes/conditions.js'
 import { Differences } from '../changes/differences.js'
-import { RiskSummary } from '../changes/risk.js'
+import { isBesideLine, RiskSummary } from '../changes/risk.js'
 import { useSignatoryText } from '../changes/signatory.js'
 import type { Failure } from '../http.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { send, type Signer } from '../keys/signer.js'
+import { Advice } from '../parts/advice.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { UnderStanding } from '../parts/routine-tags.js'
 import { Facts } from '../parts/table.js'
+import { UserProse } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { settle, valueIn } from '../settled.js'
 import type { Prepared } from './prepare.js'
 import { ApprovalsRestart, SinceReplaced } from './revising.js'
 
+/** For a view that proposes several changes, one after the other. */
+export interface Series {
+  /** Tells the forms of the series apart. */
+  readonly step: number
+  /** Called in place of opening the change. */
+  readonly proposed?: ((changeId: string) => void) | undefined
+  /** Returns what to show in place of a refusal that another step can lift. */
+  readonly instead?: ((refusal: Refusal) => ComponentChildren) | undefined
+}
+
 interface PreviewProps {
+  readonly series: Series | undefined
   readonly prepared: Prepared
   readonly signer: Signer
   /** Called with true on the click, and with false if nothing was proposed. */
@@ -42,22 +57,25 @@ interface PreviewProps {
 export function Preview(props: PreviewProps) {
   const { message, diff, rollbackDiff, answer, warnings, replaced, use } = props.prepared
   const report = readReport(answer.risk)
+  const instead = answer.result.kind === 'refused' && props.series?.instead?.(answer.result.refusal)
+  if (instead) return <>{instead}</>
   return (
     <>
       {answer.result.kind === 'refused' && (
         <Notice tone="bad">
-          This would be refused. {escapeLine(plainWords(answer.result.refusal.message))}{' '}
-          <code>{answer.result.refusal.code}</code>
+          This would be refused.{' '}
+          <Advice of={escapeLine(plainWords(answer.result.refusal.message))} />{' '}
+          <code class="quiet small">{answer.result.refusal.code}</code>
         </Notice>
       )}
       {warnings.map((text) => (
         <Notice key={text} tone="warn">
-          {text}
+          <Advice of={text} />
         </Notice>
       ))}
       {replaced && <SinceReplaced replaced={replaced} prepared={props.prepared} />}
       <Panel title="Difference">
-        <Differences diff={diff} findings={report?.findings ?? []} />
+        <Differences diff={diff} findings={report?.findings.filter(isBesideLine) ?? []} />
       </Panel>
       {rollbackDiff.length > 0 && (
         <Panel title="A rollback would write">
@@ -97,9 +115,8 @@ function Terms({
   const { rules, explanation, wayBack: rollback } = prepared.answer
   const { body, digest } = prepared.message
   const needs = rules.map(({ policy, rule }) => (
-    <p key={`${policy}/${rule.id}`}>
-      {needText(rule, report?.tier, body.kind)}{' '}
-      <span class="quiet small">{escapeLine(`${policy}/${rule.id}`)}</span>
+    <p key={`${policy}/${rule.id}`} title={`Rule ${policy}/${rule.id}`}>
+      {needText(rule, report?.tier, body.kind)}
     </p>
   ))
   const able = new Set(
@@ -112,6 +129,7 @@ function Terms({
     <Facts
       label="Terms"
       rows={[
+        prepared.isReasonExtended ? ['Whole reason', <UserProse of={prepared.rationale} />] : null,
         ['Needs', prepared.use === undefined ? needs : 'Nobody else'],
         isEmergency ? ['Emergency', 'It is rolled back unless it is ratified in time.'] : null,
         able.size === 0 ? null : ['Can approve', [...able].map(escapeLine).join(', ')],
@@ -120,7 +138,11 @@ function Terms({
           ? null
           : [
               'Waits',
-              waits.map(({ code, message }) => <p key={code}>{escapeLine(plainWords(message))}</p>),
+              waits.map(({ code, message }) => (
+                <p key={code}>
+                  <Advice of={escapeLine(plainWords(message))} />
+                </p>
+              )),
             ],
         report === null && prepared.use === undefined ? ['Risk', 'No report yet.'] : null,
         rollback === undefined
@@ -138,7 +160,7 @@ function Terms({
 
 const movedCodes: ReadonlySet<string> = new Set(['STALE_BASE', 'ASSERT_FAILED'])
 
-function Sign({ prepared: { message, use }, signer, signing, sent }: PreviewProps) {
+function Sign({ prepared: { message, use }, signer, signing, sent, series }: PreviewProps) {
   const [isSending, setSending] = useState(false)
   const [failure, setFailure] = useState<Failure | null>(null)
   const [index, setIndex] = useState<number | null>(null)
@@ -158,7 +180,9 @@ function Sign({ prepared: { message, use }, signer, signing, sent }: PreviewProp
     ({ nodeState }) => index !== null && (nodeState?.revision ?? 0) >= index,
   )
   useEffect(() => {
-    if (isKnownHere) location.replace(change)
+    if (!isKnownHere) return
+    if (series?.proposed) series.proposed(message.body.changeId)
+    else location.replace(change)
   }, [isKnownHere])
   // A retry after a lost answer sends the same bytes, so a second click cannot create a second change.
   const sign = async (): Promise<void> => {

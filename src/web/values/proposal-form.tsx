@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { isSystemPath, isTicket, limits } from '../../core/approval/index.js'
-import type { ProposalRequest } from '../../client/api/in-browser.js'
+import type { ChangeRequest, ClusterReads } from '../../client/changes/index.js'
 import { withFalseAlarms } from '../../domain/risk/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import type { Settled } from '../http.js'
@@ -15,7 +15,7 @@ import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
 import { settle } from '../settled.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
-import { Preview } from './preview.js'
+import { Preview, type Series } from './preview.js'
 import { TicketField, useTicketNeed, type TicketNeed } from './ticket-field.js'
 
 /** Drafts by URL, kept while the page is open, because people look things up or open their key while writing. */
@@ -34,23 +34,27 @@ export function ProposalForm({
   isFixed = false,
   revises,
   copies,
+  rewrites,
+  series,
   outlook,
   children,
 }: {
-  readonly fixed: ProposalRequest
+  readonly fixed: ChangeRequest
   readonly edits: readonly Edit[]
   /** Hides the fields of `edits`. The preview still shows them. */
   readonly isFixed?: boolean
   /** The open change that gets a next revision. Without it, a new change is proposed. */
   readonly revises?: OpenedChange | undefined
   readonly copies?: OpenedChange | undefined
+  readonly rewrites?: ClusterReads | undefined
+  readonly series?: Series | undefined
   readonly outlook?: ComponentChildren
   readonly children?: ComponentChildren
 }) {
   const signer = useSigner()
   const obstacle = useObstacles()('propose')
   // A draft that began with an earlier revision would undo the later one.
-  const [address] = useState(location.hash + (revises?.opened.contentDigest ?? ''))
+  const [address] = useState([location.hash, revises?.opened.contentDigest, series?.step].join())
   const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
   const isEmergency = fixed.emergency === true
   const blank: Draft = {
@@ -95,7 +99,7 @@ export function ProposalForm({
     setPreviewed({
       draft: asked,
       signer,
-      outcome: await settle(() => prepare(asked, fixed, { signer, revises, copies })),
+      outcome: await settle(() => prepare(asked, fixed, { signer, revises, copies, rewrites })),
     })
     setAsking(false)
   }
@@ -164,6 +168,7 @@ export function ProposalForm({
           <Preview
             prepared={outcome.value}
             signer={signer}
+            series={series}
             signing={setSigning}
             askOrdinary={() => void ask(change({ isOrdinary: true }))}
             sent={() => unsent.delete(address)}

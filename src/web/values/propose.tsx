@@ -8,6 +8,7 @@ import {
   requestOfExtension,
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
+import { findChangeId } from '../../client/changes/index.js'
 import type { RequestedChange } from '../../domain/wording/review/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
@@ -74,8 +75,9 @@ function Started({ query, clusterId }: { readonly query: Query; readonly cluster
   const { path, prefix = '/', like, revise } = query
   const signer = useSigner()
   const start = useSettled(async (): Promise<Start> => {
-    if (revise !== undefined) return startRevision(revise, clusterId, signer?.person)
-    if (like !== undefined) return startLike(like, clusterId)
+    if (revise !== undefined)
+      return startRevision(await findChangeId(nodeClient, revise), clusterId, signer?.person)
+    if (like !== undefined) return startLike(await findChangeId(nodeClient, like), clusterId)
     return {
       fixed: noTerms,
       edits: [path === undefined ? newEdit(prefix) : await editAt(path, query)],

@@ -1,6 +1,5 @@
 /** Rolls a change back: at once if a rollback was approved with it and is still open, else by a new change. */
 import { useState } from 'preact/hooks'
-import { shortId } from '../../base/short-id.js'
 import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/api/in-browser.js'
 import {
   consequenceOf,
@@ -23,6 +22,7 @@ import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-si
 import type { Obstacle } from '../keys/obstacles.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
+import { ChangeLinks } from '../parts/change-link.js'
 import { Field, Notice, PageHeader, Panel, submitTo } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
@@ -34,11 +34,14 @@ import { useSettled, useValuesVersion } from '../settled.js'
 import { ProposalForm } from './proposal-form.js'
 
 export function Rollback({ query }: { readonly query: Query }) {
-  const { change: changeId = '' } = query
+  const { change: given = '' } = query
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   const signer = useSigner()
-  const route = changePath(encodeURIComponent(changeId), signer?.person)
+  const route = changePath(encodeURIComponent(given), signer?.person)
   const answer = useAnswer<ChangeAnswer>(clusterId === undefined ? null : route, useValuesVersion())
+  // Advice names a change by the start of its id.
+  const whole = answer.kind === 'ready' ? answer.value.change.changeId : ''
+  const changeId = whole.startsWith(given) ? whole : given
   const found =
     answer.kind === 'ready'
       ? openAnswer(answer.value, { changeId, clusterId: clusterId ?? '' })
@@ -271,13 +274,7 @@ function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
           {rollback !== undefined && rollback.first.length > 0 && (
             <Notice tone="warn">
               Later changes build on this one. Roll them back first:{' '}
-              {rollback.first.map((later) => (
-                <span key={later}>
-                  <a href={linkTo(['rollback'], { change: later })}>
-                    <code>{shortId(later)}</code>
-                  </a>{' '}
-                </span>
-              ))}
+              <ChangeLinks ids={rollback.first} />
             </Notice>
           )}
           <Stays paths={rollback?.stays ?? []} />

@@ -29,13 +29,16 @@ import { changePath, openAnswer, type OpenedChange } from '../changes/open-answe
 import { Outcome } from '../changes/outcome.js'
 import { PathComments } from '../changes/path-comments.js'
 import { PreviousVersions } from '../changes/previous-versions.js'
+import { Reach } from '../changes/reach.js'
 import { findingsOf, RiskSummary, WithoutDetails } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
 import { Timing } from '../changes/timing.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
+import { RareActions } from '../follow-ups/links.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
+import { Advice } from '../parts/advice.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
@@ -150,6 +153,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
                 full, it is <code>{contentDigest}</code>.
               </p>
             </details>
+            <RareActions change={change} />
           </div>
           <Decide {...{ shown, latest, onReview }} />
         </aside>
@@ -159,8 +163,13 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           {login !== undefined && (
             <Notice tone={login.keyId === undefined ? 'bad' : 'good'}>{login.text}</Notice>
           )}
+          {isOpen(change) && <Reach body={body} />}
           <Objections shown={shown} />
-          {follows !== undefined && <Notice>{follows}</Notice>}
+          {follows !== undefined && (
+            <p>
+              <Advice of={follows} />
+            </p>
+          )}
           <Trials change={change} hasAdvice />
           <Concerns shown={shown} />
           <SinceRevision shown={shown} />
@@ -186,10 +195,10 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
   const signed = shownReport(change)
   if (signed === undefined) return null
   const source = (
-    <span class="quiet small">
-      By {escapeLine(signed.person)}
-      {!signed.counts && '. It came too late to change the required approvals.'}
-    </span>
+    <p class="quiet small">
+      By {escapeLine(signed.person)}.
+      {!signed.counts && ' It came too late to change the required approvals.'}
+    </p>
   )
   if (report === null) {
     return (

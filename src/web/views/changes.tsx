@@ -125,7 +125,12 @@ function Progress({
     return <Loading text={searched === 0 ? undefined : `Searching … ${count} changes so far.`} />
   if (next !== null) return <Empty>Searched {count} changes. “Older” goes on from there.</Empty>
   if (changes.length > 0) return null
-  if (!isAnyThere) return <Empty>Nothing has been proposed yet.</Empty>
+  if (!isAnyThere)
+    return (
+      <Empty>
+        Nothing has been proposed yet. <a href={linkTo(['propose'])}>Propose the first change</a>
+      </Empty>
+    )
   if (!isFiltered) return <Empty>No change is in this state.</Empty>
   return (
     <Empty>

@@ -161,6 +161,9 @@ export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './shor
 export {
   quotedText,
   curedText,
+  nextStagePhrase,
+  rolloutPhrase,
+  type RolloutProgress,
   selectionText,
   stageText,
   waivedStageText,

@@ -45,8 +45,7 @@ export function raisedRiskText(risk: {
 }): string | undefined {
   const { tier, rating } = risk
   if (tier === 'low') return undefined
-  if (rating === 'unknown') return `counts as ${tier} risk`
-  return rating === tier ? `${tier} risk` : `${rating} risk, counts as ${tier}`
+  return rating === tier ? `${tier} risk` : `counts as ${tier} risk`
 }
 
 /** A minor finding is called a note, because "low" beside a value would read as a verdict on that value. */

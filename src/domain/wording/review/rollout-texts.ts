@@ -1,7 +1,46 @@
 import { decodeBody, featureLevelMax, type Stage } from '../../../core/approval/index.js'
-import type { ActionView, ChangeView, RolloutView } from '../../queries/index.js'
+import type { ActionView, ChangeView, RolloutSummary, RolloutView } from '../../queries/index.js'
+import { stageNumberText } from '../documents/index.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
+import { ageMark, phrase, timeMark, type Phrase } from './phrase.js'
+
+export interface RolloutProgress extends RolloutSummary {
+  readonly until?: number
+  /** True for a temporary change, whose rollout can end without a rollback. */
+  readonly hasEnd?: boolean
+}
+
+/** Returns a phrase such as "has reached all replicas", to follow the name of the change. */
+export function rolloutPhrase(rollout: RolloutProgress, nowMs: number): Phrase {
+  const { state, share } = rollout
+  if (state === 'everywhere') return 'has reached all replicas'
+  const some = share === 0 ? 'the replicas with its labels' : `${share} % of the replicas`
+  return phrase`has reached ${some} (${stageNumberText(rollout)}); ${nextStagePhrase(rollout, nowMs)}`
+}
+
+export function nextStagePhrase(
+  { state, stage, stages, until, hasEnd }: RolloutProgress,
+  nowMs: number,
+): Phrase {
+  const what = stage + 1 < stages ? 'next stage' : 'ends'
+  switch (state) {
+    case 'planned':
+      return 'starts when the change is active'
+    case 'running':
+      if (until === undefined) return `${what} after this stage has baked`
+      if (until <= nowMs) return `${what} any moment now`
+      return phrase`${what} ${ageMark(until, nowMs)} (${timeMark(until)})`
+    case 'held':
+      return { as: 'warning', text: 'on hold' }
+    case 'paused':
+      return { as: 'warning', text: 'paused' }
+    case 'everywhere':
+      return 'complete'
+    case 'ended':
+      return `${hasEnd === true ? 'ended' : 'rolled back'} before its last stage`
+  }
+}
 
 export function stageText(stage: Stage): string {
   if ('share' in stage) {

@@ -19,8 +19,8 @@ import { pushAll } from '../../../base/lists.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import { falseAlarmsIn } from '../../../domain/risk/index.js'
 import { compareCodeUnits, detachedDigest } from '../../../core/signing/index.js'
-import { readLevel, type CountersignClient, type ProposedOp } from '../../../client/api/index.js'
-import { entriesAt, Reasons } from '../../../client/api/internal.js'
+import { readLevel, type ProposedOp } from '../../../client/api/index.js'
+import { entriesAt, Reasons, type ClusterReads } from '../../../client/api/internal.js'
 import {
   readReadership,
   readTemporaryValues,
@@ -50,7 +50,7 @@ export interface RewritePlan {
 
 /** A prefix or a path selects values. Each place, also a glob, is kept apart as if it had its own readers. */
 export async function planRewrite(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   places: readonly string[],
 ): Promise<RewritePlan> {
@@ -60,7 +60,7 @@ export async function planRewrite(
 
 /** Plans exactly these paths, in as few changes as their readers allow. One that has no value is deleted again. */
 export async function planRewriteOfPaths(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   paths: readonly Path[],
 ): Promise<RewritePlan> {
@@ -78,7 +78,7 @@ export async function planRewriteOfPaths(
 }
 
 async function planEntries(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   entries: ReadonlyMap<Path, EntryView>,
   globs: readonly string[],
@@ -116,7 +116,7 @@ async function planEntries(
 
 /** Returns the paths whose values look like secrets, and were approved as none. */
 export async function readFalseAlarms(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   entries: readonly EntryView[],
 ): Promise<readonly Path[]> {
@@ -141,7 +141,7 @@ function globOf(place: string): string {
 }
 
 async function readSelected(
-  client: CountersignClient,
+  client: ClusterReads,
   places: readonly string[],
 ): Promise<ReadonlyMap<Path, EntryView>> {
   const entries = new Map<Path, EntryView>()
@@ -209,7 +209,7 @@ function planWrites(
 const historyMax = 50
 
 /** A detached value keeps its bytes. With another salt, a rollback would need the old change to prove the old digest. */
-async function repeatedOp(client: CountersignClient, write: DiffView): Promise<ProposedOp> {
+async function repeatedOp(client: ClusterReads, write: DiffView): Promise<ProposedOp> {
   const { path, before, after } = write
   if (after?.kind === 'value' && after === before)
     return { action: 'put', path, value: after.value, detach: false }

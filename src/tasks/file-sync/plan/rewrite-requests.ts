@@ -1,0 +1,75 @@
+/** Turns a plan of rewrites into requests, and lets a restriction or a redaction wait for them. */
+import { limits, type Hex16 } from '../../../core/approval/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import type { Refusal } from '../../../base/errors.js'
+import { badInput } from '../../../base/failures.js'
+import { shortId } from '../../../base/short-id.js'
+import { partMark } from '../../../base/stored-marks.js'
+import { listOf, textOf } from '../../../base/unknown-json.js'
+import { titleOf, type CountersignClient } from '../../../client/api/index.js'
+import type { ChangeRequest } from '../../../client/changes/index.js'
+import type { Rewrite, RewritePlan } from './plan-rewrite.js'
+
+const usualTitle = 'Write the same values again'
+
+/** Returns the places that must be written again before the nodes accept what they have refused. */
+export function placesToRewrite({ details }: Refusal): readonly string[] {
+  return listOf(details?.['rewrite']).map((place) => textOf(place))
+}
+
+/** Returns the texts of the rewrites that free readers of what `hiding` would hide. */
+export function rewriteBefore(hiding: ChangeRequest): ChangeRequest {
+  const reason = `So that no reader needs what this hides: ${hiding.title ?? ''}`
+  const texts = { title: usualTitle, reason, ...definedFields(hiding, ['ticket']) }
+  return { ops: [], asserts: [], dependsOn: [], ...texts }
+}
+
+/** The nodes hold it back until all rewrites are active, also those that it cannot name. */
+export function afterRewrites(hiding: ChangeRequest, rewrites: readonly Hex16[]): ChangeRequest {
+  return { ...hiding, dependsOn: [...hiding.dependsOn, ...rewrites].slice(-limits.dependsOnMax) }
+}
+
+/** Returns the request for a rewrite, which follows the `earlier` ones. `count` is the number of changes in the series. */
+export function requestOfRewrite(
+  { entries, rewrites }: RewritePlan,
+  request: ChangeRequest,
+  { ops, notSecret, losesNames }: Rewrite,
+  { earlier, count }: { readonly earlier: readonly Hex16[]; readonly count: number },
+): ChangeRequest {
+  const existing = new Set(entries.map(({ path }) => path))
+  // That a path is asserted to be missing tells the nodes that its deletion is no mistake.
+  const missing = ops.filter(({ path, action }) => action === 'delete' && !existing.has(path))
+  const awaited = earlier.filter((_, at) => losesNames && rewrites[at]?.takesNames === true)
+  return {
+    ...request,
+    ops,
+    asserts: [...request.asserts, ...missing.map(({ path }) => ({ path, modRevision: 0 }))],
+    title: `${titleOf(request) ?? usualTitle}${count === 1 ? '' : partMark(earlier.length + 1, count)}`,
+    notSecret: [...(request.notSecret ?? []), ...notSecret.map((path) => ({ path }))],
+    dependsOn: [...request.dependsOn, ...awaited],
+  }
+}
+
+/** A node answers for at most this many changes at once. */
+const changesPerQuestion = 100
+
+/** Units that hold a change back run with earlier values. A rewrite would not carry those, and a restriction could then hide them. */
+export async function refuseHeldBack(
+  client: Pick<CountersignClient, 'adoption'>,
+  { entries, rewrites }: RewritePlan,
+): Promise<void> {
+  const paths = new Set(rewrites.flatMap(({ ops }) => ops.map(({ path }) => path)))
+  const written = entries.flatMap(({ path, changeId }) => (paths.has(path) ? changeId : []))
+  const all = [...new Set(written)]
+  while (all.length > 0) {
+    const changeIds = all.splice(0, changesPerQuestion)
+    const { value } = await client.adoption({ changeIds })
+    const heldBack = value.find(({ states }) => (states.refused ?? 0) > 0)
+    if (heldBack === undefined) continue
+    const id = shortId(heldBack.changeId)
+    throw badInput(
+      `Some replicas refuse change ${id}, so they would refuse a rewrite of its values too.`,
+      `First correct those values, or roll the change back. See why they refuse it: countersign show ${id}`,
+    )
+  }
+}

@@ -1,0 +1,63 @@
+/** Leads from a change to the changes that can follow it. */
+import {
+  deploymentsPrefix,
+  Effect,
+  effectiveRules,
+  hasFeature,
+  isOpen,
+  isSystemPath,
+} from '../../core/approval/index.js'
+import { readPolicies } from '../../client/api/in-browser.js'
+import { findPromotionTargets, isMidRollout } from '../../client/changes/index.js'
+import type { ChangeView } from '../../domain/queries/index.js'
+import { escapeLine, shownState } from '../../domain/wording/review/index.js'
+import { useSigner } from '../keys/signer.js'
+import { nodeClient } from '../node-client.js'
+import { linkTo } from '../routes.js'
+import { useSettled } from '../settled.js'
+import { useFeatureLevel } from '../store.js'
+
+export const environmentText = (prefix: string): string =>
+  escapeLine(prefix.replace(/^\/|\/$/g, ''))
+
+/** A pipeline promotes deployments, because only it has their artifacts. */
+export function Promote({ change }: { readonly change: ChangeView }) {
+  const { changeId, end } = change
+  const paths = change.paths.filter((path) => !path.startsWith(deploymentsPrefix))
+  const isPromotable = shownState(change) === 'ACTIVE' && end === undefined
+  const targets = useSettled(
+    async () => (isPromotable ? findPromotionTargets(nodeClient, paths) : []),
+    [changeId, isPromotable].join(),
+  )
+  const [only, other] = targets.kind === 'ready' ? targets.value : []
+  if (only === undefined) return null
+  return (
+    <a class="button first" href={linkTo(['promote'], { from: changeId })}>
+      Promote{other === undefined && ` to ${environmentText(only)}`} …
+    </a>
+  )
+}
+
+/** These are seldom needed, so they are no buttons. */
+export function RareActions({ change }: { readonly change: ChangeView }) {
+  const { changeId, kind, paths } = change
+  const featureLevel = useFeatureLevel()
+  const hasKey = useSigner() !== null
+  const isWaiting = hasKey && kind === 'config' && (isOpen(change) || isMidRollout(change))
+  const hasRule = useSettled(async () => {
+    if (!isWaiting) return false
+    const policies = await readPolicies(nodeClient)
+    const effect = new Effect(paths, { ...policies, featureLevel })
+    return effectiveRules(policies, { kind: 'emergency', paths, effect }).length > 0
+  }, [change.contentDigest, isWaiting].join())
+  const mayHurry = hasRule.kind === 'ready' && hasRule.value
+  const isRedactable = !isOpen(change) && !paths.some(isSystemPath)
+  const mayRedact = hasKey && isRedactable && hasFeature(featureLevel, 'redactions')
+  if (!mayHurry && !mayRedact) return null
+  return (
+    <p class="change-rare">
+      {mayHurry && <a href={linkTo(['emergency'], { change: changeId })}>Make it an emergency …</a>}
+      {mayRedact && <a href={linkTo(['redact'], { change: changeId })}>Redact …</a>}
+    </p>
+  )
+}

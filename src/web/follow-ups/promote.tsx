@@ -1,0 +1,188 @@
+/** Promotes a change or a folder to the next environment: first the choice of values, then the proposal. */
+import { useState } from 'preact/hooks'
+import { firstFew } from '../../base/wording.js'
+import { isTakenByName, keptTexts, leftOutTexts } from '../../client/changes/index.js'
+import { contentLine, escapeLine } from '../../domain/wording/review/index.js'
+import { useSigner } from '../keys/signer.js'
+import { Advice } from '../parts/advice.js'
+import { Answered, Empty, FailureNote } from '../parts/answered.js'
+import { ChangeLink } from '../parts/change-link.js'
+import { Notice, PageHeader, submitTo } from '../parts/layout.js'
+import { capitalised } from '../parts/phrases.js'
+import type { Query } from '../routes.js'
+import { useAttempt, useSettled } from '../settled.js'
+import { useLive } from '../store.js'
+import { newEdit, type Edit } from '../values/edits.js'
+import { ProposalForm } from '../values/proposal-form.js'
+import { environmentText } from './links.js'
+import { choose, readOffer, type Chosen, type Offer, type PromotionRow } from './plan-promotion.js'
+
+const namedMax = 10
+
+export function Promotion({ query }: { readonly query: Query }) {
+  const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
+  return clusterId === undefined ? null : <From from={query['from'] ?? ''} clusterId={clusterId} />
+}
+
+interface Source {
+  /** The id of a change, or a prefix. */
+  readonly from: string
+  readonly clusterId: string
+}
+
+function From(source: Source) {
+  const { from, clusterId } = source
+  const keyId = useSigner()?.keyId ?? ''
+  const answer = useSettled(() => readOffer(from, clusterId), keyId)
+  const rows = answer.kind === 'ready' ? answer.value.rows : []
+  const [only, other] = new Set(rows.map(({ candidate }) => candidate.promote.to))
+  return (
+    <>
+      <PageHeader
+        title={only === undefined || other ? 'Promote' : `Promote to ${environmentText(only)}`}
+      >
+        <span>
+          From {from.includes('/') ? <code>{escapeLine(from)}</code> : <ChangeLink id={from} />}
+        </span>
+      </PageHeader>
+      <Answered answer={answer}>{(offer) => <Steps {...source} offer={offer} />}</Answered>
+    </>
+  )
+}
+
+function Steps({ from, clusterId, offer }: Source & { readonly offer: Offer }) {
+  const [ticked, setTicked] = useState(offer.ticked)
+  const [chosen, setChosen] = useState<Chosen & { readonly step: number }>()
+  const [isConfirmed, setConfirmed] = useState(false)
+  const [tries, setTries] = useState(0)
+  const { attempt, isBusy, failure } = useAttempt()
+  const rows = offer.rows.filter(({ why }) => why !== 'same')
+  if (rows.length === 0)
+    return <Empty>There is nothing to promote. Both environments have these values.</Empty>
+  const again = (): void => {
+    setChosen(undefined)
+    setConfirmed(false)
+  }
+  if (chosen !== undefined && (isConfirmed || chosen.unconfirmed.length === 0))
+    return <Proposal chosen={chosen} back={again} />
+  const goOn = (): void => {
+    setTries(tries + 1)
+    attempt(async () =>
+      setChosen({ ...(await choose(from, clusterId, { ...offer, ticked })), step: tries }),
+    )
+  }
+  return (
+    <form class="panel stack promotion" onSubmit={submitTo(goOn)}>
+      {offer.hasSeveralReaders && (
+        <Notice>
+          These values have different readers, so they need separate changes. Those for the first
+          change are ticked. Come back for the others.
+        </Notice>
+      )}
+      <fieldset disabled={isBusy}>
+        <legend>Values to copy</legend>
+        {rows.map((row) => (
+          <Row
+            key={row.candidate.path}
+            row={row}
+            isTicked={ticked.has(row.candidate.path)}
+            flip={() => {
+              const next = new Set(ticked)
+              if (!next.delete(row.candidate.path)) next.add(row.candidate.path)
+              setTicked(next)
+              again()
+            }}
+          />
+        ))}
+      </fieldset>
+      {offer.others.length > 0 && (
+        <p class="quiet">No rule promotes {firstFew(offer.others, namedMax, escapeLine)}.</p>
+      )}
+      {failure !== null && <FailureNote failure={failure} />}
+      {chosen === undefined ? (
+        <p class="buttons">
+          <button type="submit" class="first" disabled={ticked.size === 0 || isBusy}>
+            Continue
+          </button>
+        </p>
+      ) : (
+        <div class="stack" role="alert">
+          {leftOutTexts(chosen.unconfirmed).map((text) => (
+            <Notice key={text} tone="warn">
+              <Advice of={escapeLine(text)} />
+            </Notice>
+          ))}
+          <p class="buttons">
+            <button type="button" onClick={() => setConfirmed(true)}>
+              Promote without it
+            </button>
+          </p>
+        </div>
+      )}
+    </form>
+  )
+}
+
+function Row({
+  row,
+  isTicked,
+  flip,
+}: {
+  readonly row: PromotionRow
+  readonly isTicked: boolean
+  readonly flip: () => void
+}) {
+  const { candidate, why } = row
+  const { path, before, after } = candidate
+  const isOffered =
+    why === undefined ? candidate.doubt !== 'replaced' : why === 'sealed' || isTakenByName(why)
+  const remark = remarkOn(row)
+  return (
+    <label class="promotion-row">
+      <input type="checkbox" checked={isTicked} disabled={!isOffered} onChange={flip} />
+      <code>{escapeLine(path)}</code>
+      {why !== 'sealed' && (
+        <span class="promotion-values">
+          {before === undefined ? 'not set' : <code>{contentLine(before)}</code>} →{' '}
+          {after === undefined ? 'not set' : <code>{contentLine(after)}</code>}
+        </span>
+      )}
+      {remark !== undefined && <span class="quiet small">{remark}</span>}
+    </label>
+  )
+}
+
+function remarkOn({ why, candidate: { doubt } }: PromotionRow): string | undefined {
+  if (why === 'sealed')
+    return 'Secrets are never copied. Tick it to enter the one for this environment.'
+  if (why !== undefined)
+    return `${capitalised(keptTexts[why])}${isTakenByName(why) ? ' unless you tick it' : ''}.`
+  if (doubt === 'replaced')
+    return 'A later change has replaced this value. Promote that change instead.'
+  return doubt === 'diverged'
+    ? 'The environments differed here before, so a copy overwrites more than this change edited.'
+    : undefined
+}
+
+function Proposal({
+  chosen: { request, secrets, step },
+  back,
+}: {
+  readonly chosen: Chosen & { readonly step: number }
+  readonly back: () => void
+}) {
+  const [edits] = useState(() =>
+    secrets.map((path): Edit => ({ ...newEdit(path), isNew: false, form: 'secret' })),
+  )
+  return (
+    <ProposalForm fixed={request} edits={edits} isFixed={edits.length === 0} series={{ step }}>
+      <p>
+        {request.ops.length > 0 &&
+          `This copies ${firstFew(request.ops, namedMax, ({ path }) => escapeLine(path))}. `}
+        <button type="button" class="plain" onClick={back}>
+          Choose other values
+        </button>
+      </p>
+    </ProposalForm>
+  )
+}

@@ -1,0 +1,74 @@
+/**
+ * The nodes word their advice once, with commands for a terminal. This finds those commands and the ids of changes, so
+ * that the page can show a link or a title in their place.
+ */
+import { linkTo } from '../routes.js'
+
+export type AdvicePart =
+  | string
+  | { readonly label: string; readonly href: string }
+  /** The start of an id. */
+  | { readonly change: string }
+  /** A command for which the page has no view. */
+  | { readonly command: string }
+
+type Link = readonly [command: RegExp, label: string, href: (name: string) => string]
+
+const toChange = (id: string): string => linkTo(['changes', id])
+
+/** `NAME` stands for the argument that the link gets. */
+const pattern = (words: string): RegExp =>
+  new RegExp(`^(?:${words.replace('NAME', '(\\w[\\w./-]*)')})$`)
+
+// prettier-ignore
+const links: readonly Link[] = [
+  [pattern('rollback NAME'), 'Roll back …', (change) => linkTo(['rollback'], { change })],
+  [pattern('rollback NAME --propose'), 'Propose its rollback …', (change) => linkTo(['rollback'], { change, propose: 1 })],
+  [pattern('rollback NAME --undo'), 'Undo the rollback …', (change) => linkTo(['rollback'], { change, undo: 1 })],
+  [pattern('revise NAME(?: --set PATH=VALUE)?'), 'Revise …', (revise) => linkTo(['propose'], { revise })],
+  [pattern('propose --like NAME'), 'Propose again …', (like) => linkTo(['propose'], { like })],
+  [pattern('propose --like NAME --emergency --reason WHY'), 'Make it an emergency …', (change) => linkTo(['emergency'], { change })],
+  [pattern('redact NAME'), 'Redact …', (change) => linkTo(['redact'], { change })],
+  [pattern('withdraw NAME'), 'Withdraw …', toChange],
+  [pattern('stage resume NAME'), 'Resume …', toChange],
+  [pattern('incident show NAME'), 'the incident', (id) => linkTo(['incidents', id])],
+  [pattern('services NAME'), 'its replicas', (name) => linkTo(['services', name])],
+  [pattern('services'), 'Services', () => linkTo(['services'])],
+  [pattern('status'), 'Overview', () => '#/'],
+  [pattern('changes'), 'Changes', () => linkTo(['changes'])],
+  [pattern('allow(?: NAME)?(?: --renew| --suspend)?'), 'Switches', (q) => linkTo(['standing'], { q })],
+  [pattern('people|person groups .*'), 'People', () => linkTo(['people'])],
+  [pattern('freeze list|signal list|signal show .*'), 'Timeline', () => linkTo(['timeline'])],
+  [pattern('policy show'), 'Policies', () => linkTo(['values'], { prefix: '/sys/policies/' })],
+  [pattern('list /sys/readers/'), 'Readers', () => linkTo(['values'], { prefix: '/sys/readers/' })],
+]
+
+/** A command stands in backticks or parentheses, or after a colon until the end of its sentence. */
+const mentions =
+  /`countersign ([^`]+)`|(?<=\()countersign ([^()]+)(?=\))|(?<=: )countersign (.+?)(?=\. [A-Z]|\.?$)|(?<=\b[Cc]hange |\bemergency )([0-9a-f]{8})\b/g
+
+/** The text must be safe to print. */
+export function adviceParts(text: string): readonly AdvicePart[] {
+  const parts: AdvicePart[] = []
+  let end = 0
+  for (const { 0: whole, 1: quoted, 2: enclosed, 3: last, 4: change, index } of text.matchAll(
+    mentions,
+  )) {
+    parts.push(
+      text.slice(end, index),
+      change ? { change } : partOf(quoted ?? enclosed ?? last ?? ''),
+    )
+    end = index + whole.length
+  }
+  return [...parts, text.slice(end)].filter((part) => part !== '')
+}
+
+function partOf(command: string): AdvicePart {
+  const [, change] = /^show ([0-9a-f]{4,32})(?: --wait \w+)?$/.exec(command) ?? []
+  if (change !== undefined) return { change }
+  for (const [form, label, href] of links) {
+    const found = form.exec(command)
+    if (found !== null) return { label, href: href(found[1] ?? '') }
+  }
+  return { command: `countersign ${command}` }
+}

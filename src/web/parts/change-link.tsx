@@ -1,0 +1,39 @@
+/** Names a change by its title, of which a node's sentence or a list has only the id. */
+import { useEffect, useState } from 'preact/hooks'
+import type { ChangesView } from '../../server/api/admin/index.js'
+import { fetchJson } from '../http.js'
+import { linkTo, routeWith } from '../routes.js'
+import { Id } from './badge.js'
+import { UserText } from './user-text.js'
+
+const titleLengthMax = 60
+
+/** `id` may be the start of one. It stays an id if the change cannot be read, or if several ids begin so. */
+export function ChangeLink({ id }: { readonly id: string }) {
+  const [known, setKnown] = useState<{ readonly id: string; readonly title: string }>()
+  useEffect(() => {
+    void fetchJson<ChangesView>(routeWith('/changes', { id, limit: 2 })).then((answer) => {
+      const [only, other] = answer.kind === 'ready' ? answer.value.changes : []
+      if (only?.changeId.startsWith(id) && !other) setKnown({ id, title: only.title })
+    })
+  }, [id])
+  const href = linkTo(['changes', id])
+  if (known?.id !== id) return <Id of={id} to={href} />
+  const letters = Array.from(known.title)
+  const shown =
+    letters.length > titleLengthMax ? `${letters.slice(0, titleLengthMax).join('')}…` : known.title
+  return (
+    <a href={href} title={id}>
+      “<UserText of={shown} />”
+    </a>
+  )
+}
+
+export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
+  return ids.map((id, at) => (
+    <span key={id}>
+      {at > 0 && ', '}
+      <ChangeLink id={id} />
+    </span>
+  ))
+}

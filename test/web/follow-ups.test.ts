@@ -1,0 +1,173 @@
+/** The changes that follow another, made on the page of a real node: promotions, emergencies, undone rollbacks and redactions. */
+import path from 'node:path'
+import type { Page } from 'playwright-core'
+import t from 'tap'
+import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
+import { openRevision } from '../../src/client/api/index.js'
+import { picture, visit } from './browser.js'
+import { checkEveryScreen } from './every-screen.js'
+import { openKey } from './signing-harness.js'
+import {
+  button,
+  link,
+  makeEmergency,
+  openChange,
+  promote,
+  propose,
+  redact,
+  rollBack,
+  undoRollback,
+} from './steps/changes.js'
+
+const stage = await ProcessCluster.open()
+t.teardown(() => stage.close())
+
+const need = [{ count: 2, group: 'operators' }]
+const rule = { id: 'low-risk', paths: ['/staging/**'], propose: { groups: ['operators'] }, need }
+await stage.carry('Staging', { '/sys/policies/staging': { format: 1, rules: [rule] } })
+
+const { page } = await visit(t, `http://${stage.cluster.file.nodes[0]!.status}/`, { width: 1280 })
+await openKey(page, path.join(stage.directory, 'people', 'alice.key.pem'))
+await page.getByText('This browser signs as alice').waitFor()
+
+async function approveAs(changeId: string, people = ['bob', 'carol']): Promise<void> {
+  for (const person of people) await stage.countersign('approve', changeId, '--as', person, '--yes')
+}
+
+async function signed(changeId: string) {
+  const { value: change } = await stage.client.getChange(changeId)
+  const { body, rationale } = openRevision(change, { clusterId: stage.cluster.file.clusterId })
+  return { ...body, rationale, state: change.state, paths: change.paths }
+}
+
+const valueAt = async (at: string) => (await stage.client.get(at)).value.content
+const mainText = (shown: Page) => shown.getByRole('main').innerText()
+
+await t.test('a promotion copies what is ticked, and its review fits one screen', async (t) => {
+  const usual = { pool: 10, retries: 2, banner: 'plain' }
+  const under = (prefix: string, values: object) =>
+    Object.fromEntries(Object.entries(values).map(([name, value]) => [prefix + name, value]))
+  await stage.carry('Staging at first', under('/staging/shop/', usual))
+  await stage.carry('Production at first', under('/prod/shop/', usual))
+  const hostile = '<img src=x onerror=alert(1)>\u202e'
+  const edited = { pool: 12, retries: 3, banner: hostile }
+  const source = await stage.carry('<b>Tune</b> the shop', under('/staging/shop/', edited))
+  await openChange(page, source)
+  await link(page, 'Promote to prod …').click()
+  const banner = page.getByRole('checkbox', { name: /\/prod\/shop\/banner/ })
+  await banner.waitFor()
+  t.match(await mainText(page), '<img src=x onerror=alert(1)>\\u{202e}')
+  await page.getByText('“<b>Tune</b> the shop”').waitFor()
+  await checkEveryScreen(t, page, 'promote')
+  await banner.press('Space')
+  await banner.press('Enter')
+  await button(page, 'Preview').click()
+  await page.getByText(`Promotes change ${source}`).waitFor()
+  await checkEveryScreen(t, page, 'promote-preview')
+  const part = await propose(page)
+  t.match(await signed(part), { title: '<b>Tune</b> the shop', rationale: source })
+  t.strictSame((await signed(part)).paths, ['/prod/shop/pool', '/prod/shop/retries'])
+  await page.getByText(/It leaves out values \(\/prod\/shop\/banner\)/).waitFor()
+  await stage.countersign('withdraw', part, '--as', 'alice', '--yes')
+
+  await openChange(page, source)
+  const whole = await promote(page)
+  await page.locator('details.risk').waitFor()
+  await checkEveryScreen(t, page, 'promote-review')
+  t.equal(
+    await page.locator('.differences .risk-findings .low').count(),
+    0,
+    'no note between lines',
+  )
+  t.equal(await page.locator('.change .content .notice').count(), 0, 'no banner')
+  t.equal(await page.locator('.change details.fold[open]').count(), 0)
+  t.notMatch(await mainText(page), /countersign |--[a-z]|[A-Z]+_[A-Z]+|prod-default/)
+  await approveAs(whole)
+  t.match(await valueAt('/prod/shop/banner'), { value: hostile })
+
+  await openChange(page, source)
+  await link(page, 'Promote to prod …').click()
+  await t.resolves(page.getByText('There is nothing to promote.').waitFor())
+})
+
+await t.test('what was changed later in production is copied only if ticked', async (t) => {
+  await stage.carry('More for staging', { '/staging/shop/pool': 14 })
+  await stage.carry('Own pool', { '/prod/shop/pool': 50 })
+  await page.goto(new URL('#/promote?from=/prod/shop/', page.url()).href)
+  const pool = page.getByRole('checkbox', { name: /pool.*Changed later in the target/ })
+  t.notOk(await pool.isChecked())
+  t.ok(await button(page, 'Continue').isDisabled())
+  await pool.check()
+  await button(page, 'Continue').click()
+  t.match((await signed(await propose(page))).ops, [{ path: '/prod/shop/pool', value: 14 }])
+})
+
+await t.test('a change that waits becomes an emergency', async (t) => {
+  await page.goto(new URL('#/propose?path=/prod/mail/rate', page.url()).href)
+  await page.getByLabel('New value').fill('5')
+  await page.getByLabel('Title').fill('Send less')
+  await propose(page)
+  const emergency = await makeEmergency(page, 'The provider blocks us.')
+  t.match(await signed(emergency), { kind: 'emergency', rationale: 'The provider blocks us.' })
+  await approveAs(emergency, ['bob'])
+  t.match(await valueAt('/prod/mail/rate'), { value: 5 })
+  await page.goto(new URL(`#/emergency?change=${emergency.slice(0, 8)}`, page.url()).href)
+  await t.resolves(page.getByText('Only an ordinary change that waits').waitFor())
+})
+
+await t.test('a rollback is undone', async (t) => {
+  await stage.carry('Old host', { '/prod/db/host': 'old' })
+  const moved = await stage.carry('New host', { '/prod/db/host': 'new' })
+  await openChange(page, moved)
+  await rollBack(page)
+  const undoing = await undoRollback(page)
+  t.match(await signed(undoing), { title: /^Undo the rollback/, rollback: { plan: 'none' } })
+  await approveAs(undoing)
+  t.match(await valueAt('/prod/db/host'), { value: 'new' })
+})
+
+const isRedacted = async (changeId: string): Promise<boolean> =>
+  !JSON.stringify(await stage.countersign('show', changeId, '--as', 'bob')).includes('pasted')
+
+await t.test('a redaction first writes again what is still in use', async (t) => {
+  const auditors = { name: 'auditors', purpose: '', members: ['carol'] }
+  await stage.carry('Auditors', { '/sys/groups/auditors': auditors })
+  const mistake = await stage.carry('A pasted note', {
+    '/prod/a/note': 'pasted',
+    '/prod/a/size': 1,
+  })
+  await stage.carry('Take the note out', { '/prod/a/note': 'gone' })
+  await openChange(page, mistake)
+  await link(page, 'Redact …').click()
+  await page.getByText('only auditors can read').waitFor()
+  await page.getByLabel('Reason').fill('It has a name.')
+  await button(page, 'Preview').click()
+  await link(page, 'Replace /prod/a/size …').waitFor()
+  await checkEveryScreen(t, page, 'redact')
+  await button(page, 'None of them is secret: go on').click()
+  await page.getByText('Step 1 of 2.').waitFor()
+  await button(page, 'Preview').click()
+  await button(page, 'Sign and propose').click()
+  await page.getByText('Last step.').waitFor()
+  await picture(page, 'redact-last')
+  const redaction = await propose(page)
+  const { dependsOn = [], rationale } = await signed(redaction)
+  t.equal(rationale, 'It has a name.')
+  t.equal(dependsOn.length, 1)
+  t.notOk(await isRedacted(mistake))
+  for (const changeId of [...dependsOn, redaction]) await approveAs(changeId)
+  t.ok(await isRedacted(mistake))
+  t.match(await valueAt('/prod/a/size'), { value: 1 })
+})
+
+await t.test('a withdrawn change is redacted in one step', async (t) => {
+  await page.goto(new URL('#/propose?path=/prod/b/name', page.url()).href)
+  await page.getByLabel('New value').fill('"pasted"')
+  await page.getByLabel('Title').fill('A name')
+  const mistake = await propose(page)
+  await button(page, 'Withdraw').waitFor()
+  t.equal(await link(page, 'Redact …').count(), 0, 'not while it is open')
+  await stage.countersign('withdraw', mistake, '--as', 'alice', '--yes')
+  await approveAs(await redact(page, 'It has a name.'))
+  t.ok(await isRedacted(mistake))
+})
