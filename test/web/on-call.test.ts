@@ -140,6 +140,7 @@ await t.test(
     await alice.getByLabel('Emergency').check()
     await alice.getByRole('button', { name: 'Preview' }).click()
     await alice.getByText('1 of operators').waitFor()
+    await alice.getByRole('heading', { name: 'Risk' }).click()
     const shown = await alice.locator('.propose-result').innerText()
     const told = await stage.countersign(
       'preview',
@@ -224,6 +225,7 @@ await t.test(
     })
     await stage.settled()
     const bob = await arrive(t, 'bob')
+    await bob.getByRole('link', { name: 'Configuration' }).click()
     await bob.getByRole('link', { name: 'Values', exact: true }).click()
     await bob.getByRole('link', { name: timeout }).waitFor()
     t.notMatch(await bob.getByRole('main').innerText(), /treasury|\b4711\b/)
@@ -248,6 +250,7 @@ await t.test(
     for (const page of [bob, alice]) await page.goto(new URL('/#/audit', page.url()).href)
     await bob.getByText(/bob is not allowed to read the entries/).waitFor()
     await alice.getByText(/This browser has verified that these/).waitFor()
+    await alice.getByRole('link', { name: 'Configuration' }).click()
     await alice.getByRole('link', { name: 'Values', exact: true }).click()
     await alice.getByRole('link', { name: limit }).waitFor()
     await picture(alice, 'night-4-values')

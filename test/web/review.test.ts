@@ -70,6 +70,7 @@ await t.test('what the analysis could not evaluate is named, and gets no label',
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.unevaluated(), 'Use the new image')
   t.notMatch(await page.locator('.byline').innerText(), 'risk')
+  await page.getByRole('heading', { name: 'Risk' }).click()
   await page.getByText('What the report went by').click()
   t.match(
     await page.locator('.risk').innerText(),

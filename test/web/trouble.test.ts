@@ -88,10 +88,7 @@ await t.test('a rollback that harms its first unit comes with its undoing', asyn
   services.broken.set('PAYMENTS_URL', 'https://payments.internal')
   await run(harness, 'rollback', id, '--as=dave')
   await go(page, '/')
-  await card
-    .locator('.trouble-step')
-    .getByText(`rollback ${id.slice(0, 8)} --undo`)
-    .waitFor()
+  await card.locator(`.trouble-step a[href="#/rollback?change=${id}&undo=1"]`).waitFor()
   t.match(await card.innerText(), 'Use the <b>new</b> gateway')
   await checkEveryScreen(t, page, 'overview-harmful-rollback')
   await checkFirstScreen(t, 'with-others')

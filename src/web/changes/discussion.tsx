@@ -166,7 +166,7 @@ function outcomeSteps({ activation, rollout, closed, state, end }: ChangeView): 
   const steps: Step[] = []
   if (activation !== undefined) {
     const { index, at } = activation
-    steps.push({ index, at, what: `Took effect at log index ${index}`, tone: 'good' })
+    steps.push({ index, at, what: 'Took effect', tone: 'good' })
   }
   for (const { stage, index, at } of rollout?.moves ?? []) {
     const planned = rollout?.plan[stage]
@@ -179,10 +179,7 @@ function outcomeSteps({ activation, rollout, closed, state, end }: ChangeView): 
   // A withdrawal has its own line.
   if (closed !== undefined && state !== 'WITHDRAWN') {
     const { index, at, reason } = closed
-    const what =
-      state === 'ROLLED_BACK'
-        ? `Rolled back at log index ${index}`
-        : `Closed as ${state.toLowerCase()}`
+    const what = state === 'ROLLED_BACK' ? 'Rolled back' : `Closed as ${state.toLowerCase()}`
     steps.push({
       index,
       at,

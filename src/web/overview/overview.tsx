@@ -75,17 +75,6 @@ export function Overview({ query }: { readonly query: Query }) {
         <WaitingForOthers list={waiting.value.others} isAll={isAll} />
       )}
       {!isTroubled && <Decided recent={recent} />}
-      <nav class="buttons" aria-label="More views">
-        <a class="button" href={linkTo(['timeline'])}>
-          Timeline
-        </a>
-        <a class="button" href={linkTo(['standing'])}>
-          Standing approvals
-        </a>
-        <a class="button" href={linkTo(['nodes'])}>
-          Nodes
-        </a>
-      </nav>
     </div>
   )
 }
