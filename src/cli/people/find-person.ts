@@ -1,14 +1,12 @@
 /** Finds the person, key or group that a user names. A person is found by id, or by a display name that is unique. */
-import { isTrialKey, type Group, type Person, type PersonKey } from '../../core/approval/index.js'
-import { listOf, membersOf } from '../../base/unknown-json.js'
-import { valueOf, type CountersignClient } from '../../client/api/index.js'
+import type { Group, Person, PersonKey } from '../../core/approval/index.js'
 import { nearest } from '../../base/nearest.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import type { KeyRequest } from '../../tasks/provisioning/index.js'
 import { shortId } from '../../base/short-id.js'
-import { activeKeysOf } from '../../tasks/people/index.js'
+import { keysByPurpose } from '../../tasks/people/index.js'
 import { missingGroupAdvice } from './missing-group.js'
 
 export function findPerson({ people, governed }: Governance, text: string): Person {
@@ -50,16 +48,6 @@ export function nameOf({ id, displayName }: Person): string {
 
 export function shortKeyId({ keyId }: Pick<PersonKey, 'keyId'>): string {
   return shortId(keyId)
-}
-
-/** A service's trial keys and its other keys cannot stand in for each other. */
-export function keysByPurpose(
-  found: Governance,
-  person: Person,
-): Readonly<Record<'main' | 'trial', readonly PersonKey[]>> {
-  const keys = activeKeysOf(found, person)
-  const trial = keys.filter((key) => isTrialKey(key, person))
-  return { main: keys.filter((key) => !trial.includes(key)), trial }
 }
 
 /** Finds a key by a prefix of its id, or by its owner if they have only one. A service's name adds its trial keys. */
@@ -132,19 +120,6 @@ export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyR
     `${key} of ${person} is already registered.`,
     `To create another key: countersign key new --as ${person} --out <file>`,
   )
-}
-
-const prefix = '/sys/readers/'
-
-/** Returns the names of the reader lists that contain this person (docs/operating/read-access.md). */
-export async function readerListsOf(
-  client: CountersignClient,
-  person: string,
-): Promise<readonly string[]> {
-  const { value } = await client.list(prefix)
-  return value
-    .filter(({ content }) => listOf(membersOf(valueOf(content))['people']).includes(person))
-    .map(({ path }) => path.slice(prefix.length))
 }
 
 /** If the group is missing, the error says how to create it with `members`. */

@@ -15,12 +15,10 @@ import {
   addsOnlyTrialKey,
   invitationLimits,
   programIn,
-  programText,
   type Program,
   type Terms,
 } from '../../client/api/invitations/index.js'
 import { readNodes, type Governance } from '../../client/changes/governed-documents.js'
-import { escapeLine } from '../terminal-text.js'
 import { groupNamed, nameOf } from './find-person.js'
 import { parsePrefixes } from './invited-prefixes.js'
 import { usesOf } from './key-request-file.js'
@@ -210,16 +208,4 @@ function programOf(
 
 function hasAgentFields(options: ProgramOptions): boolean {
   return Object.keys(agentFieldsIn(options)).length > 0
-}
-
-/** Names every field of the subject, because the inviter signs them. */
-export function subjectText({ adds, id, groups, program, replaces }: Subject): string {
-  const what = program === undefined ? '' : ` (${escapeLine(programText(program))})`
-  const where = groups.length === 0 ? '' : ` in ${groups.join(', ')}`
-  return {
-    person: `${program === undefined ? 'the new person ' : ''}${id}${where}${what}`,
-    key: `another key of ${id}${what}, who is already a member`,
-    node: `the new node ${id}`,
-    recipient: `the key with which ${id} opens sealed values${replaces === undefined ? '' : `, in place of ${replaces}`}`,
-  }[adds]
 }

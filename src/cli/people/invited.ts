@@ -11,8 +11,9 @@ import {
   type OpenedRequest,
   type Terms,
 } from '../../client/api/invitations/index.js'
+import { readKey } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
-import { keyDocument, readRecords } from './invitation-records.js'
+import { readRecords } from './invitation-records.js'
 import { fingerprintOption } from '../shared-options.js'
 
 export interface RequestChoice {
@@ -54,7 +55,7 @@ export async function findInvited(
       !isWithdrawn(one.invitationId),
   )
   const keyIds = all.map(({ key }) => textOf(membersOf(key)['keyId']))
-  const known = await Promise.all(keyIds.map((keyId) => keyDocument(client, keyId)))
+  const known = await Promise.all(keyIds.map((keyId) => readKey(client, keyId)))
   const waiting = all.filter((_, at) => known[at] === undefined)
   const chosen =
     code === undefined
@@ -94,7 +95,7 @@ async function requestsFor(
     const name = `${invitationId} ${fingerprint}`
     const isWanted = terms.clusterId === clusterId && terms.adds === adds && terms.id === id
     if (!isWanted || terms.notAfter <= environment.wallMs() || found.has(name)) continue
-    const key = await keyDocument(client, terms.keyId)
+    const key = await readKey(client, terms.keyId)
     if (key?.status !== 'active' || !isSignedBy(terms, key)) continue
     found.set(name, { ...request, inviter: key.person })
   }

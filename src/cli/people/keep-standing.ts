@@ -1,26 +1,14 @@
 /** Proposes to renew the standing approvals that a change of people, keys or groups would stop. */
-import {
-  evaluateQuorum,
-  isActiveHuman,
-  minimumForStanding,
-  type Governed,
-  type Id,
-} from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { standingIfKnown } from '../../client/changes/index.js'
-import type { ChangeView } from '../../domain/queries/index.js'
-import { isStandingValid } from '../../domain/wording/review/index.js'
+import { findStoppedStanding, type Effects } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
 import { asDue, type Due } from '../standing/due.js'
 import { proposeRenewals, renewalLines, type Renewal } from '../standing/renew.js'
 import { escapeLine } from '../terminal-text.js'
 
-interface Removal {
+interface Removal extends Pick<Effects, 'after' | 'losers'> {
   readonly changeId: string
-  readonly after: Governed
-  /** The people who lose a key or a right. */
-  readonly losers: readonly Id[]
 }
 
 /** The removal has been proposed already, so no failure here may make its command fail. */
@@ -55,30 +43,11 @@ async function findStopped(
   session: Session,
   { changeId, after, losers }: Removal,
 ): Promise<readonly Due[]> {
-  if (losers.length === 0) return []
-  const client = await session.client()
-  const minimum = minimumForStanding((await session.cluster()).genesis.floor)
+  const [client, { genesis }] = [await session.client(), await session.cluster()]
   const due: Due[] = []
-  for (const view of (await standingIfKnown(client, {}))?.approvals ?? []) {
-    if (!isStandingValid(view) || !view.approvers.some((id) => losers.includes(id))) continue
-    if (keepsQuorum((await client.getChange(view.changeId)).value, after, minimum)) continue
+  for (const view of await findStoppedStanding(client, genesis, { after, losers })) {
     const why = `Change ${shortId(changeId)} would stop the standing approval ${escapeLine(view.name)}.`
     due.push(await asDue(client, view, why))
   }
   return due
-}
-
-function keepsQuorum(
-  { rules, activation }: ChangeView,
-  governed: Governed,
-  approversMin: number,
-): boolean {
-  if (activation === undefined) return false
-  const approvers = activation.counted.flatMap(({ person, keyId }) =>
-    isActiveHuman(governed.person(person)) && governed.key(keyId)?.status === 'active'
-      ? person
-      : [],
-  )
-  const tier = activation.tier === 'none' ? 'high' : activation.tier
-  return evaluateQuorum({ rules, tier, governed, approvers, approversMin }).reached
 }

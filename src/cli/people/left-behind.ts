@@ -1,14 +1,13 @@
 /** Lists what is still open of the keys that a change revokes, or whose person it suspends or removes. */
-import { openStates, type Governed, type PersonKey } from '../../core/approval/index.js'
+import type { Governed } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import type { Terms } from '../../client/api/invitations/index.js'
-import type { WhatIf } from '../../client/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
+import { canSign, isOpenInvitation, subjectText, type Effects } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { readRecords } from './invitation-records.js'
-import { subjectText } from './invitation-subject.js'
 
 interface Ending {
   /** The command that ends it. Null if the proposed change does. */
@@ -23,35 +22,19 @@ export interface LeftBehind {
 export async function findLeftBehind(
   session: Session,
   before: Governed,
-  governed: Governed,
-  whatIf: WhatIf,
+  { after, endedKeys, signedWithEnded }: Effects,
 ): Promise<LeftBehind> {
-  const keys = [...before.keys()].filter(({ keyId, status }) =>
-    governed.key(keyId)?.status === status
-      ? canSign(before, keyId) && !canSign(governed, keyId)
-      : status === 'active',
-  )
-  if (keys.length === 0) return { changes: [], invitations: [] }
-  const records = await Promise.all(keys.map(({ keyId }) => readRecords(session, { keyId })))
-  const changes: LeftBehind['changes'][number][] = []
-  for (const change of await changesSignedWith(session, keys)) {
-    const { changeId, title, state } = change
-    const isVoided = (await whatIf.predict(change)).effect === 'voided'
-    changes.push({
-      changeId,
-      title,
-      state,
-      command: isVoided ? null : endingCommand(change, governed),
-    })
-  }
+  const records = await Promise.all(endedKeys.map(({ keyId }) => readRecords(session, { keyId })))
   return {
-    changes,
+    changes: signedWithEnded.map(({ change, effect }) => ({
+      changeId: change.changeId,
+      title: change.title,
+      state: change.state,
+      command: effect === 'voided' ? null : endingCommand(change, after),
+    })),
     invitations: records
       .flatMap((found) => [...found.values()])
-      .filter(
-        ({ terms, withdrawal }) =>
-          !withdrawal && !(terms.adds === 'person' && before.person(terms.id)),
-      )
+      .filter((record) => isOpenInvitation(record, before))
       .map(({ terms }) => ({ ...terms, command: `countersign invite ${terms.id} --withdraw` })),
   }
 }
@@ -77,28 +60,6 @@ export function leftBehindLines({ changes, invitations }: LeftBehind): readonly 
       ]),
     ),
   ]
-}
-
-function canSign(governed: Governed, keyId: string): boolean {
-  const key = governed.key(keyId)
-  return key?.status === 'active' && governed.person(key.person)?.status === 'active'
-}
-
-/** Looks at all open changes, so that a thief cannot hide one among many. */
-async function changesSignedWith(
-  session: Session,
-  keys: readonly PersonKey[],
-): Promise<readonly ChangeView[]> {
-  const client = await session.client()
-  const { value: open } = await client.listChanges({ states: openStates })
-  const found: ChangeView[] = []
-  for (const { changeId, author, revision } of open) {
-    if (revision === 1 && !keys.some(({ person }) => person === author)) continue
-    const { value: change } = await client.getChange(changeId)
-    const signers = change.revisions.map(({ envelope }) => envelope.keyId)
-    if (keys.some(({ keyId }) => signers.includes(keyId))) found.push(change)
-  }
-  return found
 }
 
 /** Only an owner can withdraw a change, and a rejection ends it only as a veto. Suspending its author always does. */

@@ -3,7 +3,7 @@ import { serviceScopeOf } from '../../core/approval/index.js'
 import { isLoopback, splitAddress } from '../../base/address.js'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
-import { failure, usage } from '../../base/failures.js'
+import { usage } from '../../base/failures.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import type { ClusterDirectory, ClusterNode, CountersignClient } from '../../client/api/index.js'
 import {
@@ -14,7 +14,6 @@ import {
   isForHuman,
   signedTermsOf,
   signInvitation,
-  whyMayNotAdd,
   addsOnlyTrialKey,
   addsScopedService,
   type ClusterPins,
@@ -22,16 +21,13 @@ import {
   type Terms,
 } from '../../client/api/invitations/index.js'
 import { shortCode } from '../../core/signing/index.js'
-import {
-  readGovernance,
-  readNodes,
-  type Governance,
-} from '../../client/changes/governed-documents.js'
+import { readGovernance, readNodes } from '../../client/changes/governed-documents.js'
+import { refuseInviter, subjectText } from '../../tasks/people/index.js'
 import type { ClosedSecret } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine, plainStyle, shellWord } from '../terminal-text.js'
 import { sendRecord } from './invitation-records.js'
-import { invitedId, subjectOf, subjectText, type InvitationOptions } from './invitation-subject.js'
+import { invitedId, subjectOf, type InvitationOptions } from './invitation-subject.js'
 import { checkInvitedPrefixes } from './invited-prefixes.js'
 import { qrLines } from './qr-lines.js'
 import { idleAgentWarning } from './rights.js'
@@ -108,25 +104,6 @@ export async function showReaderLine(session: Session): Promise<void> {
 
 function pinsOf({ ca, restores }: ClusterDirectory, nodes: readonly ClusterNode[]): ClusterPins {
   return { nodes, caPins: certificatesIn(ca).map((one) => summaryOf(one).fingerprint), restores }
-}
-
-/** The nodes check this too, but only when the invited person has already run `join`. */
-function refuseInviter({ governed, standings }: Governance, inviter: string, terms: Terms): void {
-  const [author, key] = [governed.person(inviter), governed.key(terms.keyId)]
-  const canSign =
-    key?.person === inviter &&
-    key.status === 'active' &&
-    key.uses.includes('propose') &&
-    standings.get(key.keyId)?.state !== 'pending'
-  if (author?.status !== 'active' || !canSign) {
-    throw failure(
-      'TOKEN_REFUSED',
-      `This key cannot propose as ${inviter}, so it cannot invite.`,
-      'See `countersign people` for the state of your keys.',
-    )
-  }
-  const refusal = whyMayNotAdd(governed, author, terms)
-  if (refusal !== null) throw CountersignError.fromRefusal(refusal)
 }
 
 /** Prefers a page with TLS. Passkeys need that or the name localhost, and do not work at an IP address. */

@@ -24,7 +24,8 @@ import {
   type KeyRequest,
 } from '../../tasks/provisioning/index.js'
 import type { TextOptions } from '../shared-options.js'
-import { findPerson, keysByPurpose, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
+import { keysByPurpose } from '../../tasks/people/index.js'
+import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'
 import { findLoggedIn } from './logged-in.js'
 import { proposeIdentity } from './propose-identity.js'

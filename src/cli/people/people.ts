@@ -1,13 +1,9 @@
 import type { Command } from 'commander'
-import {
-  isTrialKey,
-  serviceScopeOf,
-  type Person,
-  type PersonKey,
-} from '../../core/approval/index.js'
+import { isTrialKey, type Person, type PersonKey } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { keyKindText } from '../../domain/wording/documents/index.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
+import { shownKeyState } from '../../tasks/people/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -91,12 +87,11 @@ function keyText(
 ): string {
   const kind = isTrialKey(key, owner) ? 'trial key' : keyKindText(key)
   const text = `${shortId(key.keyId)} (${key.uses.join(', ')}${kind === undefined ? '' : `; ${kind}`})`
-  if (key.status !== 'active') return style.dim(`${text} revoked`)
-  // A key that reports needs no acknowledgement, and a trial gives its own.
-  if (standing?.state === 'pending' && serviceScopeOf(owner) === undefined)
-    return `${text} ${style.yellow('pending: waits for `key ack`')}`
-  if (standing?.state !== 'waiting' || !key.uses.includes('approve')) return text
-  const { countsFrom } = standing
+  const state = shownKeyState(key, owner, standing)
+  if (state === 'revoked') return style.dim(`${text} revoked`)
+  if (state === 'pending') return `${text} ${style.yellow('pending: waits for `key ack`')}`
+  if (state === 'active') return text
+  const countsFrom = standing?.countsFrom
   const when = countsFrom === undefined ? 'after its cool-off' : `from ${timeText(countsFrom)}`
   return `${text} ${style.yellow(`can approve ${when}`)}`
 }

@@ -1,10 +1,9 @@
 import type { Command } from 'commander'
 import { isId, type Group } from '../../core/approval/index.js'
-import { putMembers } from '../../tasks/people/index.js'
+import { planGroups } from '../../tasks/people/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { nearest } from '../../base/nearest.js'
-import { titleOf } from '../../client/api/index.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { proposeIdentity, type IdentityPlan } from './propose-identity.js'
 import { findPerson, groupNamed } from './find-person.js'
@@ -53,16 +52,7 @@ function planOf(found: Governance, people: readonly string[], moves: Moves): Ide
   }
   const names = found.groups.map(({ name }) => name)
   return {
-    ops: [
-      ...[...created, ...joined].map((group) => putMembers(group, [...group.members, ...ids])),
-      ...left.map((group) =>
-        putMembers(
-          group,
-          group.members.filter((id) => !ids.includes(id)),
-        ),
-      ),
-    ],
-    title: titleOf({ reason: movesText(ids, moves) }) ?? '',
+    ...planGroups(ids, { joined, left, created }),
     remarks: create.flatMap((name) => {
       const near = nearest(name, names)
       return near === null ? [] : `${name} is a new group. Another has a similar name: ${near}.`
@@ -81,15 +71,4 @@ function newGroup({ governed }: Governance, name: string): Group {
   if (!isId(name)) throw usage(`"${name}" is not a valid group name.`, 'Use a-z, 0-9 and "-".')
   if (governed.group(name) === undefined) return { name, purpose: '', members: [] }
   throw badInput(`The group ${name} already exists.`, `To add people to it, use --join ${name}.`)
-}
-
-function movesText(ids: readonly string[], { join, leave, create }: Moves): string {
-  if (ids.length === 0) return `Create the group ${create.join(', ')}`
-  const [joins, leaves] = ids.length === 1 ? ['joins', 'leaves'] : ['join', 'leave']
-  const entered = [...join, ...create.map((name) => `the new group ${name}`)]
-  const parts = [
-    ...(entered.length === 0 ? [] : [`${joins} ${entered.join(', ')}`]),
-    ...(leave.length === 0 ? [] : [`${leaves} ${leave.join(', ')}`]),
-  ]
-  return `${ids.join(', ')} ${parts.join(' and ')}`
 }

@@ -1,15 +1,21 @@
 import type { CountersignClient } from '../../client/api/index.js'
-import { accountOfEmail, hasEmail } from '../../domain/wording/review/index.js'
+import { accountOfEmail } from '../../domain/wording/review/index.js'
 import type { Command } from 'commander'
-import { documentIn, privacy, type Genesis, type Person } from '../../core/approval/index.js'
+import type { Genesis, Person } from '../../core/approval/index.js'
 import { findLeaverSecrets } from '../../tasks/secret-exposure/index.js'
-import { agentsOf, planRemoval } from '../../tasks/people/index.js'
-import { reporterId } from '../../tasks/provisioning/index.js'
+import {
+  agentsOf,
+  lastingLoginText,
+  lostSponsorText,
+  planRemoval,
+  readerListsOf,
+} from '../../tasks/people/index.js'
+import { founderKeysOf, reporterId } from '../../tasks/provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { proposeIdentity } from './propose-identity.js'
-import { readerListsOf, findPerson, findSponsor, nameOf } from './find-person.js'
+import { findPerson, findSponsor, nameOf } from './find-person.js'
 import { handOver } from './hand-over.js'
 import { escapeLine } from '../terminal-text.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
@@ -41,7 +47,9 @@ export function define(command: Command, open: OpenSession): void {
           )
           return json
         }
-        const plan = { ...planRemoval(found, genesis, person, readers, to), report }
+        const removal = planRemoval(found, genesis, person, readers)
+        const sponsored = agentsOf(found, person.id).map((one) => sponsorLine(one, person.id, to))
+        const plan = { ...removal, remarks: [...sponsored, ...(removal.remarks ?? [])], report }
         if (to === undefined || agents.length === 0) return plan
         return { ...plan, followUp: (id: string) => handOver(session, { from: person.id, to }, id) }
       })
@@ -55,32 +63,28 @@ one change. The id cannot be used again. For a temporary absence use
 change gives those a new sponsor. One command approves both. It then names the
 secrets that they have seen, which you should rotate.`
 
-/** The nodes end a login only if they know its address. */
+function sponsorLine(agent: Person, from: string, to: string | undefined): string {
+  return to === undefined
+    ? `${lostSponsorText(agent)} Give it a new one: countersign person sponsor ${agent.id} <person>`
+    : `${from} is the sponsor of ${agent.id}. A second change hands it over to ${to}. --sponsor chooses who takes over.`
+}
+
 async function loginLines(client: CountersignClient, person: Person): Promise<string[]> {
-  const { id, kind } = person
-  if (kind !== 'human' || hasEmail(person)) return []
-  const { value: entries } = await client.list('/sys/readers/')
-  const { login } =
-    documentIn(
-      'readers',
-      entries.find(({ path }) => path === privacy.path),
-    ) ?? {}
-  if (login === undefined) return []
+  const text = await lastingLoginText(client, person)
+  if (text === undefined) return []
   return [
-    `${id} can still read by logging in, until ${login.issuer} removes them. To end that too: countersign person rename ${id} --account ${accountOfEmail('ADDRESS')}`,
+    `${text} To end that too: countersign person rename ${person.id} --account ${accountOfEmail('ADDRESS')}`,
   ]
 }
 
-/** Genesis names the founders, but not which of them ran `init`, nor where its files are now. */
-function founderLines({ governed }: Governance, genesis: Genesis, { id, kind }: Person): string[] {
-  if (kind !== 'human' || !genesis.people.some((one) => one.id === id)) return []
-  const hasFirstReporterKey = genesis.keys.some(
-    ({ person, keyId }) => person === reporterId && governed.key(keyId)?.status === 'active',
-  )
+function founderLines({ governed }: Governance, genesis: Genesis, person: Person): string[] {
+  const { id } = person
+  const keys = founderKeysOf(governed, genesis, person)
+  if (keys === undefined) return []
   return [
     `${id} is a founder. If ${id} ran \`init\`, replace the keys that it left in their folder (docs/guides/people.md#when-the-founder-leaves):`,
     '  ca.key.pem can issue node certificates. Unless the CA was replaced since, begin with: countersign certificate new-ca',
-    ...(hasFirstReporterKey
+    ...(keys.hasFirstReporterKey
       ? [
           `  ${reporterId}.key.pem can hold or roll back a rollout. If nothing reports with it: countersign key revoke ${reporterId}`,
         ]

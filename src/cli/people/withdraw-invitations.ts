@@ -1,8 +1,8 @@
 import { badInput } from '../../base/failures.js'
 import { signWithdrawal } from '../../client/api/invitations/index.js'
+import { subjectText } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
 import { readRecords, sendRecord } from './invitation-records.js'
-import { subjectText } from './invitation-subject.js'
 
 /** Ends every invitation for this person, program or node. It asks nothing first, because a new one is made as quickly. */
 export async function withdrawInvitations(session: Session, id: string): Promise<void> {

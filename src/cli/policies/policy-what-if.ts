@@ -11,6 +11,7 @@ import { counted } from '../../base/wording.js'
 import { readLevel } from '../../client/api/index.js'
 import { plainWords } from '../../domain/wording/review/index.js'
 import type { GovernanceSnapshot } from '../../domain/queries/index.js'
+import type { AffectedChange } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { failure, usage } from '../../base/failures.js'
@@ -18,13 +19,7 @@ import { readGovernance } from '../../client/changes/governed-documents.js'
 import { countOption, gather } from '../shared-options.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
 import type { Session } from '../session.js'
-import {
-  affectedJson,
-  affectedRows,
-  predictChanges,
-  openWhatIf,
-  type AffectedChange,
-} from './affected-changes.js'
+import { affectedJson, affectedRows, openWhatIf } from './affected-changes.js'
 import { adviceOnGroupOfRule } from '../people/missing-group.js'
 import { warnOfOrigin } from './printed-policy.js'
 
@@ -64,11 +59,9 @@ export function define(command: Command, open: OpenSession): void {
       )
 
       const whatIf = await openWhatIf(session, now, then)
-      const waiting = await predictChanges(session, whatIf, { states: openStates })
-      const passed = await predictChanges(session, whatIf, {
-        states: ['ACTIVE'],
-        limit: options.past,
-      })
+      const progress = (text: string): void => output.progress(text)
+      const waiting = await whatIf.predictAll({ states: openStates }, progress)
+      const passed = await whatIf.predictAll({ states: ['ACTIVE'], limit: options.past }, progress)
       if (refused !== null) {
         output.warn(
           `The cluster would refuse this edit: ${escapeLine(plainWords(refused.message))} (${refused.code})`,

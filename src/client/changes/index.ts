@@ -63,7 +63,7 @@ export {
   type ClusterAccess,
   type Reviewed,
 } from './verified-diff.js'
-export { WhatIf } from './what-if.js'
+export { WhatIf, type AffectedChange } from './what-if.js'
 export { mayQuote, readReadership, readRestrictions } from './restrictions.js'
 export { quoteSources } from './promoted-reasons.js'
 export { isReplaceable } from './replacement.js'

@@ -19,7 +19,8 @@ import {
   type Outlook,
 } from '../../domain/queries/index.js'
 import { isSuspect, plainWritesOf } from '../../domain/risk/index.js'
-import { openRevision, type CountersignClient } from '../api/index.js'
+import { openRevision, type ChangesQuery } from '../api/index.js'
+import type { ClusterReads } from '../api/internal.js'
 
 interface Question {
   readonly clusterId: string
@@ -28,14 +29,34 @@ interface Question {
   readonly after: GovernanceSnapshot
 }
 
+export interface AffectedChange extends Outlook {
+  readonly change: ChangeView
+}
+
 export class WhatIf {
-  readonly #client: CountersignClient
+  readonly #client: ClusterReads
   readonly #question: Question
   readonly #lists = new Map<string, readonly EntryView[]>()
 
-  constructor(client: CountersignClient, question: Question) {
+  constructor(client: ClusterReads, question: Question) {
     this.#client = client
     this.#question = question
+  }
+
+  async predictAll(
+    query: ChangesQuery,
+    progress?: (text: string) => void,
+  ): Promise<AffectedChange[]> {
+    const { value: listed } = await this.#client.listChanges(query)
+    const predicted: AffectedChange[] = []
+    // Read one change at a time, to keep the load on the cluster low.
+    for (const { changeId } of listed) {
+      progress?.(`read ${predicted.length} of ${listed.length} changes`)
+      const { value: change } = await this.#client.getChange(changeId)
+      // It may have been closed since it was listed.
+      if (change.closed === undefined) predicted.push({ change, ...(await this.predict(change)) })
+    }
+    return predicted
   }
 
   async predict(change: ChangeView): Promise<Outlook> {

@@ -25,6 +25,8 @@ export interface IdentityChange {
   readonly title: string
   /** Notes to show before signing. */
   readonly remarks?: readonly string[]
+  /** The alternative to suggest if too few approvers would be left. */
+  readonly otherwise?: string
 }
 
 /** Returns how long the change waits after approval because it loosens the rules. Undefined if it is not delayed. */
@@ -45,6 +47,10 @@ export function delayOf(
   )
   const [longest] = delays.sort((a, b) => durationMs(b) - durationMs(a))
   return longest === undefined || durationMs(longest) === 0 ? undefined : longest
+}
+
+export function delayText(delay: Duration): string {
+  return `This change gives somebody more rights, so it takes effect ${delay} after it is approved.`
 }
 
 export function documentsOf(ops: readonly ProposedOp[]): readonly GovernedDocument[] {

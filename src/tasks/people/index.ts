@@ -4,8 +4,20 @@ export {
   activeKeysOf,
   putMembers,
   documentsOf,
-  delayOf,
+  delayText,
   type IdentityChange,
 } from './identity-change.js'
-export { agentsOf, planHandover, type Handover } from './plan-handover.js'
-export { planRemoval } from './plan-removal.js'
+export { agentsOf, lostSponsorText, planHandover, type Handover } from './plan-handover.js'
+export { lastingLoginText, planRemoval, readerListsOf } from './plan-removal.js'
+export { planGroups } from './plan-groups.js'
+export { keysByPurpose, planRevocation, shownKeyState, type Revocation } from './keys.js'
+export { canSign, findEffects, type Effects } from './effects.js'
+export { findStoppedStanding } from './stopped-standing.js'
+export {
+  isOpenInvitation,
+  readKey,
+  refuseInviter,
+  subjectText,
+  verifyRecords,
+  type RecordsQuery,
+} from './invitations.js'

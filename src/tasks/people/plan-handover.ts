@@ -14,6 +14,10 @@ export function agentsOf({ people }: Governance, id: string): readonly Person[] 
   )
 }
 
+export function lostSponsorText({ id, sponsor = '' }: Person): string {
+  return `${id} will not be able to propose, because ${sponsor} is its sponsor.`
+}
+
 export function planHandover(found: Governance, { from, to }: Handover): IdentityChange {
   const { governed } = found
   const agents = agentsOf(found, from)

@@ -1,5 +1,9 @@
 /** Plans the removal of a person: their record, their keys and their groups. */
-import type { Genesis, Person } from '../../core/approval/index.js'
+import { documentIn, privacy, type Genesis, type Person } from '../../core/approval/index.js'
+import { listOf, membersOf } from '../../base/unknown-json.js'
+import { valueOf } from '../../client/api/index.js'
+import type { ClusterReads } from '../../client/changes/index.js'
+import { hasEmail } from '../../domain/wording/review/index.js'
 import { putPerson, revokeKey, type Governance } from '../../client/changes/governed-documents.js'
 import {
   activeKeysOf,
@@ -15,7 +19,6 @@ export function planRemoval(
   genesis: Genesis,
   person: Person,
   readers: readonly string[],
-  sponsor: string | undefined,
 ): IdentityChange & { readonly json: object } {
   const { id } = person
   const keys = activeKeysOf(found, person)
@@ -39,11 +42,6 @@ export function planRemoval(
     ops,
     title: `Remove ${id}`,
     remarks: [
-      ...agents.map((agent) =>
-        sponsor !== undefined
-          ? `${id} is the sponsor of ${agent.id}. A second change hands it over to ${sponsor}. --sponsor chooses who takes over.`
-          : `${agent.id} will not be able to propose, because ${id} is its sponsor. Give it a new one: countersign person sponsor ${agent.id} <person>`,
-      ),
       ...kept.map(
         ({ name }) =>
           `${id} stays listed in ${name}. That group has a veto, so leaving it would delay this change. A removed person cannot use the veto.`,
@@ -73,4 +71,32 @@ function policiesCheckedBy({ governed }: Governance, id: string): readonly strin
       document.rules.some(({ checks }) => checks?.some(({ by }) => by.includes(id))),
     )
     .map(({ name }) => name)
+}
+
+const readersPrefix = '/sys/readers/'
+
+/** Returns the names of the reader lists that contain this person (docs/operating/read-access.md). */
+export async function readerListsOf(
+  client: ClusterReads,
+  person: string,
+): Promise<readonly string[]> {
+  const { value } = await client.list(readersPrefix)
+  return value
+    .filter(({ content }) => listOf(membersOf(valueOf(content))['people']).includes(person))
+    .map(({ path }) => path.slice(readersPrefix.length))
+}
+
+/** The nodes end a login only if they know its address. Returns a warning if this person's would go on. */
+export async function lastingLoginText(
+  client: ClusterReads,
+  person: Person,
+): Promise<string | undefined> {
+  if (person.kind !== 'human' || hasEmail(person)) return undefined
+  const { value: entries } = await client.list(readersPrefix)
+  const { login } =
+    documentIn(
+      'readers',
+      entries.find(({ path }) => path === privacy.path),
+    ) ?? {}
+  return login && `${person.id} can still read by logging in, until ${login.issuer} removes them.`
 }

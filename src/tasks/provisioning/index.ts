@@ -140,3 +140,4 @@ export {
 } from './default-emergencies.js'
 export { clusterFileText } from './cluster-folder.js'
 export { enrolledClusterNode } from './enrolment.js'
+export { founderKeysOf } from './founder-keys.js'

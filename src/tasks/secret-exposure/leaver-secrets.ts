@@ -2,10 +2,7 @@
 import {
   isPrivacy,
   readSealedFor,
-  restrictionsAgainst,
-  serviceRecordsOf,
   isWithin,
-  type Id,
   type Path,
   type ServiceRecord,
 } from '../../core/approval/index.js'
@@ -14,32 +11,19 @@ import { shellWord } from '../../base/shell-word.js'
 import { readRestrictions, type AuthorAccess } from '../../client/changes/index.js'
 import { chooseRecipients } from '../../client/api/in-browser.js'
 import type { SealedContent } from '../../client/api/index.js'
-import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
-import { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
+import {
+  laterReadsText,
+  searchSecrets,
+  secretsSeenBy,
+  seenReasons,
+  type Leaver,
+} from './seen-secrets.js'
 
 type LeaverAccess = Pick<AuthorAccess, 'client' | 'cluster' | 'author'>
 
-export interface Leaver {
-  readonly name: string
-  readonly ids: readonly Id[]
-  /** Their pipelines and AI agents, whose secrets they may have supplied. */
-  readonly agents?: readonly Id[]
-  /** The folders that are deleted with it. */
-  readonly folders?: readonly string[]
-}
-
-const reasons = {
-  known: 'has seen it',
-  possible: `may have seen it: they had only ${alikeSecretText}. Rotate it unless you know that the two were made separately`,
-  pipeline: 'sponsors a pipeline or AI agent that sealed it, now or earlier',
-  plain: 'may have read it: the history has a plain value that may be the same',
-  unknown: 'may have seen it: some of its history is restricted, or could not be read',
-  former: 'has seen only a value of another length: rotate it if a part of that has stayed',
-} as const
-
 interface SeenSecret {
   readonly path: Path
-  readonly why: keyof typeof reasons
+  readonly why: keyof typeof seenReasons
   /** Null if no service is left to seal it for, or its key is external. */
   readonly command: string | null
 }
@@ -82,13 +66,11 @@ export async function findLeaverSecrets(
     lines: [
       ...heading,
       ...secrets.flatMap(({ path, why, command }) => [
-        `  ${path}: ${name} ${reasons[why]}.`,
+        `  ${path}: ${name} ${seenReasons[why]}.`,
         `    ${command ?? 'Replace or revoke it in the system that checks it. Others may use the same secret.'}`,
       ]),
       ...gaps,
-      (await asked)
-        ? `The cluster is private, so ${name} can read nothing more once they are removed. They keep what they have copied.`
-        : `Without a key, ${name} can still read every unrestricted value and its history from a node or edge within reach. That includes old ciphertexts, so a copy of a service's identity opens all that was ever sealed for it there.`,
+      laterReadsText(name, await asked),
     ],
   }
 }
@@ -106,53 +88,23 @@ async function search(
   leaver: Leaver,
 ): Promise<{ readonly secrets: readonly SeenSecret[]; readonly gaps: readonly string[] }> {
   const signal = AbortSignal.timeout(searchMs)
-  const [client, { clusterId, genesis }] = [await access.client(), await access.cluster()]
-  const { value: entries } = await client.list('/', { reader: 'tree', signal })
-  const documents = decodeEntries(
-    entries.filter(({ path }) => /^\/sys\/(people|groups|services|readers)\//.test(path)),
-  )
-  const governed = governedAfter(genesis, documents)
-  const services = serviceRecordsOf(governed.people(), valuesOf(documents, 'service'))
-  // The two names of a renamed service have one identity, so each opens what is sealed for the other.
-  const keys = services.flatMap(
-    ({ name, recipient }) => (leaver.ids.includes(name) && recipient) || [],
-  )
-  const twins = services.flatMap(({ name, recipient = '' }) =>
-    keys.includes(recipient) ? name : [],
-  )
-  const holder = { ...leaver, ids: [...leaver.ids, ...twins] }
-  const staying = services.filter(
+  const [client, cluster] = [await access.client(), await access.cluster()]
+  const found = await searchSecrets(client, { ...cluster, signal })
+  const staying = found.services.filter(
     ({ name, status }) => status !== 'removed' && !leaver.ids.includes(name),
   )
-  const sealed = entries.flatMap(({ path, content }) =>
-    content.kind === 'sealed' ? { path, content } : [],
-  )
-  const exposures = await whoHasSeen(client, sealed, { clusterId, signal })
-  const secrets = sealed.flatMap(({ path, content }, at) => {
-    const why = exposures[at] && whySeen(exposures[at], holder)
-    const command = isWithin(leaver.folders, path) ? null : rotationOf(path, content, staying)
-    return why === undefined ? [] : { path, why, command }
-  })
-  const hidden = restrictionsAgainst(
-    { ...governed, readers: valuesOf(documents, 'readers') },
-    (await access.author()).person,
-  ).flatMap(({ paths }) => paths)
+  const secrets = secretsSeenBy(found, leaver).map(({ path, content, why }) => ({
+    path,
+    why,
+    command: isWithin(leaver.folders, path) ? null : rotationOf(path, content, staying),
+  }))
+  const hidden = found.hiddenFrom((await access.author()).person)
   const gaps = [
     hidden.length > 0 &&
       `You may not read ${hidden.join(', ')}, so secrets may be missing here. Let one of their readers run \`countersign sealed list\`.`,
     signal.aborted && 'The search ran out of time. `countersign sealed list` searches for longer.',
   ]
   return { secrets, gaps: gaps.filter((gap) => gap !== false) }
-}
-
-function whySeen(seen: Exposure, { ids, agents = [] }: Leaver): SeenSecret['why'] | undefined {
-  const has = (list: readonly Id[], some = ids): boolean => some.some((id) => list.includes(id))
-  if (has(seen.knownTo)) return 'known'
-  if (has(seen.maybeKnownTo)) return 'possible'
-  if (has([...seen.knownTo, ...seen.maybeKnownTo], agents)) return 'pipeline'
-  if (seen.wasPlain) return 'plain'
-  if (!seen.isHistoryComplete) return 'unknown'
-  return has(seen.formerlyKnownTo, [...ids, ...agents]) ? 'former' : undefined
 }
 
 /**

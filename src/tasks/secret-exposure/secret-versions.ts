@@ -5,7 +5,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { openRevision } from '../../domain/wording/review/index.js'
-import type { CountersignClient } from '../../client/api/index.js'
+import type { ClusterReads } from '../../client/changes/index.js'
 
 export interface Version {
   readonly content: EntryView['content']
@@ -26,7 +26,8 @@ interface Proposed extends Version {
   readonly index: number
 }
 
-export type HistoryClient = Pick<CountersignClient, 'history' | 'listChanges' | 'getChange'>
+/** Its lists must have all paths of each change. */
+export type HistoryClient = Pick<ClusterReads, 'history' | 'listChanges' | 'getChange'>
 
 /** A node limits the concurrent requests of one caller. */
 export const pathsAtOnce = 4

@@ -6,7 +6,7 @@ import { holderOf, termsBytes } from './terms.js'
 export async function signInvitation(
   cluster: ClusterPins,
   offer: Omit<Terms, 'keyId'>,
-  signer: AsyncSigner,
+  signer: Pick<AsyncSigner, 'keyId' | 'sign'>,
 ): Promise<MemberInvitation> {
   const secret = new Uint8Array(randomBytes(32))
   const terms = { ...offer, keyId: signer.keyId }

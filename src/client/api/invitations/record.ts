@@ -12,7 +12,7 @@ export interface InvitationRecord {
 
 export async function signWithdrawal(
   terms: SignedTerms,
-  signer: AsyncSigner,
+  signer: Pick<AsyncSigner, 'keyId' | 'sign'>,
 ): Promise<InvitationRecord> {
   const signature = toBase64(await signer.sign(withdrawalBytes(terms)))
   return { terms, withdrawal: { keyId: signer.keyId, signature } }

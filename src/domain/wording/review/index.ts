@@ -237,6 +237,7 @@ export {
 } from './trial-texts.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
+export { outlookText } from './outlook.js'
 export { groupApprovals, missingApprovals, needText, lackingText } from './approvals.js'
 export { approvedText } from './approved-text.js'
 export { whyNotCounted } from './why-not-counted.js'

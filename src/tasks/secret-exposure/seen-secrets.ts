@@ -1,0 +1,110 @@
+/** Searches the history of all secrets once, and tells from that which of them somebody has seen. */
+import {
+  restrictionsAgainst,
+  serviceRecordsOf,
+  type Genesis,
+  type Hex32,
+  type Id,
+  type Path,
+  type ServiceRecord,
+} from '../../core/approval/index.js'
+import type { SealedContent } from '../../client/api/index.js'
+import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
+import type { ClusterReads } from '../../client/changes/index.js'
+import { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
+
+export interface Leaver {
+  readonly name: string
+  readonly ids: readonly Id[]
+  /** Their pipelines and AI agents, whose secrets they may have supplied. */
+  readonly agents?: readonly Id[]
+  /** The folders that are deleted with it. */
+  readonly folders?: readonly string[]
+}
+
+/** Each follows the name of the person. */
+export const seenReasons = {
+  known: 'has seen it',
+  possible: `may have seen it: they had only ${alikeSecretText}. Rotate it unless you know that the two were made separately`,
+  pipeline: 'sponsors a pipeline or AI agent that sealed it, now or earlier',
+  plain: 'may have read it: the history has a plain value that may be the same',
+  unknown: 'may have seen it: some of its history is restricted, or could not be read',
+  former: 'has seen only a value of another length: rotate it if a part of that has stayed',
+} as const
+
+interface ExposedSecret {
+  readonly path: Path
+  readonly content: SealedContent
+  readonly exposure: Exposure
+}
+
+export interface SecretSearch {
+  readonly secrets: readonly ExposedSecret[]
+  readonly services: readonly ServiceRecord[]
+  /** Returns the restricted paths that this person may not read, and so has not searched. */
+  readonly hiddenFrom: (person: Id | null) => readonly string[]
+}
+
+export async function searchSecrets(
+  client: ClusterReads,
+  {
+    clusterId,
+    genesis,
+    signal,
+  }: { readonly clusterId: Hex32; readonly genesis: Genesis; readonly signal: AbortSignal },
+): Promise<SecretSearch> {
+  const { value: entries } = await client.list('/', { reader: 'tree', signal })
+  const documents = decodeEntries(
+    entries.filter(({ path }) => /^\/sys\/(people|groups|services|readers)\//.test(path)),
+  )
+  const governed = governedAfter(genesis, documents)
+  const sealed = entries.flatMap(({ path, content }) =>
+    content.kind === 'sealed' ? { path, content } : [],
+  )
+  const exposures = await whoHasSeen(client, sealed, { clusterId, signal })
+  const restricted = { ...governed, readers: valuesOf(documents, 'readers') }
+  return {
+    secrets: sealed.flatMap((one, at) =>
+      exposures[at] ? { ...one, exposure: exposures[at] } : [],
+    ),
+    services: serviceRecordsOf(governed.people(), valuesOf(documents, 'service')),
+    hiddenFrom: (person) => restrictionsAgainst(restricted, person).flatMap(({ paths }) => paths),
+  }
+}
+
+export function secretsSeenBy(
+  { secrets, services }: SecretSearch,
+  leaver: Leaver,
+): readonly (ExposedSecret & { readonly why: keyof typeof seenReasons })[] {
+  // The two names of a renamed service have one identity, so each opens what is sealed for the other.
+  const keys = services.flatMap(
+    ({ name, recipient }) => (leaver.ids.includes(name) && recipient) || [],
+  )
+  const twins = services.flatMap(({ name, recipient = '' }) =>
+    keys.includes(recipient) ? name : [],
+  )
+  const holder = { ...leaver, ids: [...leaver.ids, ...twins] }
+  return secrets.flatMap((secret) => {
+    const why = whySeen(secret.exposure, holder)
+    return why === undefined ? [] : { ...secret, why }
+  })
+}
+
+function whySeen(
+  seen: Exposure,
+  { ids, agents = [] }: Leaver,
+): keyof typeof seenReasons | undefined {
+  const has = (list: readonly Id[], some = ids): boolean => some.some((id) => list.includes(id))
+  if (has(seen.knownTo)) return 'known'
+  if (has(seen.maybeKnownTo)) return 'possible'
+  if (has([...seen.knownTo, ...seen.maybeKnownTo], agents)) return 'pipeline'
+  if (seen.wasPlain) return 'plain'
+  if (!seen.isHistoryComplete) return 'unknown'
+  return has(seen.formerlyKnownTo, [...ids, ...agents]) ? 'former' : undefined
+}
+
+export function laterReadsText(name: string, isPrivate: boolean): string {
+  return isPrivate
+    ? `The cluster is private, so ${name} can read nothing more once they are removed. They keep what they have copied.`
+    : `Without a key, ${name} can still read every unrestricted value and its history from a node or edge within reach. That includes old ciphertexts, so a copy of a service's identity opens all that was ever sealed for it there.`
+}
