@@ -1,5 +1,6 @@
 import { features } from '../../core/approval/index.js'
 import { parseAddress } from '../../base/address.js'
+import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { pageUrlOf } from '../node/config/index.js'
 import { asJson, canonicalText } from '../../core/signing/index.js'
@@ -11,6 +12,7 @@ import {
   readInvitations,
 } from '../storage/index.js'
 import { servesLogToAll, Callers, RateLimit } from '../api/access/index.js'
+import type { InvitationsAnswer } from '../api/admin/index.js'
 import type { Engine } from './engine.js'
 import { readExampleKeys } from './example.js'
 import { loginsOf, pagePortOf } from './page.js'
@@ -149,7 +151,16 @@ export async function startPorts(
     connectionsMax: connections.status,
     config: config.http.config,
     askNode,
-    join: { mailbox: requests, passOn: passOn('handIn') },
+    join: {
+      mailbox: requests,
+      passOn: passOn('handIn'),
+      invitations: {
+        record: (json) => mailbox.record(json),
+        records: (query) => mailbox.records(query),
+        passOn: passOn('record'),
+        pins: () => ownPins(config, statusPort, ca()),
+      },
+    },
     logins,
     ...definedFields({ page: pagePortOf(parts) }),
     messages: {
@@ -169,6 +180,18 @@ export async function startPorts(
   opened.statusUrl = status.url
   stopOrder.set('status', () => status.close())
   return { clientAddress: api.address, statusUrl: status.url }
+}
+
+/** A node knows only its own status port. A client learns the other members from it. */
+function ownPins(
+  { nodeId: id, advertise: { client } }: NodeParts['config'],
+  statusPort: number,
+  ca: string,
+): InvitationsAnswer['pins'] {
+  return {
+    nodes: [{ id, client, status: client.replace(/\d+$/, String(statusPort)) }],
+    caPins: certificatesIn(ca).map((one) => summaryOf(one).fingerprint),
+  }
 }
 
 function warnOnceRestricted(node: Engine['node'], log: NodeParts['log']): void {

@@ -28,6 +28,8 @@ export const notMeasured: Readonly<Record<string, string>> = {
   'Invitations.LeaveCertificate': 'checks one certificate against a bounded mailbox',
   'Invitations.Record': 'checks two signatures, and writes a list that is bounded for each key',
   'Invitations.ListRecords': 'filters that list in memory',
+  'POST /invitations': 'does what Invitations.Record does',
+  'GET /invitations': 'does what Invitations.ListRecords does',
   'Trials.Lease': 'needs a service that has joined, and reads the open changes in paced steps',
   peerRecords: 'writes one small file when a member comes back on an older disk',
   tracing: 'is off unless a collector is configured, and works by the request',

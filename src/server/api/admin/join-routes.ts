@@ -1,12 +1,17 @@
-/** What the page needs to let somebody in: the mailbox of requests to join, and a person's passkeys. */
+/** What the page needs to let somebody in: invitations, the mailbox of requests to join, and a person's passkeys. */
 import type { FastifyInstance } from 'fastify'
-import type { SignedRequest } from '../../../client/api/invitations/index.js'
+import type {
+  ClusterPins,
+  InvitationRecord,
+  SignedRequest,
+} from '../../../client/api/invitations/index.js'
 import { copyKeyDescription } from '../../../core/signing/index.js'
 import { pageOnly, withQuery, type RouteRow } from '../http/index.js'
 import {
   governedIn,
   requestTextMax,
   type JoinRequests,
+  type Mailbox,
   type RequestsQuery,
 } from '../invitations/index.js'
 import type { ReaderOf } from './page-reader.js'
@@ -16,12 +21,27 @@ export interface JoinPort {
   readonly mailbox: JoinRequests
   /** Hands a request to the other nodes, because a browser reaches only this one. It never fails. */
   readonly passOn: (request: SignedRequest) => void
+  readonly invitations: Pick<Mailbox, 'record' | 'records'> & {
+    readonly passOn: (record: InvitationRecord) => void
+    readonly pins: () => InvitationsAnswer['pins']
+  }
+}
+
+export interface InvitationsAnswer {
+  /** What a new invitation says of the cluster, so that it works in a terminal too. */
+  readonly pins: Omit<ClusterPins, 'restores'>
+  /** Each is JSON, which the reader verifies. */
+  readonly records: readonly string[]
 }
 
 export const joinRoutes: readonly RouteRow[] = [
   {
     path: '/join-requests',
     what: 'requests to join that nobody has proposed yet; query: person, id. POST: hand one in',
+  },
+  {
+    path: '/invitations?keyId=<id>',
+    what: 'the invitations that one key has signed. POST: note or withdraw one',
   },
   { path: '/passkeys?person=<id>', what: 'the passkeys of one person' },
 ]
@@ -70,6 +90,25 @@ export function addJoinRoutes(
       const { rivals } = await port.mailbox.handIn(body)
       port.passOn(body)
       return { rivals }
+    },
+  )
+  const { invitations } = port
+  server.get<{ Querystring: { readonly keyId?: string } }>(
+    '/invitations',
+    withQuery(pageOnly, { keyId: { type: 'string', pattern: '^[0-9a-f]{64}$' } }),
+    (request): InvitationsAnswer => {
+      readerOf(request).node.refuseOutsider()
+      const records = invitations.records(request.query).map((one) => JSON.stringify(one))
+      return { pins: invitations.pins(), records }
+    },
+  )
+  server.post<{ Body: InvitationRecord }>(
+    '/invitations',
+    { ...senderChecks(messages, readerOf), bodyLimit: requestTextMax, config: pageOnly },
+    async ({ body }) => {
+      await invitations.record(body)
+      invitations.passOn(body)
+      return {}
     },
   )
 }

@@ -136,6 +136,8 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
           'POST /login/verify',
           'GET /join-requests',
           'POST /join-requests',
+          'GET /invitations',
+          'POST /invitations',
           'POST /messages',
           'POST /reports',
           'POST /v1/metrics',
