@@ -69,19 +69,20 @@ async function request<T>(
     headers.set('countersign-index', String(currentRevision()))
     const response = await fetch(addressOf(path), { ...init, headers })
     if (response.ok) return { kind: 'ready', value: await read(response) }
-    return { kind: 'failed', failure: await failureIn(response) }
+    return { kind: 'failed', failure: await failureIn(response, init.method === undefined) }
   } catch {
     return { kind: 'failed', failure: unreachable }
   }
 }
 
 /** A refusal may come from a proxy in front of the node. */
-async function failureIn(response: Response): Promise<Failure> {
+async function failureIn(response: Response, isRead: boolean): Promise<Failure> {
   const body = (await response.json().catch(() => null)) as { readonly error?: Failure } | null
   if (typeof body?.error?.code === 'string') {
     const { error } = body
     if (error.details?.isPrivate === true) refusals.set(refusals.get() + 1)
-    return error.code === 'TOKEN_REFUSED' ? { ...error, message: foreignToken } : error
+    // A refused invitation has the same code.
+    return isRead && error.code === 'TOKEN_REFUSED' ? { ...error, message: foreignToken } : error
   }
   const { status } = response
   if (status >= 500) return unreachable
