@@ -102,6 +102,8 @@ const innerDoors = [
   '^src/tasks/pipeline-gate/(read-record|revoked-images)\\.ts$',
   // The page loads the index of this folder, and cannot write files.
   '^src/tasks/evidence/evidence-folder\\.ts$',
+  // The page names these keys too, and the index of their folder loads a node's storage.
+  '^src/tasks/provisioning/founder-keys\\.ts$',
   '^src/domain/formats/settings/formats\\.ts$',
   // `exec` loads the YAML parser only for a file that needs it.
   '^src/domain/formats/documents/read-document\\.ts$',

@@ -39,6 +39,7 @@ const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
 const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
 const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
+const People = onDemand(async () => (await import('./people/people.js')).People)
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
 const JoinByLogin = onDemand(async () => (await import('./login/join-by-login.js')).JoinByLogin)
 const Add = onDemand(async () => (await import('./join/propose-request.js')).ProposeRequest)
@@ -114,7 +115,7 @@ function View({ route }: { readonly route: Route }) {
     case 'invitation':
       return <Join key={route.id} token={route.id} />
     case 'people':
-      return null
+      return <People query={route.query} />
     case 'add':
       return <Add key={location.hash} query={route.query} />
     case 'verify':

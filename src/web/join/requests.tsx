@@ -1,8 +1,10 @@
 /** Requests to join that nobody has proposed yet, among what waits for a person. */
 import { asksText, type JoinRequestRow } from '../../client/api/invitations/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
 import { useAnswer } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { useBeat } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 
@@ -24,30 +26,32 @@ export function useJoinRequests(person: string | undefined): readonly JoinReques
 
 export function JoinRequest({ row }: { readonly row: JoinRequestRow }) {
   const { adds, id, inviter, shortCode, isContested, email } = row
-  if (email !== undefined) {
-    return (
-      <Notice tone={isContested ? 'warn' : undefined}>
-        <strong>{id}</strong> asks to join after a login as {email}.{' '}
-        {isContested && 'Another request has the same id or address. '}
-        <a href={linkTo(['add'], { id, code: shortCode })}>Choose the groups and propose it</a>
-      </Notice>
-    )
-  }
   return (
     <Notice tone={isContested ? 'warn' : undefined}>
-      <strong>{id}</strong> {asksText(row)}, invited by {inviter}. Fingerprint{' '}
-      <code>{shortCode}</code>.{' '}
-      {isContested && 'There is another request for this id, and at most one is real. '}
-      {adds === 'node' ? (
-        <>
-          Compare the fingerprint, then run <code>countersign node add {id}</code> where the CA's
-          key is.
-        </>
-      ) : (
-        <a href={linkTo(['add'], { id, code: shortCode })}>
-          Compare the fingerprint and propose it
-        </a>
-      )}
+      <div class="people-request">
+        {email === undefined ? (
+          <p>
+            <strong>{id}</strong> {escapeLine(asksText(row))}, invited by {inviter}. Fingerprint{' '}
+            <code>{shortCode}</code>.{' '}
+            {isContested && 'There is another request for this id, and at most one is real.'}
+          </p>
+        ) : (
+          <p>
+            <strong>{id}</strong> asks to join after a login as <UserText of={email} />.{' '}
+            {isContested && 'Another request has the same id or address.'}
+          </p>
+        )}
+        {adds === 'node' ? (
+          <p>
+            Compare the fingerprint, then run <code>countersign node add {id}</code> where the CA's
+            key is.
+          </p>
+        ) : (
+          <a class="button" href={linkTo(['add'], { id, code: shortCode })}>
+            {email === undefined ? 'Compare the fingerprint' : 'Choose the groups'} and propose it
+          </a>
+        )}
+      </div>
     </Notice>
   )
 }

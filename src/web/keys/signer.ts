@@ -135,15 +135,20 @@ export interface Submitted {
 /** Signs a message. `coveredBy` transforms the bytes before signing. Rejects if a passkey is not touched. */
 export async function signed(
   { type, bytes }: Pick<Composed<object>, 'type' | 'bytes'>,
-  { privateKey, passkey, keyId }: Signer,
+  signer: Signer,
   coveredBy = (message: Uint8Array): Uint8Array => message,
 ): Promise<Json> {
-  const covered = coveredBy(pae(type, bytes))
-  const signature =
-    passkey === undefined
-      ? new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, covered as BufferSource))
-      : await signWithPasskey(passkey, covered, currentFeatureLevel() ?? featureLevelMax)
-  return envelopeToJson({ type, body: bytes, signature, keyId })
+  const signature = await signatureOf(coveredBy(pae(type, bytes)), signer)
+  return envelopeToJson({ type, body: bytes, signature, keyId: signer.keyId })
+}
+
+export async function signatureOf(
+  bytes: Uint8Array,
+  { privateKey, passkey }: Signer,
+): Promise<Uint8Array> {
+  return passkey === undefined
+    ? new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, bytes as BufferSource))
+    : signWithPasskey(passkey, bytes, currentFeatureLevel() ?? featureLevelMax)
 }
 
 export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {

@@ -4,6 +4,7 @@ import { documentIn } from '../../core/approval/index.js'
 import { proposalOfLogin, type OpenedLoginRequest } from '../../client/api/invitations/index.js'
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
+import { GroupChoices } from '../people/group-choices.js'
 import { editOf } from '../values/edits.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled } from '../settled.js'
@@ -56,11 +57,6 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
           title,
           idToken: request.signed.idToken,
         }
-        const toggle = (name: string): void => {
-          setChosen(
-            chosen.includes(name) ? chosen.filter((one) => one !== name) : [...chosen, name],
-          )
-        }
         return isDone ? (
           <ConfirmedKey.Provider value={request.keyId}>
             <ProposalForm {...{ fixed, edits }} isFixed>
@@ -70,21 +66,7 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
         ) : (
           <div class="panel stack">
             {intro}
-            <div class="stack" role="group" aria-label="Groups">
-              <p>
-                Choose the groups of {request.person}. Without one, they cannot propose or approve.
-              </p>
-              {groups.map(({ name }) => (
-                <label key={name} class="choice">
-                  <input
-                    type="checkbox"
-                    checked={chosen.includes(name)}
-                    onChange={() => toggle(name)}
-                  />{' '}
-                  {name}
-                </label>
-              ))}
-            </div>
+            <GroupChoices {...{ groups, chosen }} choose={setChosen} />
             <p class="buttons">
               <button type="button" class="first" onClick={() => setDone(true)}>
                 Continue

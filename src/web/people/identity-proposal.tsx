@@ -1,0 +1,160 @@
+/** Proposes a change of people, keys or groups, after showing what it does to open changes, switches and approvers. */
+import type { ComponentChildren } from 'preact'
+import { checkAuthorByRules, effectiveRules, type Person } from '../../core/approval/index.js'
+import type { AffectedChange } from '../../client/changes/index.js'
+import { escapeLine, outlookText, plainWords } from '../../domain/wording/review/index.js'
+import {
+  delayText,
+  findEffects,
+  findStoppedStanding,
+  type Effects,
+  type IdentityChange,
+} from '../../tasks/people/index.js'
+import { useSigner } from '../keys/signer.js'
+import { nodeClient } from '../node-client.js'
+import { Answered } from '../parts/answered.js'
+import { Notice } from '../parts/layout.js'
+import { TitleLink, UserText } from '../parts/user-text.js'
+import type { Query } from '../routes.js'
+import { useSettled } from '../settled.js'
+import { editOf } from '../values/edits.js'
+import { ProposalForm } from '../values/proposal-form.js'
+import { taskLink } from './links.js'
+import type { Cluster } from './read-cluster.js'
+
+export interface TaskProps {
+  readonly cluster: Cluster
+  readonly person: Person
+  readonly query: Query
+}
+
+export function IdentityProposal({
+  cluster,
+  change,
+  intro,
+  children,
+}: {
+  readonly cluster: Cluster
+  readonly change: IdentityChange
+  readonly intro: ComponentChildren
+  /** Follows the effects. */
+  readonly children?: ComponentChildren
+}) {
+  const { found, genesis, revisions } = cluster
+  const answer = useSettled(async () => {
+    const effects = await findEffects(
+      { ...cluster, client: nodeClient, nowMs: Date.now() },
+      found,
+      change,
+    )
+    return { effects, stopped: await findStoppedStanding(nodeClient, genesis, effects) }
+  }, '')
+  if (answer.kind === 'failed' && answer.failure.code === 'WOULD_STRAND_QUORUM') {
+    return (
+      <Notice tone="bad">
+        <p>{escapeLine(answer.failure.message)} So this cannot be proposed yet.</p>
+        <p>
+          First <a href={taskLink('invite')}>invite a colleague</a>, or{' '}
+          <a href="#/people">give somebody the group or key</a> that is missing.
+        </p>
+      </Notice>
+    )
+  }
+  // With the revisions that were read here, the preview warns if a document has changed in the meantime.
+  const edits = change.ops.map((op) => ({
+    ...editOf(op),
+    seenRevision: revisions.get(op.path) ?? 0,
+  }))
+  return (
+    <Answered answer={answer}>
+      {({ effects, stopped }) => (
+        <ProposalForm
+          fixed={{ ops: [], asserts: [], dependsOn: [], title: change.title }}
+          edits={edits}
+          isFixed
+        >
+          <NotAllowed {...{ cluster, change }} />
+          {intro}
+          {remarksOf(change, effects).map((text) => (
+            <Notice key={text} tone="warn">
+              {escapeLine(text)}
+            </Notice>
+          ))}
+          {stopped.length > 0 && (
+            <Notice tone="warn">
+              This takes away an approval of{' '}
+              <UserText of={stopped.map(({ name }) => name).join(', ')} />, which will stop working.{' '}
+              <a href="#/standing">Renew it under Switches</a>, with approvers other than{' '}
+              {effects.losers.join(', ')}.
+            </Notice>
+          )}
+          <OpenChanges {...effects} />
+          {children}
+        </ProposalForm>
+      )}
+    </Answered>
+  )
+}
+
+function remarksOf(
+  { remarks = [] }: IdentityChange,
+  { approvals, delay }: Effects,
+): readonly string[] {
+  return [
+    ...remarks,
+    ...approvals.map(({ message }) => message),
+    ...(delay === undefined ? [] : [delayText(delay)]),
+  ]
+}
+
+function NotAllowed({
+  cluster,
+  change,
+}: {
+  readonly cluster: Cluster
+  readonly change: IdentityChange
+}) {
+  const { governed } = cluster.found
+  const author = governed.person(useSigner()?.person ?? '')
+  if (author === undefined) return null
+  const paths = change.ops.map(({ path }) => path)
+  const rules = effectiveRules(governed, { kind: 'identity', paths })
+  const refusal = checkAuthorByRules({ rules, paths, author, governed })
+  return (
+    refusal && (
+      <Notice tone="warn">
+        You may not propose this. {escapeLine(plainWords(refusal.message))}
+      </Notice>
+    )
+  )
+}
+
+function OpenChanges({ openChanges, signedWithEnded }: Effects) {
+  const ending = new Map(signedWithEnded.map((one) => [one.change.changeId, one]))
+  const all = [
+    ...ending.values(),
+    ...openChanges.filter(({ change }) => !ending.has(change.changeId)),
+  ]
+  if (all.length === 0) return null
+  const textOf = (one: AffectedChange): string => {
+    if (one.effect === 'voided' || one.effect === 'rejected') return 'It ends with this change.'
+    const stays =
+      'It was signed with a key that will no longer count, and can still take effect. Withdraw or reject it unless you trust it. '
+    return `${ending.has(one.change.changeId) ? stays : ''}${outlookText(one)}`
+  }
+  return (
+    <section class="people-affected">
+      <h2>Open changes that this affects</h2>
+      <ul class="people-lines">
+        {all.map((one) => (
+          <li key={one.change.changeId}>
+            <div>
+              <TitleLink of={one.change} />
+              <p class="quiet">{escapeLine(textOf(one))}</p>
+            </div>
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}

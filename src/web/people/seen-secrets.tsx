@@ -1,0 +1,101 @@
+/** The secrets to rotate when somebody leaves. */
+import { mapInGroups } from '../../base/map-in-groups.js'
+import type { ClusterReads } from '../../client/changes/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import type { ChangeRow } from '../../server/api/admin/index.js'
+import {
+  searchSecrets,
+  secretsSeenBy,
+  seenReasons,
+  type SecretSearch,
+} from '../../tasks/secret-exposure/index.js'
+import type { Answer } from '../http.js'
+import { useSigner } from '../keys/signer.js'
+import { nodeClient } from '../node-client.js'
+import { Notice } from '../parts/layout.js'
+import { Age } from '../parts/time.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo } from '../routes.js'
+import { useSettled } from '../settled.js'
+import { readGenesis } from './read-cluster.js'
+
+const changesAtOnce = 4
+
+/** A list over HTTP has only the first paths of a change, and a secret may be among the others. */
+const withAllPaths: ClusterReads = {
+  ...nodeClient,
+  async listChanges(query) {
+    const { value: rows, revision } = await nodeClient.listChanges(query)
+    const value = await mapInGroups(
+      rows as readonly ChangeRow[],
+      async (row) =>
+        row.pathCount > row.paths.length
+          ? { ...row, paths: (await nodeClient.getChange(row.changeId)).value.paths }
+          : row,
+      changesAtOnce,
+    )
+    return { value, revision }
+  },
+}
+
+export function useSecretSearch(): Answer<SecretSearch> {
+  return useSettled(async () => {
+    // Nothing waits for this search, so it has no deadline.
+    const { signal } = new AbortController()
+    return searchSecrets(withAllPaths, { ...(await readGenesis()), signal })
+  }, useSigner()?.keyId ?? '')
+}
+
+export function SeenSecrets({
+  found,
+  id,
+  agents,
+}: {
+  readonly found: SecretSearch
+  readonly id: string
+  readonly agents: readonly string[]
+}) {
+  const secrets = secretsSeenBy(found, { name: id, ids: [id], agents })
+  const hidden = found.hiddenFrom(useSigner()?.person ?? null)
+  return (
+    <>
+      {secrets.length === 0 && hidden.length === 0 && (
+        <p class="quiet">The history shows no current secret that {id} has seen.</p>
+      )}
+      {secrets.length > 0 && (
+        <ul class="people-lines" aria-label={`Secrets that ${id} has seen`}>
+          {secrets.map(({ path, why, exposure: { sealedAt, sealedBy } }) => (
+            <li key={path}>
+              <div>
+                <code>
+                  <UserText of={path} />
+                </code>
+                <p class="quiet">
+                  {id} {seenReasons[why]}.{' '}
+                  {sealedAt !== null && sealedBy !== null && (
+                    <>
+                      Last set <Age ms={sealedAt} /> by <UserText of={sealedBy} />.
+                    </>
+                  )}
+                </p>
+              </div>
+              <a
+                class="button"
+                href={linkTo(['propose'], { path })}
+                aria-label={`Rotate ${escapeLine(path)}`}
+              >
+                Rotate
+              </a>
+            </li>
+          ))}
+        </ul>
+      )}
+      {hidden.length > 0 && (
+        <Notice tone="warn">
+          You may not read <UserText of={hidden.join(', ')} />, so secrets may be missing here. Ask
+          one of their readers to open this page.
+        </Notice>
+      )}
+    </>
+  )
+}
