@@ -10,6 +10,7 @@ import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js
 import { privacy } from '../../src/core/approval/index.js'
 import { listening } from '../support/balancer.js'
 import { faultsOf, picture, visit } from './browser.js'
+import { openPeople } from './steps/people.js'
 
 const ports = [await reservePort(), await reservePort(), await reservePort()]
 /** The ports that the balancer deals connections to, in turn. */
@@ -149,6 +150,10 @@ await t.test(
 
     const desk = await withKey(t, 'alice')
     await desk.getByText('erin asks to join after a login as erin.lee@corp.example.').waitFor()
+    await desk.goto(`${address}#/people?do=invite`)
+    t.equal(await desk.getByRole('textbox', { name: 'Address of this page' }).inputValue(), address)
+    await picture(desk, 'login-invite')
+    await openPeople(desk)
     await desk.getByRole('link', { name: 'Choose the groups and propose it' }).click()
     await desk.getByLabel('operators').check()
     t.strictSame(await faultsOf(desk), [])

@@ -222,7 +222,7 @@ await t.test('a removal shows all that it affects, and leaves the secrets to rot
   await link(page, 'Rotate /prod/till/password').waitFor()
   const form = await page.locator('.propose form').innerText()
   t.match(form, 'bot will not be able to propose, because dave is its sponsor.')
-  t.match(form, 'takes away an approval of debug')
+  t.match(form, 'The switch debug loses an approval')
   t.match(form, /Open changes that this affects\s+Secret\s+It ends with this change/)
   t.match(form, 'dave may have seen it')
   t.notMatch(form, /countersign |--\w/, 'nothing is for a terminal')

@@ -80,14 +80,13 @@ export function IdentityProposal({
               {escapeLine(text)}
             </Notice>
           ))}
-          {stopped.length > 0 && (
-            <Notice tone="warn">
-              This takes away an approval of{' '}
-              <UserText of={stopped.map(({ name }) => name).join(', ')} />, which will stop working.{' '}
-              <a href="#/standing">Renew it under Switches</a>, with approvers other than{' '}
+          {stopped.map(({ name }) => (
+            <Notice key={name} tone="warn">
+              The switch <UserText of={name} /> loses an approval, and will stop working.{' '}
+              <a href="#/standing">Renew it</a>, with approvers other than{' '}
               {effects.losers.join(', ')}.
             </Notice>
-          )}
+          ))}
           <OpenChanges {...effects} />
           {children}
         </ProposalForm>
@@ -98,11 +97,11 @@ export function IdentityProposal({
 
 function remarksOf(
   { remarks = [] }: IdentityChange,
-  { approvals, delay }: Effects,
+  { approvals, isReported, delay }: Effects,
 ): readonly string[] {
   return [
     ...remarks,
-    ...approvals.map(({ message }) => message),
+    ...(isReported ? [] : approvals.map(({ message }) => message)),
     ...(delay === undefined ? [] : [delayText(delay)]),
   ]
 }

@@ -28,9 +28,12 @@ export function RemovedList({
                 <a href={taskLink('hand-over', { id })}>Choose a new sponsor</a>
               </Notice>
             )}
-            <Answered answer={search}>
-              {(found) => <SeenSecrets {...{ found, id, agents }} />}
-            </Answered>
+            <div class="people-secrets">
+              <h2>Secrets to rotate</h2>
+              <Answered answer={search}>
+                {(found) => <SeenSecrets {...{ found, id, agents }} />}
+              </Answered>
+            </div>
           </li>
         )
       })}
