@@ -199,7 +199,7 @@ await t.test('a removal shows all that it affects, and leaves the secrets to rot
   const file = path.join(stage.directory, 'secret')
   await writeFile(file, 'kT9vq2Lm')
   // Dave has seen a secret that is now elsewhere. Its old path is so late in its change that no list has it.
-  const others = [...'abcdefghijkl'].map((name) => `--set /prod/old-till/${name}=1`).join(' ')
+  const others = Array.from({ length: 25 }, (_, at) => `--set /prod/old-till/a${at}=1`).join(' ')
   const sealing = (at: string): string => `propose --title Secret --seal ${at}=${file} --for till`
   await run(`${sealing('/prod/old-till/password')} ${others} --as dave`)
   await approve(await run(`${sealing('/prod/till/password')} --as alice`))
