@@ -43,6 +43,7 @@ const Promotion = onDemand(async () => (await import('./follow-ups/promote.js'))
 const Emergency = onDemand(async () => (await import('./follow-ups/emergency.js')).Emergency)
 const Redact = onDemand(async () => (await import('./follow-ups/redact.js')).Redact)
 const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
+const People = onDemand(async () => (await import('./people/people.js')).People)
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
 const JoinByLogin = onDemand(async () => (await import('./login/join-by-login.js')).JoinByLogin)
 const Add = onDemand(async () => (await import('./join/propose-request.js')).ProposeRequest)
@@ -125,7 +126,7 @@ function View({ route }: { readonly route: Route }) {
     case 'invitation':
       return <Join key={route.id} token={route.id} />
     case 'people':
-      return null
+      return <People query={route.query} />
     case 'add':
       return <Add key={location.hash} query={route.query} />
     case 'verify':

@@ -74,7 +74,7 @@ export {
   type ClusterAccess,
   type Reviewed,
 } from './verified-diff.js'
-export { WhatIf } from './what-if.js'
+export { WhatIf, type AffectedChange } from './what-if.js'
 export { mayQuote, readReadership, readRestrictions } from './restrictions.js'
 export { isReplaceable } from './replacement.js'
 export { readByMajority } from './majority-read.js'
