@@ -13,6 +13,7 @@ import { endOf, splitFor } from './lasts-option.js'
 import { withPromoted, type PromoteOptions } from './promote.js'
 import {
   mergeRequests,
+  readTyped,
   withFlagWords,
   type ChangeRequest,
   type Deployment,
@@ -24,10 +25,8 @@ import {
   isDataFile,
   isRawMap,
   momentText,
-  ParseError,
   parseMoment,
   parseMomentInFile,
-  parseTyped,
   readBytes,
   readDocument,
   readOneValue,
@@ -197,7 +196,7 @@ export async function readRequest(
   const meant = new Set(given.flagWords?.map(({ typed }) => typed.path))
   for (const { path: at, word, plain: value } of words) {
     if (mayBeVariant(at, word) && !meant.has(at))
-      remark(session, remarksOn(typed(word, at), maskedValue(at, value), at))
+      remark(session, remarksOn(readTyped(word, at), maskedValue(at, value), at))
   }
   const request = await withPromoted(session, given, options)
   // Without operations, those of an earlier change are meant.
@@ -219,7 +218,7 @@ const mayBeVariant = (at: string, word: string): boolean =>
 
 function typedWord(text: string): TypedWord {
   const [at, word] = split(text, '--set')
-  return { path: at, word, plain: valueAt(at, typed(word, at)) }
+  return { path: at, word, plain: valueAt(at, readTyped(word, at)) }
 }
 
 async function readGiven(options: ChangeOptions, session: Session): Promise<ChangeRequest> {
@@ -260,7 +259,7 @@ async function fromOptions(
   const ops: ProposedOp[] = []
   for (const text of options.set ?? []) {
     const [at, value] = split(text, '--set')
-    const written = typed(value, at)
+    const written = readTyped(value, at)
     if (looksLikeData.test(value) && valueAt(at, written) === value) {
       const fault = pasteFaultInJson(value)
       const advice = fault === undefined ? jsonAdvice : `Its ${fault}.`
@@ -399,20 +398,6 @@ function split(text: string, option: string): [string, string] {
   if (at < 1)
     throw usage(`${option} ${text}: a value is missing.`, `Write ${option} /some/path=value.`)
   return [text.slice(0, at), text.slice(at + 1)]
-}
-
-/** Parses the value of `--set` as described in docs/guides/files.md. */
-export function jsonOrString(text: string): Json {
-  return valueAt('', typed(text))
-}
-
-function typed(text: string, at = ''): RawValue {
-  try {
-    return parseTyped(text)
-  } catch (error) {
-    if (error instanceof ParseError) throw usage(`--set ${at}: invalid value: ${error.message}.`)
-    throw error
-  }
 }
 
 const documentAt = (at: string, value: Json): Json =>

@@ -1,10 +1,9 @@
 /** `--for`, which makes a change temporary. */
-import { isId, limits } from '../../core/approval/index.js'
+import { isId } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
 import { renameField } from '../../base/refusals/read-texts.js'
-import { parseDurationText, parseTime } from '../../base/time-text.js'
-import type { ChangeRequest } from '../../client/changes/index.js'
+import { isDuration, parseLasts, type ChangeRequest } from '../../client/changes/index.js'
 import { readCurrent } from '../../client/api/index.js'
 import type { SealOptions } from '../sealing/seal-ops.js'
 import type { Session } from '../session.js'
@@ -14,29 +13,12 @@ export const lastsOption = [
   'undo it automatically, this long after it takes effect: 2h, "3 days"',
 ] as const
 
-/** Returns undefined for a change without an end. */
-export function parseLasts(text: string): string | undefined {
-  if (text === 'ever') return undefined
-  const ms = parseTime(text)
-  if (ms > 0 && ms <= limits.lastsMsMax) return parseDurationText(text)
-  throw usage('A temporary change lasts from 1 second to 90 days.', 'Write, for example, --for 2h.')
-}
-
 type End = Pick<ChangeRequest, 'lasts' | 'isPermanent'>
 
 export function endOf(text: string | undefined): End {
   if (text === undefined) return {}
   const lasts = parseLasts(text)
   return lasts === undefined ? { isPermanent: true } : { lasts, isPermanent: false }
-}
-
-export function isDuration(text: string): boolean {
-  try {
-    parseTime(text)
-    return true
-  } catch {
-    return false
-  }
 }
 
 /** Beside `--seal`, `--for` also names who can read the secret. A service that is called like a duration wins. */

@@ -1,13 +1,16 @@
 import { Option, type Command } from 'commander'
+import { isId, standingPathOf, standingPrefix } from '../../core/approval/index.js'
+import { badInput, usage } from '../../base/failures.js'
 import {
-  features,
-  hasFeature,
-  isId,
-  standingPathOf,
-  standingPrefix,
-} from '../../core/approval/index.js'
-import { badInput, failure, usage } from '../../base/failures.js'
-import { readStandingApprovals, type NamedStanding } from '../../client/changes/index.js'
+  defaultDays,
+  defaultPerDay,
+  readStandingApprovals,
+  readTerms,
+  requireStandingLevel,
+  titleOfTerms,
+  type NamedStanding,
+  type TermOptions,
+} from '../../client/changes/index.js'
 import { readLevel } from '../../client/api/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
@@ -16,8 +19,7 @@ import { putDocument } from '../../client/changes/governed-documents.js'
 import type { Session } from '../session.js'
 import { addTextOptions, countOption, gather, type TextOptions } from '../shared-options.js'
 import { listApprovals, unknownApproval } from './list.js'
-import { renewDue } from './renew.js'
-import { defaultDays, defaultPerDay, readTerms, type TermOptions } from './terms.js'
+import { remarksOf, renewDue } from './renew.js'
 
 interface Options extends TermOptions, TextOptions {
   readonly renew?: true
@@ -133,17 +135,12 @@ async function proposeTerms(
   options: Options,
   earlier?: NamedStanding,
 ): Promise<void> {
-  if (!hasFeature(await readLevel(await session.client()), 'standingApprovals')) {
-    throw failure(
-      'FEATURE_LEVEL',
-      `Standing approvals need feature level ${features.standingApprovals}.`,
-      'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
-    )
-  }
-  const document = await readTerms(session, options, earlier)
+  const client = await session.client()
+  requireStandingLevel(await readLevel(client))
+  const document = await readTerms({ ...remarksOf(session), client }, options, earlier)
   const request = {
     ops: [putDocument(standingPathOf(name), document)],
-    title: options.title ?? `${earlier ? 'Renew' : 'Add'} the standing approval ${name}`,
+    title: options.title ?? titleOfTerms(name, earlier !== undefined),
     reason: options.reason,
     isEntered: true,
     notSecret: (options.notSecret ?? []).map((path) => ({ path })),

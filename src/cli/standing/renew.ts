@@ -10,7 +10,9 @@ import { counted } from '../../base/wording.js'
 import {
   composeChange,
   isDrillFolder,
+  readTerms,
   refuseProductionChange,
+  titleOfTerms,
   type ComposedChange,
 } from '../../client/changes/index.js'
 import { signAsync } from '../../client/api/index.js'
@@ -23,13 +25,16 @@ import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { findDue, type Due } from './due.js'
-import { readTerms } from './terms.js'
 
 /** A renewal has either `changeId` or `error`. */
 export interface Renewal {
   readonly name: string
   readonly changeId?: string
   readonly error?: CountersignError
+}
+
+export function remarksOf({ output }: Session): Record<'warn' | 'note', (text: string) => void> {
+  return { warn: output.warn, note: (text) => output.note(text) }
 }
 
 /** `countersign allow --renew` without a name. */
@@ -67,10 +72,10 @@ export async function proposeRenewals(
     output.note(isRenewable ? text : `Left out: ${text}`)
     if (!isRenewable) continue
     const { name } = view
-    const document = await readTerms(session, {}, view)
+    const document = await readTerms({ ...remarksOf(session), client }, {}, view)
     const request = {
       ops: [putDocument(standingPathOf(name), document)],
-      title: title ?? `Renew the standing approval ${name}`,
+      title: title ?? titleOfTerms(name, true),
       ...definedFields({ reason, ticket: session.options.ticket }),
       asserts: [],
       dependsOn: [],

@@ -87,3 +87,13 @@ export { readService, readServiceRecords } from './recipients/read-service.js'
 export { readRecipients, whatMakesRoom, type Recipients } from './recipients/recipients.js'
 export { planReseal, readTargets, refuseUnverified } from './recipients/plan-reseal.js'
 export { loadLoginCheck, withLoginVerdict } from './login-review.js'
+export {
+  defaultDays,
+  defaultPerDay,
+  readChoosers,
+  readTerms,
+  requireStandingLevel,
+  titleOfTerms,
+  type TermOptions,
+} from './standing/terms.js'
+export { isDuration, jsonOrString, parseLasts, readTyped } from './typed-input.js'

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { decodeChange, jsonOrString } from '../../../src/cli/changes/change-options.js'
+import { decodeChange } from '../../../src/cli/changes/change-options.js'
+import { jsonOrString } from '../../../src/client/changes/index.js'
 import { titleOf } from '../../../src/client/api/index.js'
 import { mergeRequests } from '../../../src/client/changes/change-request.js'
 import { parseMoment } from '../../../src/domain/formats/parse-moment.js'

@@ -1,18 +1,25 @@
-/** Parses what `allow` allows. Values get the type that their path has today, and a flag also takes its short words. */
+/** Parses what a standing approval allows. Values get the type that their path has today, and a flag also takes its short words. */
 import {
   deploymentsPrefix,
   isPath,
   type AllowedValues,
   type ArtifactForm,
-} from '../../core/approval/index.js'
-import { badInput, usage } from '../../base/failures.js'
-import { readCurrent } from '../../client/api/index.js'
-import { listedValueOf, readFlagFor, refuseRestrictedSteps } from '../../client/changes/index.js'
-import { percentIn, type StoredFlag } from '../../domain/flags/index.js'
-import { mapInGroups } from '../../base/map-in-groups.js'
-import { canonicalText, compareCodeUnits, type Json } from '../../core/signing/index.js'
-import { jsonOrString } from '../changes/change-options.js'
-import type { Session } from '../session.js'
+} from '../../../core/approval/index.js'
+import { badInput, usage } from '../../../base/failures.js'
+import { readCurrent } from '../../api/index.js'
+import { percentIn, type StoredFlag } from '../../../domain/flags/index.js'
+import { mapInGroups } from '../../../base/map-in-groups.js'
+import { canonicalText, compareCodeUnits, type Json } from '../../../core/signing/index.js'
+import type { ClusterReads } from '../../api/internal.js'
+import { listedValueOf, readFlagFor, refuseRestrictedSteps } from '../flag-words.js'
+import { jsonOrString } from '../typed-input.js'
+
+/** The cluster, and where remarks on the terms go. */
+export interface TermsAccess {
+  readonly client: ClusterReads
+  readonly warn: (text: string) => void
+  readonly note: (text: string) => void
+}
 
 export interface ChoiceOptions {
   readonly set?: readonly string[]
@@ -20,7 +27,7 @@ export interface ChoiceOptions {
 }
 
 export async function readChoices(
-  session: Session,
+  { client, warn }: TermsAccess,
   { set = [], choice = [] }: ChoiceOptions,
 ): Promise<readonly (readonly AllowedValues[])[]> {
   const typed = [
@@ -32,19 +39,18 @@ export async function readChoices(
     ),
   ]
   const paths = [...new Set(typed.flat().map(([path]) => path))]
-  const client = await session.client()
   const { entries } = await readCurrent(client, paths)
   const flags = new Map(
     await mapInGroups(paths, async (path) => {
       const words = typed.flat().flatMap(([at, text]) => (at === path ? wordsIn(text) : []))
-      const flag = await readFlagFor(client, path, words, (text) => session.output.warn(text))
+      const flag = await readFlagFor(client, path, words, warn)
       if (flag !== undefined && words.some((word) => percentIn(word) !== undefined))
         await refuseRestrictedSteps(client, flag.path)
       return [path, flag] as const
     }),
   )
   for (const path of paths.filter((one) => !entries.has(one) && flags.get(one) === undefined)) {
-    session.output.warn(`${path} has no value today. Check its spelling.`)
+    warn(`${path} has no value today. Check its spelling.`)
   }
   const currentAt = (path: string): Json | undefined => {
     const content = entries.get(path)?.content

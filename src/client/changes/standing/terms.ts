@@ -1,30 +1,32 @@
-/** Turns the options of `allow` into the document of a standing approval. */
+/** Turns what a person asks for into the document of a standing approval. The options are those of `allow`. */
 import {
+  documentsIn,
+  features,
+  hasFeature,
   limits,
   spelledValues,
   type AllowedValues,
+  type Person,
   type StandingApproval,
-} from '../../core/approval/index.js'
-import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
-import { badInput, ignoreFailure, usage } from '../../base/failures.js'
-import { mapInGroups } from '../../base/map-in-groups.js'
-import { splitList } from '../../base/text.js'
+} from '../../../core/approval/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { CountersignError } from '../../../base/errors.js'
+import { badInput, failure, ignoreFailure, usage } from '../../../base/failures.js'
+import { mapInGroups } from '../../../base/map-in-groups.js'
+import { splitList } from '../../../base/text.js'
 import {
   refusalOfSecrets,
   refuseMalformedFlags,
-  refuseRestrictedSteps,
-  withCurrentSteps,
+  type ClusterReads,
   type NamedStanding,
-} from '../../client/changes/index.js'
-import { messageLifeMs, type CountersignClient } from '../../client/api/index.js'
-import { momentText, parseMoment } from '../../domain/formats/index.js'
-import { compareCodeUnits } from '../../core/signing/index.js'
-import { isDuration, parseLasts } from '../changes/lasts-option.js'
-import { readGovernance } from '../../client/changes/governed-documents.js'
-import type { Session } from '../session.js'
-import { parseForm, readChoices, type ChoiceOptions } from './choices.js'
-import { parseTime } from '../../base/time-text.js'
+} from '../../api/internal.js'
+import { messageLifeMs } from '../../api/index.js'
+import { momentText, parseMoment } from '../../../domain/formats/index.js'
+import { compareCodeUnits } from '../../../core/signing/index.js'
+import { refuseRestrictedSteps, withCurrentSteps } from '../flag-words.js'
+import { isDuration, parseLasts } from '../typed-input.js'
+import { parseForm, readChoices, type ChoiceOptions, type TermsAccess } from './choices.js'
+import { parseTime } from '../../../base/time-text.js'
 
 export interface TermOptions extends ChoiceOptions {
   readonly by?: readonly string[]
@@ -41,17 +43,30 @@ const hourMs = 3_600_000
 export const defaultDays = 30
 export const defaultPerDay = 50
 
+export const titleOfTerms = (name: string, isRenewal: boolean): string =>
+  `${isRenewal ? 'Renew' : 'Add'} the standing approval ${name}`
+
+/** Throws FEATURE_LEVEL. */
+export function requireStandingLevel(level: number): void {
+  if (hasFeature(level, 'standingApprovals')) return
+  throw failure(
+    'FEATURE_LEVEL',
+    `Standing approvals need feature level ${features.standingApprovals}.`,
+    'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
+  )
+}
+
 /** For a renewal, `earlier` gives every term that the options leave out. */
 export async function readTerms(
-  session: Session,
+  access: TermsAccess,
   options: TermOptions,
   earlier: NamedStanding | undefined,
 ): Promise<StandingApproval> {
   const kept = earlier?.document
-  const allowed = await readAllowed(session, options, kept)
+  const allowed = await readAllowed(access, options, kept)
   const hasForms = allowed.forms !== undefined
   const { people, groups } =
-    options.by === undefined && kept ? kept : await findChoosers(session, options.by ?? [])
+    options.by === undefined && kept ? kept : await findChoosers(access.client, options.by ?? [])
   if (hasForms && (groups.length > 0 || options.stages === false)) {
     throw usage(
       'A form is for named pipelines, and their changes keep the required stages.',
@@ -60,7 +75,7 @@ export async function readTerms(
   }
   const perDay = options.perDay ?? kept?.perDay ?? defaultPerDay
   if (perDay > limits.usesPerDayMax) throw usage(`--per-day is at most ${limits.usesPerDayMax}.`)
-  const until = await readUntil(session, options.until, earlier)
+  const until = await readUntil(access.client, options.until, earlier)
   return {
     people,
     groups,
@@ -74,7 +89,7 @@ export async function readTerms(
 }
 
 async function readAllowed(
-  session: Session,
+  access: TermsAccess,
   options: TermOptions,
   kept: StandingApproval | undefined,
 ): Promise<Pick<StandingApproval, 'choices' | 'forms'>> {
@@ -85,15 +100,15 @@ async function readAllowed(
   }
   if (!hasChoices) {
     if (kept?.choices !== undefined)
-      return { choices: await keptChoices(session, kept.choices, options) }
+      return { choices: await keptChoices(access, kept.choices, options) }
     if (kept !== undefined) return definedFields(kept, ['forms'])
     throw usage('Nothing to allow was given.', 'Add --set PATH=VALUES, --choice or --form.')
   }
-  const choices = await readChoices(session, options)
+  const choices = await readChoices(access, options)
   const writes = choices
     .flat()
     .flatMap((one) => spelledValues(one).map((value) => ({ path: one.path, value })))
-  const client = await session.client()
+  const { client } = access
   for (const choice of choices) await refuseMalformedChoice(client, choice)
   const secret = await refusalOfSecrets(client, writes)
   if (secret === null) return { choices }
@@ -103,7 +118,7 @@ async function readAllowed(
 
 /** Checks each listed value, beside the first value of every other path that is set with it. */
 async function refuseMalformedChoice(
-  client: CountersignClient,
+  client: ClusterReads,
   choice: readonly AllowedValues[],
 ): Promise<void> {
   const puts = choice.map((one) =>
@@ -118,17 +133,16 @@ type Choices = NonNullable<StandingApproval['choices']>
 
 /** A step has all rules of its flag, so its renewal would otherwise approve rules that have been replaced. */
 async function keptChoices(
-  session: Session,
+  { client, warn, note }: TermsAccess,
   kept: Choices,
   { renew }: TermOptions,
 ): Promise<Choices> {
-  const client = await session.client()
   const renewed = async (allowed: AllowedValues): Promise<AllowedValues> => {
     if (renew === undefined) {
       // A renewal on the same terms may be what keeps a kill switch working, so nothing here may stop it.
       const outdated = await withCurrentSteps(client, allowed).catch(ignoreFailure)
       if (outdated !== undefined)
-        session.output.warn(
+        warn(
           `The steps of ${allowed.path} keep its earlier rules. To give them today's rules, renew their standing approval by name.`,
         )
       return allowed
@@ -136,26 +150,40 @@ async function keptChoices(
     const current = await withCurrentSteps(client, allowed)
     if (current === undefined) return allowed
     await refuseRestrictedSteps(client, allowed.path)
-    session.output.note(`The steps of ${allowed.path} get today's rules.`)
+    note(`The steps of ${allowed.path} get today's rules.`)
     return current
   }
   return mapInGroups(kept, (choice) => mapInGroups(choice, renewed))
 }
 
+/** Returns the groups and the active people, which are those that a standing approval can name. */
+export async function readChoosers(
+  client: ClusterReads,
+): Promise<{ readonly groups: readonly string[]; readonly people: readonly Person[] }> {
+  const [groups, people] = await Promise.all([
+    client.list('/sys/groups/'),
+    client.list('/sys/people/'),
+  ])
+  return {
+    groups: documentsIn('group', groups.value).map(({ name }) => name),
+    people: documentsIn('person', people.value).filter(({ status }) => status === 'active'),
+  }
+}
+
 /** `group:NAME` and `person:NAME` tell apart a group and a person of the same name. */
 async function findChoosers(
-  session: Session,
+  client: ClusterReads,
   given: readonly string[],
 ): Promise<Pick<StandingApproval, 'people' | 'groups'>> {
-  const found = await readGovernance(await session.client(), (await session.cluster()).genesis)
-  const known = `Groups: ${found.groups.map(({ name }) => name).join(', ')}. \`countersign people\` lists people and pipelines.`
+  const found = await readChoosers(client)
+  const known = `Groups: ${found.groups.join(', ')}. \`countersign people\` lists people and pipelines.`
   const texts = given.flatMap((text) => splitList(text))
   if (texts.length === 0) throw usage('Say who may use it.', `Add --by NAME. ${known}`)
   const [people, groups] = [new Set<string>(), new Set<string>()]
   for (const text of texts) {
     const [, kind, name = ''] = /^(?:(group|person):)?(.*)$/s.exec(text) ?? []
-    const isGroup = kind !== 'person' && found.governed.group(name) !== undefined
-    const isPerson = kind !== 'group' && found.governed.person(name)?.status === 'active'
+    const isGroup = kind !== 'person' && found.groups.includes(name)
+    const isPerson = kind !== 'group' && found.people.some(({ id }) => id === name)
     if (isGroup && isPerson) {
       throw usage(`${name} is a group and a person.`, `Write group:${name} or person:${name}.`)
     }
@@ -167,11 +195,10 @@ async function findChoosers(
 }
 
 async function readUntil(
-  session: Session,
+  client: ClusterReads,
   text: string | undefined,
   earlier: NamedStanding | undefined,
 ): Promise<number> {
-  const client = await session.client()
   const nowMs = (await client.notAfter()) - messageLifeMs
   // The nodes measure the longest time by their own clocks, which may be behind this one.
   const safe = (until: number): number => Math.min(until, nowMs + limits.lastsMsMax - hourMs)
