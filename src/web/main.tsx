@@ -26,6 +26,9 @@ const Change = onDemand(async () => (await import('./views/change.js')).Change)
 const Timeline = onDemand(async () => (await import('./timeline/timeline.js')).Timeline)
 const Batch = onDemand(async () => (await import('./batch/batch.js')).Batch)
 const Standing = onDemand(async () => (await import('./standing/standing.js')).Standing)
+const Switch = onDemand(async () => (await import('./standing/switch.js')).Switch)
+const Flags = onDemand(async () => (await import('./flags/flags.js')).Flags)
+const Flag = onDemand(async () => (await import('./flags/flag.js')).Flag)
 const Services = onDemand(async () => (await import('./services/services.js')).Services)
 const Service = onDemand(async () => (await import('./services/service.js')).Service)
 const Incident = onDemand(async () => (await import('./views/incident.js')).Incident)
@@ -79,8 +82,12 @@ function View({ route }: { readonly route: Route }) {
       return <Batch only={route.query['change']} />
     case 'standing':
       return <Standing query={route.query} />
+    case 'switch':
+      return <Switch key={location.hash} query={route.query} />
     case 'flags':
-      return null
+      return <Flags query={route.query} />
+    case 'flag':
+      return <Flag key={location.hash} query={route.query} />
     case 'services':
       return <Services query={route.query} />
     case 'service':

@@ -114,11 +114,11 @@ export async function visit(
     // The browser requests the icon at each new address, and may abort that at any time.
     if (isLeaving || request.url().endsWith('/icon.svg')) return
     const isList =
-      /\/(timeline|changes|search|waiting|rollbacks|deployments|values|service|join-requests)\?/.test(
+      /\/(timeline|changes|search|waiting|rollbacks|deployments|values|flags|service|join-requests)\?/.test(
         request.url(),
       )
     // A value's page stops asking who runs one change when the next one writes the value.
-    if (!isList && !/\/(adoption|freezes|standing|services)$/.test(request.url()))
+    if (!isList && !/\/(adoption|freezes|standing|flags|services)$/.test(request.url()))
       ofThisView.add(request)
   })
   page.on('requestfailed', (request) => {

@@ -266,6 +266,6 @@ await t.test('the overview asks for the renewal of a switch that has lapsed', as
   allow(harness, 'checkout', { until: harness.now + 10 * minute })
   harness.tick(11 * minute)
   const { page } = await onPhone(t, harness, '/')
-  await page.locator('.overview-own').getByText('countersign allow checkout --renew').waitFor()
+  await page.locator('.overview-own').getByRole('link', { name: 'Renew it' }).waitFor()
   await checkOnPhone(t, page, 'renewal')
 })

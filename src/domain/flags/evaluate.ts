@@ -56,8 +56,24 @@ export function evaluatorOf(key: string, flag: Json): Evaluator {
   const targeted = readTargeted(flag)
   if (typeof targeted === 'string')
     return () => ({ kind: 'error', code: 'PARSE_ERROR', why: targeted })
-  const rules = targeted.rules.map((rule) => ({
+  const choose = ruleChooserOf(key, targeted)
+  return (user) => outcomeOf(targeted, choose(user))
+}
+
+/** Returns the position of the rule that gives this user their value, or undefined if none does. */
+export function decidingRuleOf(key: string, flag: Targeted, context: Context): number | undefined {
+  const chosen = ruleChooserOf(key, flag)(new User(context))
+  return typeof chosen === 'object' ? chosen.at : undefined
+}
+
+type PlacedRule = Rule & { readonly at: number }
+
+type Chosen = PlacedRule | 'no rule' | 'no key'
+
+function ruleChooserOf(key: string, targeted: Targeted): (user: User) => Chosen {
+  const rules = targeted.rules.map((rule, at) => ({
     ...rule,
+    at,
     conditions: rule.match.map(
       ([name, values]) => [name, new Set(values.map(comparable))] as const,
     ),
@@ -66,16 +82,33 @@ export function evaluatorOf(key: string, flag: Json): Evaluator {
     const matching = rules.filter(({ conditions }) =>
       conditions.every(([name, accepted]) => user.has(name, accepted)),
     )
-    return chooseVariant(key, targeted, matching, user)
+    return chooseRule(key, rules, matching, user)
   }
 }
 
-function chooseVariant(
+function chooseRule(
   key: string,
-  { variants, rules, otherwise }: Targeted,
-  matching: readonly Rule[],
+  rules: readonly Rule[],
+  matching: readonly PlacedRule[],
   { targetingKey }: User,
-): Evaluated {
+): Chosen {
+  let assignment: Assignment | undefined
+  for (const rule of matching) {
+    const { percent = 100, variant } = rule
+    if (percent === 100) return rule
+    if (percent === 0) continue
+    if (typeof targetingKey !== 'string' || targetingKey === '') return 'no key'
+    assignment ??= assign(`${key}\0${targetingKey}`, sharesOf(rules, matching))
+    if (assignment.variant === variant && assignment.depth < percent * wholeHash) return rule
+  }
+  return 'no rule'
+}
+
+function outcomeOf({ variants, rules, otherwise }: Targeted, chosen: Chosen): Evaluated {
+  if (chosen === 'no key') {
+    const why = 'This flag has a percentage rule, so the context needs a targetingKey.'
+    return { kind: 'error', code: 'TARGETING_KEY_MISSING', why }
+  }
   const of = (variant: string, reason: 'TARGETING_MATCH' | 'SPLIT' | 'DEFAULT'): Evaluated => ({
     kind: 'value',
     value: variants[variant] ?? null,
@@ -83,19 +116,8 @@ function chooseVariant(
     reason,
     hasRules: rules.length > 0,
   })
-  let assignment: Assignment | undefined
-  for (const { percent = 100, variant } of matching) {
-    if (percent === 100) return of(variant, 'TARGETING_MATCH')
-    if (percent === 0) continue
-    if (typeof targetingKey !== 'string' || targetingKey === '') {
-      const why = 'This flag has a percentage rule, so the context needs a targetingKey.'
-      return { kind: 'error', code: 'TARGETING_KEY_MISSING', why }
-    }
-    assignment ??= assign(`${key}\0${targetingKey}`, sharesOf(rules, matching))
-    if (assignment.variant === variant && assignment.depth < percent * wholeHash)
-      return of(variant, 'SPLIT')
-  }
-  return of(otherwise, 'DEFAULT')
+  if (chosen === 'no rule') return of(otherwise, 'DEFAULT')
+  return of(chosen.variant, (chosen.percent ?? 100) === 100 ? 'TARGETING_MATCH' : 'SPLIT')
 }
 
 /**

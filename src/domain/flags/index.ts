@@ -1,19 +1,29 @@
 /** Feature flags: their form, their value for a user, and the short words that change them. */
-export { evaluateFlag, evaluatorOf, User, type Evaluated, type Evaluator } from './evaluate.js'
+export {
+  decidingRuleOf,
+  evaluateFlag,
+  evaluatorOf,
+  User,
+  type Evaluated,
+  type Evaluator,
+} from './evaluate.js'
 export { flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
 export { flagFoldersOf, isLiveInput, liveInputsOf, livePlacesOf } from './live-places.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
 export {
+  flagKeyOf,
+  flagsAmong,
   flagsFolderOf,
   flagOfRulesPath,
   isUnderFlags,
   publicFlagAt,
   rulesPathOf,
 } from './places.js'
-export { onlyVariantOf, readRuled, type Ruled } from './ruled.js'
+export { isForAll, onlyVariantOf, readRuled, withRules, type Ruled } from './ruled.js'
 export { atPercent, isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
+export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
 export {
   flagInFolder,
   flagInValue,

@@ -1,5 +1,6 @@
 /** Tells from a path alone what it has to do with flags. */
-import { isLayoutPath, isSystemPath, listOfPart } from '../../core/approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { isLayoutPath, isSystemPath, listOfPart, nameOfSegment } from '../../core/approval/index.js'
 import { flagsFolder, publicFlagsFolder } from './flag.js'
 
 /** Returns the `flags/` folder over a setting, with its final slash. */
@@ -10,6 +11,29 @@ export function flagsFolderOf(path: string): string | undefined {
 }
 
 export const isUnderFlags = (path: string): boolean => flagsFolderOf(path) !== undefined
+
+/** Returns the key by which programs ask for the flag at this path. */
+export function flagKeyOf(path: string): string {
+  const key = path.slice(flagsFolderOf(path)?.length ?? path.lastIndexOf('/') + 1)
+  return key.split('/').map(nameOfSegment).join('/')
+}
+
+/** Groups paths under `flags/` by the path of their flag. A folder that has `variants` is one flag. */
+export function flagsAmong(paths: readonly string[]): ReadonlyMap<string, readonly string[]> {
+  const foldersOver = (path: string): readonly string[] => {
+    const start = flagsFolderOf(path)?.length ?? 0
+    return [...path.slice(start).matchAll(/\//g)].map(({ index }) => path.slice(0, start + index))
+  }
+  const folders = new Set(
+    paths.flatMap((path) =>
+      foldersOver(path).filter((folder) => `${path}/`.startsWith(`${folder}/variants/`)),
+    ),
+  )
+  return groupedBy(
+    paths.filter((path) => listOfPart(path) === undefined),
+    (path) => foldersOver(path).find((folder) => folders.has(folder)) ?? path,
+  )
+}
 
 /** `import` stores a mapping as a folder, and a list as one value. So a flag's rules may have a path of their own. */
 export const rulesPathOf = (flag: string): string => `${flag}/rules`

@@ -1,5 +1,4 @@
 /** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
-import { renewalCommand } from '../../domain/wording/documents/index.js'
 import { escapeLine, standingWarning } from '../../domain/wording/review/index.js'
 import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/api/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
@@ -78,7 +77,7 @@ function Renewals({ person }: { readonly person: string }) {
       isOwn &&
       warning !== undefined && (
         <Notice key={name} tone="warn">
-          {warning} To renew it: <code>{renewalCommand(name)}</code>
+          {warning} <a href={linkTo(['switch'], { renew: name })}>Renew it</a>
         </Notice>
       )
     )

@@ -18,27 +18,39 @@ export function Paged<Row>({
   if (rows.length === 0) return null
   const last = Math.ceil(rows.length / rowsOfPage)
   const at = Math.min(last, Math.max(1, Math.floor(Number(page)) || 1))
-  const [from, to] = [(at - 1) * rowsOfPage, Math.min(at * rowsOfPage, rows.length)]
   return (
     <>
-      {children(rows.slice(from, to))}
-      {last > 1 && (
-        <nav class="find-pages buttons" aria-label="Pages">
-          <span class="quiet">
-            {from + 1} to {to} of {rows.length}
-          </span>
-          {at > 1 && (
-            <a class="button" href={linkFor(at - 1)}>
-              Previous
-            </a>
-          )}
-          {at < last && (
-            <a class="button" href={linkFor(at + 1)}>
-              Next
-            </a>
-          )}
-        </nav>
-      )}
+      {children(rows.slice((at - 1) * rowsOfPage, at * rowsOfPage))}
+      <PageLinks page={at} pageSize={rowsOfPage} total={rows.length} linkFor={linkFor} />
     </>
+  )
+}
+
+export function PageLinks({
+  page,
+  pageSize,
+  total,
+  linkFor,
+}: Readonly<Record<'page' | 'pageSize' | 'total', number>> & {
+  readonly linkFor: (page: number) => string
+}) {
+  if (total <= pageSize) return null
+  const to = Math.min(page * pageSize, total)
+  return (
+    <nav class="find-pages buttons" aria-label="Pages">
+      <span class="quiet">
+        {(page - 1) * pageSize + 1} to {to} of {total}
+      </span>
+      {page > 1 && (
+        <a class="button" href={linkFor(page - 1)}>
+          Previous
+        </a>
+      )}
+      {to < total && (
+        <a class="button" href={linkFor(page + 1)}>
+          Next
+        </a>
+      )}
+    </nav>
   )
 }

@@ -7,7 +7,7 @@ import {
 } from '../../core/approval/index.js'
 import { readCurrent } from '../../client/api/in-browser.js'
 import { escapeLine, standingWarning, arrivalTexts } from '../../domain/wording/review/index.js'
-import { standingText, stepsTexts, renewalCommand } from '../../domain/wording/documents/index.js'
+import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
@@ -70,11 +70,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
         </p>
       ))}
       {state === 'frozen' && <Notice tone="warn">{escapeLine(approval.why)}</Notice>}
-      {warning !== undefined && (
-        <Notice tone="warn">
-          {warning} To renew it: <code>{renewalCommand(name)}</code>
-        </Notice>
-      )}
+      {warning !== undefined && <Notice tone="warn">{warning}</Notice>}
       <Answered answer={read}>
         {({ current, warnings, arrival }) => (
           <>
@@ -102,7 +98,15 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
       </Answered>
       <div class="standing-foot">
         <a href={linkTo(['changes', changeId])}>Approved by {escapeLine(approvers.join(', '))}</a>
-        {canSuspend && <ActionButton changeId={changeId} action="reject" label="Suspend …" />}
+        <div class="buttons">
+          <a
+            class={warning === undefined ? 'button' : 'button first'}
+            href={linkTo(['switch'], { renew: name })}
+          >
+            Renew …
+          </a>
+          {canSuspend && <ActionButton changeId={changeId} action="reject" label="Suspend …" />}
+        </div>
       </div>
     </section>
   )

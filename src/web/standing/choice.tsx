@@ -1,8 +1,18 @@
 /** One choice of a standing approval: the current values, and the controls that set others. */
 import { useState } from 'preact/hooks'
 import { allowsValue, type AllowedValues } from '../../core/approval/index.js'
-import { contentLine, isSameWritten } from '../../domain/wording/review/index.js'
-import { allowedText, listedFlagOf, stepText } from '../../domain/wording/documents/index.js'
+import {
+  contentLine,
+  isSameWritten,
+  valueIn as valueOf,
+} from '../../domain/wording/review/index.js'
+import { hasVariants, readRuled } from '../../domain/flags/index.js'
+import {
+  allowedText,
+  flagStateTexts,
+  listedFlagOf,
+  stepText,
+} from '../../domain/wording/documents/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { submitTo } from '../parts/layout.js'
@@ -22,16 +32,44 @@ interface ChoiceProps {
   readonly choose: ((values: readonly ChosenValue[]) => void) | undefined
 }
 
-/** A step is named by its share only if the card says what all steps have in common. */
-function valueText(allowed: AllowedValues, value: Json): string {
+/**
+ * Returns undefined for a value that no few words tell from the others. A step is named by its share only if the card
+ * says what all steps have in common.
+ */
+function shortText(allowed: AllowedValues, value: Json): string | undefined {
   const isStep = listedFlagOf(allowed)?.isComplete === true
-  return (
-    (isStep ? stepText(allowed.path, value) : undefined) ?? contentLine({ kind: 'value', value })
+  const step = isStep ? stepText(allowed.path, value) : undefined
+  if (step !== undefined) return step
+  const line = contentLine({ kind: 'value', value })
+  return readRuled(allowed.path, value) !== undefined || line.length > labelLengthMax
+    ? undefined
+    : line
+}
+
+const labelLengthMax = 80
+
+function valueText(allowed: ListedValues, at: number): string {
+  return shortText(allowed, allowed.values[at] ?? null) ?? `value ${at + 1}`
+}
+
+type ListedValues = Extract<AllowedValues, { values: unknown }>
+
+/** Spells out the values that the controls name only by their number. */
+function NumberedValues({ allowed }: { readonly allowed: ListedValues }) {
+  return allowed.values.map(
+    (value, at) =>
+      shortText(allowed, value) === undefined && (
+        <p key={at} class="small">
+          <strong>Value {at + 1}:</strong> <code>{contentLine({ kind: 'value', value })}</code>
+        </p>
+      ),
   )
 }
 
 function currentText({ path, content }: EntryView): string {
-  return ('value' in content ? stepText(path, content.value) : undefined) ?? contentLine(content)
+  const value = valueOf(content)
+  const words = hasVariants(value) ? flagStateTexts(path, value)?.join('. ') : undefined
+  return (value === undefined ? undefined : stepText(path, value)) ?? words ?? contentLine(content)
 }
 
 export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
@@ -63,6 +101,7 @@ export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
       {choice.map((allowed) => (
         <div key={allowed.path} role="group" aria-label={allowed.path}>
           <Current path={allowed.path} entry={current.get(allowed.path)} />
+          {'values' in allowed && <NumberedValues allowed={allowed} />}
           {choose !== undefined && (
             <p class="buttons">
               {only !== undefined && 'values' in only ? (
@@ -76,7 +115,7 @@ export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
                     disabled={isCurrent({ path: only.path, value })}
                   >
                     <span>
-                      Set to <code>{valueText(only, value)}</code>
+                      Set to <code>{valueText(only, at)}</code>
                       {length}
                     </span>
                   </button>
@@ -136,18 +175,17 @@ function ValueField({ allowed }: { readonly allowed: AllowedValues }) {
       />
     )
   }
-  const [first = null, ...others] = allowed.values
-  if (others.length === 0)
+  if (allowed.values.length === 1)
     return (
       <span>
-        → <code class="standing-value">{valueText(allowed, first)}</code>
+        → <code class="standing-value">{valueText(allowed, 0)}</code>
       </span>
     )
   return (
     <select name={allowed.path} aria-label={label}>
-      {allowed.values.map((value, at) => (
+      {allowed.values.map((_, at) => (
         <option key={at} value={at}>
-          {valueText(allowed, value)}
+          {valueText(allowed, at)}
         </option>
       ))}
     </select>

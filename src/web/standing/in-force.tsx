@@ -27,7 +27,7 @@ export function InForce({ path }: { readonly path?: string }) {
       {temporary.length > 0 && <TemporaryChanges approvals={approvals} temporary={temporary} />}
       {approvals.length > 0 && (
         <ApprovalRows
-          title="Standing approvals"
+          title="Switches"
           approvals={ownFirst(approvals, person)}
           shownMax={approvalsShown}
           path={path}

@@ -7,7 +7,7 @@ import {
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import { flagOfRulesPath, isStepOf, stepOf } from '../../domain/flags/index.js'
-import { listedFlagOf, outdatedStepsText } from '../../domain/wording/documents/index.js'
+import { listedFlagOf, outdatedStepsReason } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
@@ -42,7 +42,7 @@ async function refuseOutdatedSteps({ approval, request }: Use): Promise<void> {
     if (step === undefined || !isNamedByShare) continue
     const stored = await readStoredFlag(nodeClient, flagOfRulesPath(path) ?? path)
     if (stored?.path !== path || isStepOf(path, step, stored.value)) continue
-    const why = outdatedStepsText(approval.name, path)
+    const why = outdatedStepsReason(approval.name, path)
     throw new CountersignError('NOT_COVERED', `Nothing was signed. ${why}`)
   }
 }

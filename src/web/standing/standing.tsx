@@ -20,11 +20,21 @@ export function Standing({ query: { q = '' } }: { readonly query: Query }) {
   const obstacle = useObstacles()('propose')
   return (
     <div class="standing">
-      <PageHeader title="Standing approvals" />
+      <PageHeader
+        title="Switches"
+        actions={
+          <a class="button" href={linkTo(['switch'])}>
+            New switch
+          </a>
+        }
+      >
+        A switch is a standing approval: it lets one person set values that were approved in
+        advance.
+      </PageHeader>
       <div class="stack">
         <CannotSign obstacle={obstacle} to="use one" />
         <SearchField
-          label="Search standing approvals"
+          label="Search switches"
           placeholder="Name or path"
           text={q}
           linkFor={(text) => linkTo(['standing'], { q: text })}
@@ -54,11 +64,12 @@ function Found({
     <>
       {approvals.length === 0 && (
         <Empty>
-          There are none yet. A standing approval lets one person set values that a quorum has
-          approved in advance. Propose one with <code>countersign allow</code>.
+          There are no switches yet. <a href={linkTo(['switch'])}>Create the first one</a> for a
+          value that must change without waiting, such as a log level, or give{' '}
+          <a href={linkTo(['flags'])}>a flag</a> a kill switch.
         </Empty>
       )}
-      {approvals.length > 0 && found.length === 0 && <Empty>No standing approval matches.</Empty>}
+      {approvals.length > 0 && found.length === 0 && <Empty>No switch matches.</Empty>}
       {found.slice(0, cardsMax).map((approval) => (
         <ApprovalCard key={`${approval.changeId} ${text}`} approval={approval} search={text} />
       ))}
@@ -66,7 +77,7 @@ function Found({
         approvals={approvals}
         temporary={temporary.filter(({ standing = '', paths }) => has([standing, ...paths]))}
       />
-      <ApprovalRows title="More standing approvals" approvals={found.slice(cardsMax)} />
+      <ApprovalRows title="More switches" approvals={found.slice(cardsMax)} />
     </>
   )
 }

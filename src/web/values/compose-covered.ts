@@ -10,6 +10,7 @@ import {
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import { isSameWritten, unusableText } from '../../domain/wording/review/index.js'
+import { outdatedStepsReason } from '../../domain/wording/documents/index.js'
 import { readReport } from '../../domain/risk/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
@@ -46,7 +47,7 @@ export async function composeCovered(request: Request, composing: Composing): Pr
     replaced === undefined &&
     hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
   const { uses, misses } = mayBeChoice
-    ? await findUses(nodeClient, request, signer.person)
+    ? await findUses(nodeClient, request, signer.person, outdatedStepsReason)
     : { uses: [], misses: [] }
   const refusals: string[] = []
   for (const { approval: use, request: asUse } of uses) {

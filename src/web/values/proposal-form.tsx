@@ -62,7 +62,11 @@ export function ProposalForm({
     isEmergency,
     isManual: activate === 'manual',
   }
-  const [draft, setDraft] = useState(unsent.get(address) ?? blank)
+  const [draft, setDraft] = useState<Draft>({
+    ...(unsent.get(address) ?? blank),
+    // Edits that this form cannot show must not come from an earlier draft.
+    ...(isFixed && { edits }),
+  })
   const [isRestored, setRestored] = useState(unsent.has(address))
   const [isChecked, setChecked] = useState(false)
   const [isAsking, setAsking] = useState(false)

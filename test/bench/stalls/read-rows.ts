@@ -223,6 +223,7 @@ export const routeRows: readonly Row[] = [
   route('/values', 'folders', '/values', '/values?prefix=/prod/teams/&limit=200'),
   route('/values', 'large values', `/values?prefix=${largePrefix}&limit=200`),
   route('/values', 'searches', '/values?q=nowhere', '/values?q=nowhere&in=values'),
+  route('/flags', 'among all values', '/flags'),
   route('/values/entries', 'a full page', '/values/entries?limit=200'),
   route('/values/current', 'a large value', `/values/current?path=${largePath(40)}`),
   route(

@@ -11,8 +11,9 @@ export {
   triggerText,
 } from './events.js'
 export { describeFlag, flagWordsOf, type FlagWords } from './flags/flag-edit.js'
+export { flagStateTexts, ruleText } from './flags/flag-state.js'
 export { listedFlagOf, stepText } from './flags/listed-flags.js'
-export { malformedFlagText, outdatedStepsText } from './flags/warnings.js'
+export { malformedFlagText, outdatedStepsReason, outdatedStepsText } from './flags/warnings.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText, lapseTexts } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'

@@ -14,6 +14,7 @@ export type {
 export type { OtherNode } from './live.js'
 export type { StatusView } from './status-view.js'
 export { startRepairStatus } from './repair-server.js'
+export type { FlagCell, FlagRow, FlagsAnswer } from './flags-view.js'
 export type { CurrentAnswer, EntriesAnswer, HistoryAnswer } from './value-routes.js'
 export type { FolderRow, ValueRow, ValuesAnswer } from './values-view.js'
 export type { FreezeRow, FreezesAnswer, TimelineAnswer, TimelineSeries } from './timeline-view.js'

@@ -190,6 +190,7 @@ export const routes: readonly RouteRow[] = [
     what: 'a folder of the configuration, or a search; query: prefix, q, in, after, limit',
   },
   { path: '/values/current?path=<valuePath>', what: 'the latest value at a path' },
+  { path: '/flags', what: 'a page of flags, with their values by environment; query: q, page' },
   { path: '/values/entries', what: 'the latest values in full; query: prefix, after, limit' },
   {
     path: '/values/history?path=<valuePath>',

@@ -8,6 +8,7 @@ import type { EntryView, HistoryView } from '../../../domain/queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, Encoded, pageOnly, readFor, sendJson, withQuery } from '../http/index.js'
 import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
+import { listFlags, type FlagsAnswer, type FlagsQuery } from './flags-view.js'
 import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import { browse, bytesOf, search, type ValuesAnswer } from './values-view.js'
@@ -117,6 +118,19 @@ export function addValueRoutes(
       const query = { ...request.query, prefix, bytesMax: historyBytesMax, viewer: 'tree' } as const
       const { value } = await readInSlices(node, readFor(reply), (now: () => ConfigReads) =>
         entriesPage(now, query, (item) => ({ item, bytes: bytesOf(item.content) })),
+      )
+      return value
+    },
+  )
+
+  server.get<{ Querystring: FlagsQuery }>(
+    '/flags',
+    withQuery(pageOnly, { q: listQuery.q, page: { type: 'integer', minimum: 1, default: 1 } }),
+    async (request, reply): Promise<FlagsAnswer> => {
+      const { value } = await readInSlices(
+        admitted(request),
+        readFor(reply),
+        (now: () => ConfigReads) => listFlags(now, request.query),
       )
       return value
     },

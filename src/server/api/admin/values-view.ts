@@ -89,10 +89,10 @@ function* walk(
 }
 
 /** The batch size after a first batch that contained restricted paths. */
-const pathsInStep = 256
+export const pathsInStep = 256
 
 /** Returns the next `limit` paths that the reader may see, or fewer at the end. */
-function* pathsUnder(
+export function* pathsUnder(
   now: Now,
   prefix: string,
   after: string | undefined,

@@ -107,6 +107,7 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
     others: {
       'POST /previews': plain,
       'GET /standing': plain,
+      'GET /flags': ['', '?q=cana'],
       'GET /services': plain,
       'GET /service': ['?name=shop'],
       'GET /passkeys': ['?person=bob'],

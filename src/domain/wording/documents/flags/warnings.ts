@@ -10,6 +10,10 @@ export function malformedFlagText({ path, why }: MalformedFlag): string {
   return `The flag ${path} is malformed. ${truncate(why, whyLengthMax).replace(/[^ -~]/g, '?')}`
 }
 
+export function outdatedStepsReason(name: string, path: string): string {
+  return `The standing approval ${name} has steps for other rules of ${path}, so they need renewing.`
+}
+
 export function outdatedStepsText(name: string, path: string): string {
-  return `The standing approval ${name} has steps for other rules of ${path}, so they need renewing. To renew them with the rules that the flag has then: ${renewalCommand(name)}`
+  return `${outdatedStepsReason(name, path)} To renew them with the rules that the flag has then: ${renewalCommand(name)}`
 }

@@ -1,0 +1,22 @@
+/** Says who gets what from a flag as it is now. All texts are safe to print. */
+import type { Json } from '../../../../core/signing/index.js'
+import { hasVariants, isForAll, readRuled, type Rule } from '../../../flags/index.js'
+import { Speller } from './speller.js'
+
+const capitalised = (text: string): string => text.replace(/^[a-z]/, (first) => first.toUpperCase())
+
+export const ruleText = (rule: Rule): string => capitalised(new Speller().rule(rule))
+
+/** Returns a line for each rule that a user can reach, and one for the remaining users. Undefined for a malformed flag. */
+export function flagStateTexts(path: string, value: Json): readonly string[] | undefined {
+  if (typeof value === 'boolean') return [`${value ? 'On' : 'Off'} for all users`]
+  const spell = new Speller()
+  if (!hasVariants(value)) return [`All users get ${spell.value(value)}`]
+  const flag = readRuled(path, value)?.flag
+  if (flag === undefined) return undefined
+  const { rules, otherwise } = flag
+  const last = rules.findIndex(isForAll)
+  const reached = last < 0 ? rules : rules.slice(0, last)
+  const rest = spell.name(rules[last]?.variant ?? otherwise)
+  return [...reached.map(ruleText), `All ${reached.length === 0 ? '' : 'other '}users get ${rest}`]
+}

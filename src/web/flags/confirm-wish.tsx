@@ -1,0 +1,91 @@
+/** Shows what a toggle or step would write under a switch, and signs it. */
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { flagKeyOf } from '../../domain/flags/index.js'
+import { escapeLine } from '../../domain/wording/review/index.js'
+import { Differences } from '../changes/differences.js'
+import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
+import type { Signer } from '../keys/signer.js'
+import { FailureNote } from '../parts/answered.js'
+import { Notice, submitTo } from '../parts/layout.js'
+import { linkTo } from '../routes.js'
+import { useAttempt } from '../settled.js'
+import { signUse } from '../standing/sign-use.js'
+import type { CoveredWish } from './use-wish.js'
+import { requestOfPlan, wishText } from './wishes.js'
+
+export function ConfirmWish({
+  covered: { path, wish, plan, approval },
+  signer,
+  close,
+}: {
+  readonly covered: CoveredWish
+  readonly signer: Signer
+  /** Gets the id of the change, if one was signed. */
+  readonly close: (changeId?: string) => void
+}) {
+  const dialog = useRef<HTMLDialogElement>(null)
+  const signed = useRef<string | undefined>(undefined)
+  const obstacle = useObstacles()('propose')
+  const { attempt, isBusy, failure } = useAttempt()
+  useLayoutEffect(() => dialog.current?.showModal(), [])
+  const { entry, value } = plan
+  const { lasts, stages } = approval.document
+  const isStuck = isStuckBy(obstacle, isBusy)
+  const sign = async (): Promise<void> => {
+    const seen = new Map(entry === undefined ? [] : [[plan.path, entry]])
+    signed.current = (
+      await signUse({ approval, request: requestOfPlan(plan), seen, signer })
+    ).changeId
+    dialog.current?.close()
+  }
+  const difference = {
+    path: plan.path,
+    modRevision: entry?.modRevision ?? 0,
+    ...(entry && { before: entry.content }),
+    after: { kind: 'value', value } as const,
+  }
+  return (
+    <dialog
+      ref={dialog}
+      class="flag-confirm"
+      aria-labelledby="flag-question"
+      // Closing the dialog would not stop a signature that is being sent.
+      onCancel={(event) => isBusy && !isStuck && event.preventDefault()}
+      onClose={() => close(signed.current)}
+    >
+      <form onSubmit={submitTo(() => !isBusy && attempt(sign))}>
+        <h2 id="flag-question">{wishText(wish, escapeLine(flagKeyOf(path)))}?</h2>
+        <Differences diff={[difference]} findings={[]} />
+        <p>
+          The switch <strong>{escapeLine(approval.name)}</strong> lets you do this alone.{' '}
+          {stages === 'none' ? 'It takes effect when you sign.' : 'Its stages begin when you sign.'}
+          {lasts !== undefined && ` It ends by itself after ${escapeLine(lasts)}.`}
+        </p>
+        {entry?.rollout !== undefined && stages === 'none' && (
+          <Notice tone="warn">
+            Setting a value that not all replicas have yet pauses its rollout.
+          </Notice>
+        )}
+        {isStuck ? <Unconfirmed /> : <CannotSign obstacle={obstacle} />}
+        {failure !== null && (
+          <>
+            <FailureNote failure={failure} />
+            <a href={linkTo(['flag'], { path, set: wish })}>Propose it for approval instead</a>
+          </>
+        )}
+        <p class="buttons">
+          <button type="submit" class="first" disabled={obstacle !== null} aria-busy={isBusy}>
+            {isBusy ? 'Signing …' : 'Sign and apply'}
+          </button>
+          <button
+            type="button"
+            disabled={isBusy && !isStuck}
+            onClick={() => dialog.current?.close()}
+          >
+            Cancel
+          </button>
+        </p>
+      </form>
+    </dialog>
+  )
+}

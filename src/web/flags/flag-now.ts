@@ -1,0 +1,47 @@
+/** Reads from a flag's value what its controls show. */
+import type { AllowedValues } from '../../core/approval/index.js'
+import { canonicalText, type Json } from '../../core/signing/index.js'
+import {
+  flagInValue,
+  hasVariants,
+  meaningOfWord,
+  rulesPathOf,
+  stepOf,
+  stepsAmong,
+  type Targeted,
+} from '../../domain/flags/index.js'
+import type { StandingView } from '../../domain/queries/index.js'
+
+/** A plain value counts as one of the `variants` that the flag had before its kill switch, given to all users. */
+export function flagNow(
+  path: string,
+  value: Json,
+  variants = flagInValue(path, value)?.flag.variants ?? {},
+): Targeted | undefined {
+  if (hasVariants(value)) return flagInValue(path, value)?.flag
+  const [otherwise] =
+    Object.entries(variants).find(([, one]) => canonicalText(one) === canonicalText(value)) ?? []
+  return otherwise === undefined ? undefined : { variants, otherwise, rules: [] }
+}
+
+export const percentOf = (path: string, value: Json): number | undefined =>
+  stepOf(path, value)?.percent
+
+export function takesPercent(path: string, value: Json): boolean {
+  const stored = flagInValue(path, value)
+  return stored !== undefined && meaningOfWord(stored, '1%', '1%').kind === 'value'
+}
+
+/** Returns what the approval allows for this flag by itself. */
+export function allowedFor(path: string, { document }: StandingView): readonly AllowedValues[] {
+  return (document.choices ?? []).flatMap((choice) =>
+    choice.length === 1 ? choice.filter((one) => [path, rulesPathOf(path)].includes(one.path)) : [],
+  )
+}
+
+export function approvedSteps(path: string, approvals: readonly StandingView[]): readonly number[] {
+  const steps = approvals
+    .flatMap((approval) => allowedFor(path, approval))
+    .flatMap((one) => ('values' in one ? (stepsAmong(one.path, one.values) ?? []) : []))
+  return [...new Set(steps.map(({ percent }) => percent))].sort((a, b) => a - b)
+}

@@ -1,0 +1,193 @@
+/** One flag in one environment, the proposal of a toggle or step for it, or the form for a new one. */
+import { useState } from 'preact/hooks'
+import { isPath, openStates } from '../../core/approval/index.js'
+import { badInput } from '../../base/failures.js'
+import { readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
+import type { Json } from '../../core/signing/index.js'
+import {
+  flagKeyOf,
+  hasVariants,
+  isUnderFlags,
+  joinFolder,
+  readRuled,
+  type StoredFlag,
+} from '../../domain/flags/index.js'
+import { flagWordsOf } from '../../domain/wording/documents/index.js'
+import { escapeLine, valueIn } from '../../domain/wording/review/index.js'
+import type { FlagCell } from '../../server/api/admin/index.js'
+import { CannotSign, useObstacles } from '../keys/can-sign.js'
+import { useSigner } from '../keys/signer.js'
+import { nodeClient } from '../node-client.js'
+import { Answered } from '../parts/answered.js'
+import { Notice, PageHeader, Panel } from '../parts/layout.js'
+import { TwoSteps } from '../parts/two-steps.js'
+import { UserText } from '../parts/user-text.js'
+import { linkTo, type Query } from '../routes.js'
+import { useRefreshed, useSettled, useValuesVersion } from '../settled.js'
+import { mayChoose, useStandingList } from '../standing/standing-list.js'
+import { ComposedProposal, type ComposedWrite } from '../values/composed-proposal.js'
+import { FlagControls } from './flag-controls.js'
+import { approvedSteps, flagNow } from './flag-now.js'
+import { FlagSwitches } from './flag-switches.js'
+import { NewFlag } from './new-flag.js'
+import { Targeting } from './targeting.js'
+import { TryUser } from './try-user.js'
+import { useWish } from './use-wish.js'
+import { Waiting } from './waiting.js'
+import { planWish, wishText } from './wishes.js'
+
+export function Flag({ query }: { readonly query: Query }) {
+  const { path, set } = query
+  if (path === undefined) return <NewFlag query={query} />
+  return (
+    <>
+      <PageHeader
+        title={<UserText of={flagKeyOf(path)} />}
+        trail={<a href={linkTo(['flags'])}>Flags</a>}
+      >
+        <code>{escapeLine(path)}</code>
+        <a href={linkTo(['value'], { path })}>History</a>
+      </PageHeader>
+      {set === undefined ? <Details path={path} /> : <WishProposal path={path} wish={set} />}
+    </>
+  )
+}
+
+function WishProposal({ path, wish }: { readonly path: string; readonly wish: string }) {
+  const plan = useSettled(() => planWish(path, wish), useSigner()?.keyId ?? '')
+  return (
+    <Answered answer={plan}>
+      {({ entry, ...write }) => {
+        const before = valueIn(entry?.content)
+        const hadRules = (readRuled(write.path, before)?.rules.length ?? 0) > 0
+        return (
+          <ComposedProposal
+            key={entry?.modRevision}
+            write={{ ...write, seenRevision: entry?.modRevision ?? 0 }}
+            title={wishText(wish, path)}
+          >
+            <Summary
+              write={write}
+              before={before}
+              otherwise={`${wishText(wish, path)} for all users.`}
+            />
+            <p class="quiet">
+              {wish === 'off' && hadRules
+                ? 'Turning it off by a proposal removes its rules. A kill switch keeps them, and needs no review when it is used. '
+                : 'With a switch, one person can make such a change at once. '}
+              <a href={linkTo(['switch'], { path, kind: wish === 'off' ? 'kill' : '' })}>
+                Create a switch
+              </a>
+            </p>
+          </ComposedProposal>
+        )
+      }}
+    </Answered>
+  )
+}
+
+function Summary({
+  write: { path, value },
+  before,
+  otherwise,
+}: {
+  readonly write: ComposedWrite
+  readonly before: Json | undefined
+  /** Stands in where there are no words for the difference. */
+  readonly otherwise: string
+}) {
+  const words = flagWordsOf({ path, before, after: value })
+  return (
+    <p class="flag-summary">
+      {words === undefined
+        ? escapeLine(otherwise)
+        : `Flag ${words.name}: ${words.clauses.join('; ')}.`}
+    </p>
+  )
+}
+
+interface Read {
+  /** As readers get it. */
+  readonly value: Json
+  /** After a kill switch, this has the earlier rules. */
+  readonly stored: (StoredFlag & { readonly modRevision: number }) | undefined
+  readonly waiting: FlagCell['waiting']
+}
+
+const folderValuesMax = 1000
+
+async function readFlag(path: string): Promise<Read> {
+  if (!isPath(path) || !isUnderFlags(path)) throw badInput('This is not the path of a flag.')
+  const [{ entries }, stored, { value: waiting }] = await Promise.all([
+    readCurrent(nodeClient, [path]),
+    readStoredFlag(nodeClient, path),
+    nodeClient.listChanges({ states: openStates, prefix: path, limit: 10 }),
+  ])
+  const own = entries.get(path)
+  const found = own ? [own] : (await nodeClient.list(`${path}/`, { limit: folderValuesMax })).value
+  if (found.length === 0) throw badInput('There is no such flag, or it still waits for approval.')
+  if (found.length === folderValuesMax) throw badInput('This flag is too large to show.')
+  if (found.some(({ content }) => content.kind === 'sealed'))
+    throw badInput('This flag holds a secret, so the page cannot read it.')
+  const values = new Map(found.map((entry) => [entry.path, valueIn(entry.content)]))
+  return { value: own ? (values.get(path) ?? null) : joinFolder(path, values), stored, waiting }
+}
+
+function Details({ path }: { readonly path: string }) {
+  const read = useRefreshed(() => readFlag(path), useValuesVersion())
+  return <Answered answer={read}>{(found) => <Panels path={path} {...found} />}</Answered>
+}
+
+function Panels({ path, value, stored, waiting }: Read & { readonly path: string }) {
+  const person = useSigner()?.person
+  const obstacle = useObstacles()('propose')
+  const wishing = useWish(path)
+  const standing = useStandingList()
+  const [edited, setEdited] = useState<ComposedWrite>()
+  const approvals = standing.kind === 'ready' ? standing.value.approvals : undefined
+  const usable = (approvals ?? []).filter((approval) => mayChoose(approval, person))
+  const flag = flagNow(path, value, stored?.flag.variants)
+  const canSign = obstacle === null
+  const before = hasVariants(value) && stored?.path !== path ? value['rules'] : value
+  const proposal = edited && (
+    <ComposedProposal write={edited} title={`Change the targeting of ${path}`}>
+      <Summary write={edited} before={before} otherwise="The targeting stays as it is." />
+      <p>
+        <button type="button" class="plain" onClick={() => setEdited(undefined)}>
+          Back to the rules
+        </button>
+      </p>
+    </ComposedProposal>
+  )
+  return (
+    <TwoSteps second={proposal}>
+      <div class="flag-panels">
+        <div class="stack">
+          <CannotSign obstacle={obstacle} to="change this flag" />
+          <Panel title="Now" class="flag-cell">
+            <FlagControls
+              {...{ path, value, flag, canSign, wishing }}
+              steps={approvedSteps(path, usable)}
+            />
+            <Waiting changes={waiting} />
+            {wishing.outcome}
+          </Panel>
+          {stored === undefined ? (
+            <Notice>
+              Only a flag with variants, or one that is on or off, has targeting.{' '}
+              <a href={linkTo(['propose'], { path })}>Edit its value</a>
+            </Notice>
+          ) : (
+            <Targeting {...{ path, stored }} now={flag} propose={setEdited} />
+          )}
+        </div>
+        <div class="stack">
+          {approvals !== undefined && stored !== undefined && (
+            <FlagSwitches {...{ path, stored, approvals, usable, canSign, wishing }} now={flag} />
+          )}
+          <TryUser path={path} value={value} />
+        </div>
+      </div>
+    </TwoSteps>
+  )
+}

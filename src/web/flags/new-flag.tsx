@@ -1,0 +1,97 @@
+/** The form for a new flag, which starts off. */
+import { useState } from 'preact/hooks'
+import { isPath, isSystemPath } from '../../core/approval/index.js'
+import { badInput } from '../../base/failures.js'
+import { readCurrent } from '../../client/api/in-browser.js'
+import { flagsFolder } from '../../domain/flags/index.js'
+import type { FlagsAnswer } from '../../server/api/admin/index.js'
+import { useAnswer } from '../http.js'
+import { nodeClient } from '../node-client.js'
+import { FailureNote } from '../parts/answered.js'
+import { Field, PageHeader, submitTo } from '../parts/layout.js'
+import { TwoSteps } from '../parts/two-steps.js'
+import { linkTo, type Query } from '../routes.js'
+import { useAttempt } from '../settled.js'
+import { ComposedProposal } from '../values/composed-proposal.js'
+
+export function NewFlag({ query }: { readonly query: Query }) {
+  const [name, setName] = useState(query['name'] ?? '')
+  const [folder, setFolder] = useState(query['folder'] ?? '')
+  const [path, setPath] = useState<string>()
+  const { attempt, failure } = useAttempt()
+  const list = useAnswer<FlagsAnswer>('/flags')
+  const folders = list.kind === 'ready' ? list.value.folders : []
+  const proposal =
+    path === undefined ? undefined : (
+      <ComposedProposal
+        write={{ path, value: false, seenRevision: 0 }}
+        title={`Add the flag ${path}`}
+      >
+        <p class="flag-summary">
+          The flag <code>{path}</code> starts off for all users.
+        </p>
+        <p>
+          <button type="button" class="plain" onClick={() => setPath(undefined)}>
+            Back to its name
+          </button>
+        </p>
+      </ComposedProposal>
+    )
+  const submit = (): void =>
+    attempt(async () => setPath(await findFreePath(folder.trim(), name.trim())))
+  return (
+    <>
+      <PageHeader title="New flag" trail={<a href={linkTo(['flags'])}>Flags</a>} />
+      <TwoSteps second={proposal}>
+        <form class="panel stack flag-form" onSubmit={submitTo(submit)}>
+          <Field label="Name" hint="Programs ask for the flag by this name.">
+            <input
+              placeholder="new-checkout"
+              autocapitalize="off"
+              spellcheck={false}
+              value={name}
+              onInput={({ currentTarget }) => setName(currentTarget.value)}
+            />
+          </Field>
+          <Field
+            label="Environment and service"
+            hint="The folder of the service's settings. Begin with staging if you have one, and add the flag to production from the list."
+          >
+            <input
+              list="flag-folders"
+              placeholder={folders[0] ?? '/staging/shop/'}
+              autocapitalize="off"
+              spellcheck={false}
+              value={folder}
+              onInput={({ currentTarget }) => setFolder(currentTarget.value)}
+            />
+          </Field>
+          <datalist id="flag-folders">
+            {folders.map((one) => (
+              <option key={one} value={one} />
+            ))}
+          </datalist>
+          {failure !== null && <FailureNote failure={failure} />}
+          <p>
+            <button type="submit" class="first">
+              Continue
+            </button>
+          </p>
+        </form>
+      </TwoSteps>
+    </>
+  )
+}
+
+async function findFreePath(folder: string, name: string): Promise<string> {
+  if (!isPath(`/${name}`)) throw badInput('A name has letters, digits and . _ - but no spaces.')
+  const path = `${folder.replace(/\/?$/, '/')}${flagsFolder}${name}`
+  if (folder === '' || !isPath(path) || isSystemPath(path))
+    throw badInput("Choose the folder of a service's settings, such as /staging/shop/.")
+  const [{ entries }, { value: inner }] = await Promise.all([
+    readCurrent(nodeClient, [path]),
+    nodeClient.list(`${path}/`, { limit: 1 }),
+  ])
+  if (entries.has(path) || inner.length > 0) throw badInput('This service has such a flag already.')
+  return path
+}

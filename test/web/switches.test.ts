@@ -1,0 +1,94 @@
+/** Creating and renewing switches on the page, before a real state machine. */
+import t from 'tap'
+import { colours, customers, flagPath, onOff, share } from '../domain/flags/examples.js'
+import type { Json } from '../../src/core/signing/index.js'
+import { hour } from '../support/state-machine/harness.js'
+import { checkEveryScreen } from './every-screen.js'
+import type { ReviewHarness } from './review-harness.js'
+import { allow, button, go, level, onPhone, replicas, shop } from './routine-harness.js'
+import {
+  createKillSwitch,
+  createSwitch,
+  renewSwitch,
+  signProposal,
+  stepFlag,
+} from './steps/flags.js'
+
+function setFlag(harness: ReviewHarness, value: Json): void {
+  harness.carry({ by: 'alice', set: { [flagPath]: value } }, ['bob', 'carol'])
+  harness.tick()
+  harness.tick(hour)
+}
+
+function approve(harness: ReviewHarness, changeId: string): void {
+  for (const person of ['alice', 'bob']) harness.approve(person, changeId)
+}
+
+await t.test('a switch for a value is created from the empty view, by keyboard', async (t) => {
+  const harness = shop()
+  const { page, complaints } = await onPhone(t, harness, '/standing')
+  await page.getByRole('link', { name: 'Create the first one' }).press('Enter')
+  await page.getByLabel('Path of the value').fill(replicas)
+  await page.keyboard.press('Enter')
+  await page.getByLabel('Allowed values').fill('20..2')
+  await page.keyboard.press('Enter')
+  await page.getByText('Choose who may use the switch.').waitFor()
+  await page.getByLabel('Add a person').selectOption('carol')
+  await page.getByLabel('Allowed values').press('Enter')
+  await page.getByText('the range runs backwards').waitFor()
+  await page.getByLabel('Allowed values').fill('2..20')
+  await page.keyboard.press('Enter')
+  await page.getByText(`carol may alone set ${replicas} to a whole number from 2 to 20`).waitFor()
+  await page.getByLabel('Reason').fill('The queue grows at night')
+  await button(page, 'Back to its terms').press('Enter')
+  await page.getByLabel('Allowed values').fill('2..9')
+  await page.keyboard.press('Enter')
+  approve(harness, await signProposal(page))
+  t.match(
+    harness.value('/sys/standing/prod-shop-replicas'),
+    { people: ['carol'], choices: [[{ path: replicas, min: 2, max: 9, type: 'text' }]] },
+    'the earlier draft does not bring its terms back',
+  )
+  approve(harness, await createSwitch(page, level, 'security', 'info, debug'))
+  t.match(harness.value('/sys/standing/prod-shop-log-level'), {
+    groups: ['security'],
+    choices: [[{ values: ['info', 'debug'] }]],
+  })
+  await go(page, '/switch?path=/sys/people/bob')
+  await page.getByText('never covers people').waitFor()
+  t.same(complaints, [])
+})
+
+await t.test('a flag gets a kill switch and steps, and a renewal its new rules', async (t) => {
+  const harness = shop()
+  setFlag(harness, onOff(share(10)))
+  const { page, complaints } = await onPhone(t, harness, `/switch?path=${flagPath}`)
+  await page.getByLabel('Percentages', { exact: true }).waitFor()
+  await checkEveryScreen(t, page, 'switch-form')
+  approve(harness, await createKillSwitch(page, flagPath, 'security'))
+  t.match(harness.value('/sys/standing/prod-shop-checkout-kill'), {
+    choices: [[{ values: [false] }]],
+  })
+  approve(harness, await createSwitch(page, flagPath, 'operators'))
+
+  setFlag(harness, onOff(share(10), customers('acme')))
+  await go(page, `/flag?path=${flagPath}&set=50%25`)
+  await button(page, 'Preview').click()
+  t.match(await page.getByText('has steps for other rules').textContent(), /need renewing\.$/)
+  approve(harness, await renewSwitch(page, 'prod-shop-checkout'))
+  await stepFlag(page, flagPath, 50)
+  t.same(harness.value(flagPath), onOff(share(50), customers('acme')))
+  t.same(complaints, [])
+})
+
+await t.test('no button is labelled with a whole flag', async (t) => {
+  const harness = shop()
+  const values = [colours(share(10, 'red')), colours(share(10, 'green'))]
+  allow(harness, 'colours', { choices: [[{ path: flagPath, values }]] })
+  const { page } = await onPhone(t, harness, '/standing')
+  await button(page, 'Set to value 2').waitFor()
+  await checkEveryScreen(t, page, 'switches')
+  await button(page, 'Set to value 2').click()
+  await page.getByText('Signed and active').waitFor()
+  t.same(harness.value(flagPath), values[1])
+})
