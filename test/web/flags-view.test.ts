@@ -168,3 +168,13 @@ await t.test('a reader without a key sees one page of many flags, and finds one'
   await cellOf(page, '/prod/shop/flags/f159').getByText('Off for all users').waitFor()
   t.equal(await page.getByRole('switch').count(), 1)
 })
+
+await t.test('a flag is added to another environment with its variants, and off', async (t) => {
+  const harness = shopWith({ [staged]: colours(share(20, 'red')) })
+  const { page } = await onPhone(t, harness, '/flags')
+  await cellOf(page, flagPath).getByRole('link', { name: 'Add it here' }).click()
+  await button(page, 'Continue').click()
+  await page.getByText('All users get grey').waitFor()
+  approve(harness, await signProposal(page))
+  t.same(harness.value(flagPath), { variants: colours()['variants'], otherwise: 'grey' })
+})

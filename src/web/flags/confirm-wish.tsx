@@ -10,8 +10,7 @@ import { Notice, submitTo } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { useAttempt } from '../settled.js'
 import { signUse } from '../standing/sign-use.js'
-import type { CoveredWish } from './use-wish.js'
-import { requestOfPlan, wishText } from './wishes.js'
+import { requestOfPlan, wishText, type CoveredWish } from './wishes.js'
 
 export function ConfirmWish({
   covered: { path, wish, plan, approval },
@@ -79,6 +78,7 @@ export function ConfirmWish({
           </button>
           <button
             type="button"
+            autofocus
             disabled={isBusy && !isStuck}
             onClick={() => dialog.current?.close()}
           >

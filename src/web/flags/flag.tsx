@@ -1,23 +1,11 @@
 /** One flag in one environment, the proposal of a toggle or step for it, or the form for a new one. */
 import { useState } from 'preact/hooks'
-import { isPath, openStates } from '../../core/approval/index.js'
-import { badInput } from '../../base/failures.js'
-import { readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
 import type { Json } from '../../core/signing/index.js'
-import {
-  flagKeyOf,
-  hasVariants,
-  isUnderFlags,
-  joinFolder,
-  readRuled,
-  type StoredFlag,
-} from '../../domain/flags/index.js'
+import { flagKeyOf, hasVariants, readRuled } from '../../domain/flags/index.js'
 import { flagWordsOf } from '../../domain/wording/documents/index.js'
 import { escapeLine, valueIn } from '../../domain/wording/review/index.js'
-import type { FlagCell } from '../../server/api/admin/index.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'
-import { nodeClient } from '../node-client.js'
 import { Answered } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { TwoSteps } from '../parts/two-steps.js'
@@ -30,6 +18,7 @@ import { FlagControls } from './flag-controls.js'
 import { approvedSteps, flagNow } from './flag-now.js'
 import { FlagSwitches } from './flag-switches.js'
 import { NewFlag } from './new-flag.js'
+import { readFlag, type ReadFlag } from './read-flag.js'
 import { Targeting } from './targeting.js'
 import { TryUser } from './try-user.js'
 import { useWish } from './use-wish.js'
@@ -46,7 +35,6 @@ export function Flag({ query }: { readonly query: Query }) {
         trail={<a href={linkTo(['flags'])}>Flags</a>}
       >
         <code>{escapeLine(path)}</code>
-        <a href={linkTo(['value'], { path })}>History</a>
       </PageHeader>
       {set === undefined ? <Details path={path} /> : <WishProposal path={path} wish={set} />}
     </>
@@ -106,39 +94,12 @@ function Summary({
   )
 }
 
-interface Read {
-  /** As readers get it. */
-  readonly value: Json
-  /** After a kill switch, this has the earlier rules. */
-  readonly stored: (StoredFlag & { readonly modRevision: number }) | undefined
-  readonly waiting: FlagCell['waiting']
-}
-
-const folderValuesMax = 1000
-
-async function readFlag(path: string): Promise<Read> {
-  if (!isPath(path) || !isUnderFlags(path)) throw badInput('This is not the path of a flag.')
-  const [{ entries }, stored, { value: waiting }] = await Promise.all([
-    readCurrent(nodeClient, [path]),
-    readStoredFlag(nodeClient, path),
-    nodeClient.listChanges({ states: openStates, prefix: path, limit: 10 }),
-  ])
-  const own = entries.get(path)
-  const found = own ? [own] : (await nodeClient.list(`${path}/`, { limit: folderValuesMax })).value
-  if (found.length === 0) throw badInput('There is no such flag, or it still waits for approval.')
-  if (found.length === folderValuesMax) throw badInput('This flag is too large to show.')
-  if (found.some(({ content }) => content.kind === 'sealed'))
-    throw badInput('This flag holds a secret, so the page cannot read it.')
-  const values = new Map(found.map((entry) => [entry.path, valueIn(entry.content)]))
-  return { value: own ? (values.get(path) ?? null) : joinFolder(path, values), stored, waiting }
-}
-
 function Details({ path }: { readonly path: string }) {
   const read = useRefreshed(() => readFlag(path), useValuesVersion())
   return <Answered answer={read}>{(found) => <Panels path={path} {...found} />}</Answered>
 }
 
-function Panels({ path, value, stored, waiting }: Read & { readonly path: string }) {
+function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: string }) {
   const person = useSigner()?.person
   const obstacle = useObstacles()('propose')
   const wishing = useWish(path)
@@ -164,7 +125,11 @@ function Panels({ path, value, stored, waiting }: Read & { readonly path: string
       <div class="flag-panels">
         <div class="stack">
           <CannotSign obstacle={obstacle} to="change this flag" />
-          <Panel title="Now" class="flag-cell">
+          <Panel
+            title="Now"
+            class="flag-cell"
+            actions={<a href={linkTo(['value'], { path: stored?.path ?? path })}>History</a>}
+          >
             <FlagControls
               {...{ path, value, flag, canSign, wishing }}
               steps={approvedSteps(path, usable)}
@@ -178,7 +143,7 @@ function Panels({ path, value, stored, waiting }: Read & { readonly path: string
               <a href={linkTo(['propose'], { path })}>Edit its value</a>
             </Notice>
           ) : (
-            <Targeting {...{ path, stored }} now={flag} propose={setEdited} />
+            <Targeting {...{ path, stored }} current={before} now={flag} propose={setEdited} />
           )}
         </div>
         <div class="stack">

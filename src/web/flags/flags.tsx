@@ -112,7 +112,13 @@ function Listing({
         cells
           .filter(({ environment }) => names.includes(environment))
           .map((cell) => (
-            <Cell key={cell.path} cell={cell} isShared={names.length > 1} {...powers} />
+            <Cell
+              key={cell.path}
+              like={cells.find(({ state }) => state === 'set')?.path}
+              cell={cell}
+              isShared={names.length > 1}
+              {...powers}
+            />
           )),
     }))
   return (
@@ -172,10 +178,16 @@ const stateTexts = {
 
 function Cell({
   cell,
+  like,
   isShared,
   usable,
   canSign,
-}: { readonly cell: FlagCell; readonly isShared: boolean } & Powers) {
+}: {
+  readonly cell: FlagCell
+  /** The same flag in another environment. */
+  readonly like: string | undefined
+  readonly isShared: boolean
+} & Powers) {
   const { path, environment, state, value = null, isRollingOut, waiting } = cell
   const wishing = useWish(path)
   const hasSwitch = usable.some((approval) => allowedFor(path, approval).length > 0)
@@ -201,7 +213,7 @@ function Cell({
       <p class="flag-foot">
         {state !== 'unset' && <a href={linkTo(['flag'], { path })}>Targeting and switches</a>}
         {state === 'unset' && waiting.length === 0 && (
-          <a href={linkTo(['flag'], place)}>Add it here</a>
+          <a href={linkTo(['flag'], { ...place, like })}>Add it here</a>
         )}
         {isRollingOut && <span class="tag">rolling out</span>}
         {hasSwitch && <span class="tag">you have a switch</span>}

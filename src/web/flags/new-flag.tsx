@@ -2,8 +2,11 @@
 import { useState } from 'preact/hooks'
 import { isPath, isSystemPath } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
-import { readCurrent } from '../../client/api/in-browser.js'
-import { flagsFolder } from '../../domain/flags/index.js'
+import { readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
+import type { Json } from '../../core/signing/index.js'
+import { flagsFolder, killVariantOf } from '../../domain/flags/index.js'
+import { flagStateTexts } from '../../domain/wording/documents/index.js'
+import { valueIn } from '../../domain/wording/review/index.js'
 import type { FlagsAnswer } from '../../server/api/admin/index.js'
 import { useAnswer } from '../http.js'
 import { nodeClient } from '../node-client.js'
@@ -12,33 +15,33 @@ import { Field, PageHeader, submitTo } from '../parts/layout.js'
 import { TwoSteps } from '../parts/two-steps.js'
 import { linkTo, type Query } from '../routes.js'
 import { useAttempt } from '../settled.js'
-import { ComposedProposal } from '../values/composed-proposal.js'
+import { ComposedProposal, type ComposedWrite } from '../values/composed-proposal.js'
 
 export function NewFlag({ query }: { readonly query: Query }) {
   const [name, setName] = useState(query['name'] ?? '')
   const [folder, setFolder] = useState(query['folder'] ?? '')
-  const [path, setPath] = useState<string>()
+  const [write, setWrite] = useState<ComposedWrite>()
   const { attempt, failure } = useAttempt()
   const list = useAnswer<FlagsAnswer>('/flags')
   const folders = list.kind === 'ready' ? list.value.folders : []
-  const proposal =
-    path === undefined ? undefined : (
-      <ComposedProposal
-        write={{ path, value: false, seenRevision: 0 }}
-        title={`Add the flag ${path}`}
-      >
-        <p class="flag-summary">
-          The flag <code>{path}</code> starts off for all users.
-        </p>
-        <p>
-          <button type="button" class="plain" onClick={() => setPath(undefined)}>
-            Back to its name
-          </button>
-        </p>
-      </ComposedProposal>
-    )
+  const proposal = write && (
+    <ComposedProposal write={write} title={`Add the flag ${write.path}`}>
+      <p class="flag-summary">
+        The flag <code>{write.path}</code> starts so:{' '}
+        {flagStateTexts(write.path, write.value)?.join('. ')}.
+      </p>
+      <p>
+        <button type="button" class="plain" onClick={() => setWrite(undefined)}>
+          Back to its name
+        </button>
+      </p>
+    </ComposedProposal>
+  )
   const submit = (): void =>
-    attempt(async () => setPath(await findFreePath(folder.trim(), name.trim())))
+    attempt(async () => {
+      const path = await findFreePath(folder.trim(), name.trim())
+      setWrite({ path, value: await firstValueLike(query['like']), seenRevision: 0 })
+    })
   return (
     <>
       <PageHeader title="New flag" trail={<a href={linkTo(['flags'])}>Flags</a>} />
@@ -81,6 +84,16 @@ export function NewFlag({ query }: { readonly query: Query }) {
       </TwoSteps>
     </>
   )
+}
+
+/** A program expects the same kind of value in every environment. The rules of another one are not taken over. */
+async function firstValueLike(other: string | undefined): Promise<Json> {
+  if (other === undefined) return false
+  const flag = (await readStoredFlag(nodeClient, other))?.flag
+  if (flag === undefined) return valueIn((await nodeClient.get(other)).value.content) ?? false
+  const { variants } = flag
+  const isOnOff = Object.values(variants).every((value) => typeof value === 'boolean')
+  return isOnOff ? false : { variants, otherwise: killVariantOf(flag) }
 }
 
 async function findFreePath(folder: string, name: string): Promise<string> {

@@ -25,6 +25,8 @@ import {
 interface TargetingProps {
   readonly path: string
   readonly stored: StoredFlag & { readonly modRevision: number }
+  /** The value at the path of `stored`. After a kill switch, the two differ. */
+  readonly current: Json | undefined
   readonly now: Targeted | undefined
   readonly propose: (write: ComposedWrite) => void
 }
@@ -48,7 +50,7 @@ function valueOf({ base: { value }, rules, otherwise }: Draft): Json {
 }
 
 export function Targeting(props: TargetingProps) {
-  const { path, stored, now, propose } = props
+  const { path, stored, current, propose } = props
   const [fresh, setFresh] = useState(() => draftOf(props))
   const [edited, setEdited] = useState<Draft>()
   const [isChecked, setChecked] = useState(false)
@@ -59,8 +61,7 @@ export function Targeting(props: TargetingProps) {
   const isFolder = base.path !== path
   const isSound = rules.every((rule) => problemOf(rule) === undefined)
   const isSetAside =
-    base.flag.rules.length > 0 &&
-    canonicalText(now?.rules.map(ruleText) ?? []) !== canonicalText(stored.flag.rules.map(ruleText))
+    stored.flag.rules.length > 0 && canonicalText(current ?? []) !== canonicalText(stored.value)
   const setRules = (next: readonly RuleDraft[]): void => setEdited({ ...draft, rules: next })
   const submit = (): void => {
     setChecked(true)
@@ -119,12 +120,16 @@ export function Targeting(props: TargetingProps) {
             change={(next) => setEdited({ ...draft, otherwise: next })}
           />
         )}
-        {edited !== undefined && (
+        {(edited !== undefined || isSetAside) && (
           <p class="buttons">
             <button type="submit" class="first">
               Continue
             </button>
-            <button type="button" onClick={() => setEdited(undefined)}>
+            <button
+              type="button"
+              disabled={edited === undefined}
+              onClick={() => setEdited(undefined)}
+            >
               Discard my edits
             </button>
           </p>

@@ -1,22 +1,14 @@
 /** Acts on a wish for a flag: under a switch it asks for one signature, and otherwise it opens a proposal. */
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import type { StandingView } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { onDemand } from '../parts/on-demand.js'
 import { linkTo } from '../routes.js'
 import { useAttempt } from '../settled.js'
-import type { Planned } from './wishes.js'
+import type { CoveredWish } from './wishes.js'
 
 const ConfirmWish = onDemand(async () => (await import('./confirm-wish.js')).ConfirmWish)
-
-export interface CoveredWish {
-  readonly path: string
-  readonly wish: string
-  readonly plan: Planned
-  readonly approval: StandingView
-}
 
 export interface Wishing {
   readonly ask: (wish: string) => void

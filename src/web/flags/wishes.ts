@@ -22,6 +22,13 @@ export interface Planned {
   readonly entry: EntryView | undefined
 }
 
+export interface CoveredWish {
+  readonly path: string
+  readonly wish: string
+  readonly plan: Planned
+  readonly approval: StandingView
+}
+
 /** `wish` is `on`, `off` or a percentage such as `50%`. */
 export async function planWish(path: string, wish: string): Promise<Planned> {
   // This is read first, so that a write in between counts as one that the person has not seen.

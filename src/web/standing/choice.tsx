@@ -60,7 +60,9 @@ function NumberedValues({ allowed }: { readonly allowed: ListedValues }) {
     (value, at) =>
       shortText(allowed, value) === undefined && (
         <p key={at} class="small">
-          <strong>Value {at + 1}:</strong> <code>{contentLine({ kind: 'value', value })}</code>
+          <strong>Value {at + 1}:</strong>{' '}
+          {hasVariants(value) && flagStateTexts(allowed.path, value)?.map((line) => `${line}. `)}
+          <code class="quiet">{contentLine({ kind: 'value', value })}</code>
         </p>
       ),
   )

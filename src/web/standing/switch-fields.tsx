@@ -131,7 +131,7 @@ function Allowed(props: FieldsProps) {
       {draft.kind === 'values' && (
         <Field
           label="Allowed values"
-          hint={`A list such as info, debug, or a range such as 2..20. ${today} Include that to allow the way back.`}
+          hint={`A list such as info, debug, or a range such as 2..20. ${today} Include that, so that it can be set again.`}
         >
           <TextInput {...props} of="values" />
         </Field>

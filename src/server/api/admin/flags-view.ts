@@ -23,7 +23,7 @@ import { bytesOf, pathsInStep, pathsUnder } from './values-view.js'
 export interface FlagCell {
   readonly path: string
   readonly environment: string
-  /** `unset`: the service has other flags in this environment, or a change waits to add this one. */
+  /** `unset`: the service has other values in this environment, or a change waits to add this one. */
   readonly state: 'set' | 'unset' | 'sealed' | 'large'
   /** The latest write, as readers get it. Present if the state is `set`. */
   readonly value?: Json
@@ -69,7 +69,7 @@ const cellBytesMax = 16 * 1024
 const cellPathsMax = 100
 const waitingInCellMax = 3
 const changesReadMax = 1000
-const foldersMax = 200
+const foldersMax = 1000
 
 type Now = () => ConfigReads
 
@@ -106,6 +106,10 @@ export function* listFlags(now: Now, query: FlagsQuery): Steps<FlagsAnswer> {
   )
   const page = Math.min(query.page, Math.max(1, Math.ceil(byName.size / pageSize)))
   const names = [...byName.keys()].sort(compareCodeUnits)
+  const known = new Set(places.map(({ folder }) => parentOf(folder)))
+  for (const top of tops) {
+    if (!known.has(top)) places.push({ folder: top + flagsFolder, ...environments.locate(top) })
+  }
   const ofService = groupedBy(places, ({ rest }) => rest)
   const rows: FlagRow[] = []
   for (const name of names.slice((page - 1) * pageSize, page * pageSize)) {
@@ -121,14 +125,13 @@ export function* listFlags(now: Now, query: FlagsQuery): Steps<FlagsAnswer> {
     rows.push({ key: flagKeyOf(first.path), service: first.rest, cells, more })
   }
   const shown = new Set(rows.flatMap(({ cells }) => cells.map(({ environment }) => environment)))
-  const folders = new Set([...places.map(({ folder }) => parentOf(folder)), ...tops])
   return {
     rows,
     environments: [...shown].sort(environments.compare),
     total: byName.size,
     page,
     pageSize,
-    folders: [...folders].slice(0, foldersMax),
+    folders: places.slice(0, foldersMax).map(({ folder }) => parentOf(folder)),
     isCut,
   }
 }

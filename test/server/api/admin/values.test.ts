@@ -3,7 +3,11 @@
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { composeReadToken } from '../../../../src/client/api/index.js'
-import type { HistoryAnswer, ValuesAnswer } from '../../../../src/server/api/admin/index.js'
+import type {
+  FlagsAnswer,
+  HistoryAnswer,
+  ValuesAnswer,
+} from '../../../../src/server/api/admin/index.js'
 import { folderCountMax, valuesSearchedMax } from '../../../../src/server/api/admin/limits.js'
 import { createStatusServer, type StatusOptions } from '../../../../src/server/api/admin/server.js'
 import type { Json } from '../../../../src/core/signing/index.js'
@@ -192,4 +196,25 @@ await t.test('callers and input are checked', async (t) => {
   ]) {
     t.match(await get(`/values${rest}`), { error: { code: 'INPUT_INVALID' } }, rest.slice(0, 30))
   }
+})
+
+await t.test('the flags leave out what is restricted, and values that are large', async (t) => {
+  const harness = new AuditHarness({}, 8)
+  const { get, write } = setup(t, harness)
+  write({
+    '/prod/secret/flags/merger': true,
+    '/prod/shop/flags/checkout': true,
+    '/prod/shop/flags/large': 'x'.repeat(20_000),
+  })
+  harness.propose({ by: 'alice', set: { '/prod/secret/flags/layoffs': true } })
+  const states = async (): Promise<string[]> =>
+    (await get<FlagsAnswer>('/flags?page=9')).rows.map(
+      ({ key, cells }) => `${key} ${cells[0]?.state ?? ''}`,
+    )
+  t.strictSame(await states(), ['layoffs unset', 'merger set', 'checkout set', 'large large'])
+  const closed = { paths: ['/prod/secret/**'], people: ['alice', 'bob', 'carol'], groups: [] }
+  const set = { '/sys/readers/secret': json(closed) }
+  harness.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
+  t.strictSame(await states(), ['checkout set', 'large large'])
+  t.notMatch(JSON.stringify(await get('/flags')), /secret|xxx/)
 })
