@@ -37,8 +37,9 @@ const Verify = onDemand(async () => (await import('./views/verify.js')).Verify)
 const Values = onDemand(async () => (await import('./values/values.js')).Values)
 const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
+const Paste = onDemand(async () => (await import('./values/paste/paste.js')).Paste)
 const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
-const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
+const Deployments = onDemand(async () => (await import('./deployments/deployments.js')).Deployments)
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
 const JoinByLogin = onDemand(async () => (await import('./login/join-by-login.js')).JoinByLogin)
 const Add = onDemand(async () => (await import('./join/propose-request.js')).ProposeRequest)
@@ -91,6 +92,8 @@ function View({ route }: { readonly route: Route }) {
       return <Value key={route.query['path']} query={route.query} />
     case 'propose':
       return <Propose key={location.hash} query={route.query} />
+    case 'paste':
+      return <Paste key={location.hash} query={route.query} />
     case 'rollback':
       return <Rollback key={location.hash} query={route.query} />
     case 'deployments':

@@ -39,7 +39,7 @@ const sections: readonly Section[] = [
   section(
     'Configuration',
     place('Services', 'services', 'service'),
-    place('Values', 'values', 'value', 'propose'),
+    place('Values', 'values', 'value', 'propose', 'paste'),
     place('Flags', 'flags'),
     place('Switches', 'standing'),
     place('Deployments', 'deployments'),

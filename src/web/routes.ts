@@ -19,6 +19,7 @@ const listViews = [
   'values',
   'value',
   'propose',
+  'paste',
   'rollback',
   'people',
   'add',

@@ -7,6 +7,7 @@ import { encodeDetached } from '../../src/core/signing/index.js'
 import { json, person, type ProposeFields } from '../support/state-machine/harness.js'
 import type { ReviewHarness } from './review-harness.js'
 import { button, checkOnPhone, onPhone, proposeStanding, shop } from './routine-harness.js'
+import { approveLinked } from './steps/values.js'
 
 /** `digit` makes up the digest and the commit. */
 function deployment(target: string, digit: string): ProposeFields {
@@ -66,17 +67,35 @@ await t.test('one click approves what is shown and ticked, and nothing else', as
   t.equal(harness.state(staging), 'ACTIVE')
 })
 
-await t.test('the page of one linked change leads to one approval of both', async (t) => {
+await t.test('Approve on either linked change shows and approves both', async (t) => {
   const harness = shop()
   const ids = [...linked(harness), setting(harness, 'cart')] as const
   const { page } = await onPhone(t, harness, `/changes/${ids[0]}`)
-  const link = page.getByRole('link', { name: 'Review both environments' })
-  await link.waitFor()
+  await button(page, 'Approve only staging/shop').waitFor()
   await checkOnPhone(t, page, 'linked')
-  await link.click()
-  await button(page, 'Sign: approve 1 of 1').click()
-  await page.getByText('Approved 1 of 1.').waitFor()
+  await approveLinked(page, ids[1])
   t.same(approvedByCarol(harness, ids), [true, true, false])
+})
+
+await t.test('linked changes that need attention say so, and can be approved', async (t) => {
+  const harness = shop()
+  harness.reject('erin', harness.propose(deployment('prod/shop', 'b')).changeId)
+  const ids = linked(harness)
+  const { page } = await onPhone(t, harness, '/changes')
+  await approveLinked(page, ids[0])
+  await page.getByText('was rejected by erin').waitFor()
+  await checkOnPhone(t, page, 'linked-warned')
+  t.same(approvedByCarol(harness, ids), [true, true])
+})
+
+await t.test('one linked change can be approved alone, and then leads to the other', async (t) => {
+  const harness = shop()
+  const ids = linked(harness)
+  const { page } = await onPhone(t, harness, `/changes/${ids[0]}`)
+  await button(page, 'Approve only staging/shop').click()
+  await button(page, 'Sign: approve').click()
+  await page.getByRole('link', { name: 'Review prod/shop' }).waitFor()
+  t.same(approvedByCarol(harness, ids), [true, false])
 })
 
 await t.test(

@@ -3,10 +3,13 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/domain/deployments/index.js'
 import { sha256Hex } from '../../src/core/signing/index.js'
-import { minute } from '../support/state-machine/harness.js'
+import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
+import { json, minute } from '../support/state-machine/harness.js'
+import { checkEveryScreen } from './every-screen.js'
 import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
 import { openKey, plain, pageHarnessOf } from './signing-harness.js'
+import { findHotfixLink } from './steps/values.js'
 
 const hashOf = (text: string): string => sha256Hex(new TextEncoder().encode(text))
 
@@ -85,3 +88,48 @@ await t.test('an approver is shown what was said against the same digest', async
   await page.getByRole('dialog').getByText('was rejected by erin').waitFor()
   t.strictSame(complaints, [])
 })
+
+await t.test(
+  'each target has its current version first, and what waits can be hurried',
+  async (t) => {
+    const { harness, propose, fieldsOf } = busyHarness()
+    const fieldsFor = (name: string, target: string) => {
+      const deployment = {
+        artifact: `registry.example/${name}`,
+        target,
+        digest: `sha256:${hashOf(name)}`,
+      }
+      return fieldsOf('alice', `Deploy ${name}`, {
+        [deploymentPath(deployment)]: deploymentValue(deployment),
+      })
+    }
+    const slow = propose(fieldsFor('shop:1.4', 'prod/shop'))
+    propose(fieldsFor('shop:1.5', 'prod/shop'), ['bob', 'carol'])
+    for (const name of ['bob', 'carol']) harness.approve(name, slow)
+    propose(fieldsFor('till:1', 'prod/till'), ['bob', 'carol'])
+    const waiting = propose(fieldsFor('till:3', 'prod/till'))
+    const { page, node } = await pageHarnessOf(t, harness, '/deployments')
+    await page.getByText('No rule lets two people deploy a hotfix').waitFor()
+    t.equal(await page.getByRole('link', { name: 'Make it a hotfix' }).count(), 0)
+
+    const rules = breakGlass.rules.map((rule) => ({ ...rule, paths: ['/deployments/**'] }))
+    const set = { '/sys/policies/hotfixes': json({ ...breakGlass, rules }) }
+    harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+    const { changeId } = harness.propose({ ...emergency({}), ...fieldsFor('till:2', 'prod/till') })
+    node.applied(harness.approve('bob', changeId).events)
+    const link = await findHotfixLink(page, 'Deploy till:3')
+    t.equal(await link.getAttribute('href'), `#/propose?emergency=${waiting}`)
+    const rows = page.getByRole('table', { name: 'Current versions' }).locator('tbody tr')
+    await rows.getByText('till:2').waitFor()
+    t.match(await rows.allInnerTexts(), [
+      /prod\/shop.*shop:1\.4.*but overtaken by shop:1\.5/s,
+      /prod\/till.*till:2.*emergency, not ratified/s,
+    ])
+    t.match(await page.getByRole('heading', { level: 2 }).allInnerTexts(), [
+      /Current/,
+      /Waiting/,
+      /History/,
+    ])
+    await checkEveryScreen(t, page, 'current-versions')
+  },
+)

@@ -24,7 +24,7 @@ const shows = (place: Locator, hasText: string | RegExp): Promise<void> =>
 
 await t.test('without services, it says how to add one', async (t) => {
   await page.getByRole('link', { name: 'Services' }).click()
-  await shows(main, 'countersign invite shop --reads')
+  await shows(main, 'Paste its .env or YAML file')
   await checkEveryScreen(t, page, 'services-none')
 })
 

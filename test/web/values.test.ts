@@ -1,8 +1,8 @@
 /** Browsing the configuration, and proposing from it. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { featureLevelMax } from '../../src/core/approval/index.js'
-import { generateIdentity, openSealed } from '../../src/client/api/index.js'
+import { abortOnlyPlan, featureLevelMax } from '../../src/core/approval/index.js'
+import { generateIdentity, openRevision, openSealed } from '../../src/client/api/index.js'
 import { encodeDetached, shortCode, type Json } from '../../src/core/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
@@ -295,7 +295,8 @@ await t.test('a secret is sealed in the browser, and never sent or shown', async
 
   await go(page, '/value?path=/prod/token')
   await page.getByText('A sealed secret. Only shop can open it.').waitFor()
-  await page.getByRole('link', { name: 'Propose a change' }).click()
+  t.equal(await page.getByRole('link', { name: 'Create a switch' }).count(), 0)
+  await page.getByRole('link', { name: 'Rotate' }).click()
   t.equal(await page.getByLabel('Services that can open it').inputValue(), 'shop')
   await page.getByLabel('New secret').fill('hunter3')
   await page.getByLabel('Text', { exact: true }).check()
@@ -374,3 +375,27 @@ for (const [level, kind] of [
     },
   )
 }
+
+await t.test(
+  'a secret that replaces a value under required stages can only be aborted',
+  async (t) => {
+    const harness = new AuditHarness(withRollouts(), featureLevelMax)
+    approved(harness, { set: { '/prod/a': 'leaked' }, stages })
+    for (const minutes of [1, 5, 20, 60]) harness.tick(minutes * minute)
+    const { recipient } = await generateIdentity()
+    const set = { '/sys/services/shop': json({ name: 'shop', reads: [], calls: [], recipient }) }
+    harness.carry({ by: 'alice', set, kind: 'policy' }, ['bob', 'carol'])
+    const { page } = await signedIn(t, harness, '/propose?path=/prod/a')
+    await page.getByLabel('Secret', { exact: true }).check()
+    await page.getByLabel('New secret').fill('hunter2')
+    await page.getByLabel('Services that can open it').fill('shop')
+    await page.getByLabel('Title').fill('Seal it')
+    await page.getByLabel('No, it has leaked or is revoked').check()
+    t.equal(await page.getByLabel('Ends after').count(), 0, 'an end would bring the old one back')
+    await preview(page)
+    await page.getByText('The old plain text of /prod/a stays readable').waitFor()
+    const change = await propose(page, harness)
+    const { body } = openRevision(change, { clusterId: harness.clusterId })
+    t.same([body.stages, body.rollback], [stages, abortOnlyPlan])
+  },
+)

@@ -6,18 +6,25 @@ import {
   shortCommit,
   shortDigest,
   type RecordedDeployment,
-  type TargetReleases,
 } from '../../domain/deployments/index.js'
 import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
 import { readTarget } from './artifact.js'
 import { hotfixLines } from './hotfix-advice.js'
-import { readRecord, type Emergency } from '../../tasks/pipeline-gate/read-record.js'
+import { readRecord } from '../../tasks/pipeline-gate/read-record.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { Reasons } from '../../client/changes/index.js'
-import { groupWaiting, linkedPlace, withReason } from '../../domain/wording/review/index.js'
+import {
+  emergencyText,
+  groupWaiting,
+  linkedPlace,
+  withReason,
+  type Emergency,
+  type MarkedDeployment,
+  type MarkedReleases,
+} from '../../domain/wording/review/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 
@@ -26,10 +33,6 @@ interface Options {
   readonly limit: number
   readonly local?: true
 }
-
-type Marked<Row> = Row & { readonly emergency: Emergency }
-type Listed = Marked<RecordedDeployment> & { readonly overtakenBy?: string }
-type Mark = <Row extends Pick<RecordedDeployment, 'author' | 'changeId'>>(row: Row) => Marked<Row>
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -41,36 +44,18 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output } = session
       const under = target === undefined ? '' : `${readTarget(target.replace(/\/$/, ''))}/`
-      const {
-        deployments: approved,
-        emergencies,
-        overtakers,
-        releases,
-        waiting,
-        revision,
-      } = await readRecord(await session.client(), {
-        prefix: `${deploymentsPrefix}${under}`,
-        limit,
-        onlyActive: active === true,
-        local: local === true,
-      })
-      // What a rollback has restored has the id of the change that was undone.
-      const marked: Mark = (row) => ({
-        ...row,
-        emergency: (row.author === null ? null : emergencies.get(row.changeId)) ?? null,
-      })
-      const deployments = approved.map((row): Listed => {
-        const overtakenBy = row.author === null ? undefined : overtakers.get(row.changeId)
-        return { ...marked(row), ...(overtakenBy !== undefined && { overtakenBy }) }
-      })
+      const { deployments, releases, waiting, revision } = await readRecord(
+        await session.client(),
+        {
+          prefix: `${deploymentsPrefix}${under}`,
+          limit,
+          onlyActive: active === true,
+          local: local === true,
+        },
+      )
       const named = waiting.map(({ changeId, title }) => ({ changeId, title }))
-      const targets = releases.map(({ target, current, previous }) => ({
-        target,
-        current: marked(current),
-        previous: previous && marked(previous),
-      }))
-      output.result({ deployments, releases: targets, waiting: named, revision }, () => [
-        ...releaseLines(releases, marked),
+      output.result({ deployments, releases, waiting: named, revision }, () => [
+        ...releaseLines(releases),
         ...(deployments.length === 0
           ? [
               `No deployment ${active === true ? 'is' : 'was ever'} approved${under && ` for ${under.slice(0, -1)}`}.`,
@@ -111,7 +96,7 @@ async function noteRevocations(
   }
 }
 
-function releaseLines(releases: readonly TargetReleases[], marked: Mark): string[] {
+function releaseLines(releases: readonly MarkedReleases[]): string[] {
   if (releases.length === 0) return []
   const rows = releaseRows(releases).map((row) => [
     escapeLine(row.target),
@@ -121,7 +106,7 @@ function releaseLines(releases: readonly TargetReleases[], marked: Mark): string
     timeText(row.at),
     escapeLine(row.approvers.join(', ')),
     escapeLine(shortId(row.changeId)),
-    row.state + emergencyText(marked(row).emergency),
+    row.state + emergencyMark(row.emergency),
   ])
   const titles = ['TARGET', 'RELEASE', 'DIGEST', 'COMMIT', 'SINCE', 'BY', 'CHANGE', 'STATE']
   return [...table(titles, rows), '']
@@ -138,7 +123,7 @@ const head = [
   'STATE',
 ]
 
-function rowOf(deployment: Listed, style: Style): string[] {
+function rowOf(deployment: MarkedDeployment, style: Style): string[] {
   const { at, target, artifact, digest, author, approvers, changeId } = deployment
   return [
     timeText(at),
@@ -148,15 +133,15 @@ function rowOf(deployment: Listed, style: Style): string[] {
     escapeLine(author ?? '(rollback)'),
     escapeLine(approvers.join(', ')),
     escapeLine(shortId(changeId)),
-    stateText(deployment, style) + emergencyText(deployment.emergency),
+    stateText(deployment, style) + emergencyMark(deployment.emergency),
   ]
 }
 
-function emergencyText(emergency: Emergency): string {
-  return emergency === null ? '' : `, emergency, ${emergency.isRatified ? '' : 'not '}ratified`
+function emergencyMark(emergency: Emergency): string {
+  return emergency === null ? '' : `, ${emergencyText(emergency)}`
 }
 
-function stateText({ state, ended, overtakenBy }: Listed, style: Style): string {
+function stateText({ state, ended, overtakenBy }: MarkedDeployment, style: Style): string {
   if (ended === null && overtakenBy !== undefined)
     return style.yellow(`${state}, but overtaken by ${escapeLine(shortId(overtakenBy))}`)
   if (ended === null) return style.green(state)

@@ -1,18 +1,15 @@
 /** Tells people how a deployment that waits becomes an emergency, and how their cluster gets the rule for that. */
-import {
-  deploymentsPrefix,
-  effectiveRules,
-  globsOverlap,
-  openStates,
-  parseGlob,
-  type Governed,
-  type Path,
-  type Rule,
-} from '../../core/approval/index.js'
+import { deploymentsPrefix, openStates, type Governed } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { findWaitingBeside } from '../../tasks/pipeline-gate/index.js'
+import {
+  deploymentRules,
+  hasEmergencyRule,
+  hotfixAllowance,
+  noHotfixRuleText,
+} from '../../domain/deployments/index.js'
 import { groupLinked } from '../../domain/wording/review/index.js'
 import { hotfixPolicy, hotfixPolicyName } from '../../tasks/provisioning/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
@@ -24,16 +21,15 @@ import { escapeLine, shellWord } from '../terminal-text.js'
 const hotfixCommand = (id: string): string =>
   `countersign propose --like ${id} --emergency --reason "..."`
 
-/** Advice for a list of deployments. A team without any rule for emergencies has chosen so, and gets none. */
+/** Advice for a list of deployments. */
 export async function hotfixLines(session: Session, isWaiting: boolean): Promise<string[]> {
   const governed = await readGoverned(session)
   if (governed === undefined) return []
-  const rules = rulesOf(governed)
-  const urgent = rules.filter(({ kind }) => kind === 'emergency')
-  if (urgent.some(reachesDeployments))
+  const allowance = hotfixAllowance(governed)
+  if (allowance === 'allowed')
     return isWaiting ? [`If one cannot wait: ${hotfixCommand('CHANGE')}`] : []
-  if (urgent.length === 0 || !rules.some(reachesDeployments)) return []
-  return [`No rule lets two people deploy a hotfix in an emergency. ${ruleAdvice(governed)}`]
+  if (allowance === 'unwanted') return []
+  return [`${noHotfixRuleText} ${ruleAdvice(governed)}`]
 }
 
 /** Rethrows the refusal of an emergency. If a deployment lacks the rule for it, the error says how to add one. */
@@ -70,7 +66,7 @@ export async function warnOfWaiting(session: Session, { paths }: ChangeSummary):
 
 /** The command comes last, so that it can be copied. */
 function ruleAdvice(governed: Governed): string {
-  const rules = rulesOf(governed).filter(reachesDeployments)
+  const rules = deploymentRules(governed)
   const isTaken =
     rules.some(({ kind }) => kind === 'emergency') ||
     [...governed.policies()].some(({ name }) => name === hotfixPolicyName)
@@ -85,17 +81,4 @@ async function readGoverned({ client, cluster }: Session): Promise<Governed | un
   const { genesis } = await cluster()
   const read = readGovernance(await client(), genesis, { local: true })
   return (await read.catch(ignoreFailure))?.governed
-}
-
-function rulesOf(governed: Governed): readonly Rule[] {
-  return [...governed.policies()].flatMap(({ document }) => document.rules)
-}
-
-function hasEmergencyRule(governed: Governed, path: Path): boolean {
-  return effectiveRules(governed, { kind: 'emergency', paths: [path] }).length > 0
-}
-
-function reachesDeployments({ paths }: Rule): boolean {
-  const all = parseGlob(`${deploymentsPrefix}**`) ?? []
-  return paths.some((glob) => globsOverlap(parseGlob(glob) ?? [], all))
 }

@@ -3,6 +3,7 @@ import { isPath } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   leftOutLines,
+  orderChoiceAt,
   readSettings,
   type LeftOut,
   type OrderChoice,
@@ -63,7 +64,10 @@ export async function readPlace(
   given: Placing,
   output: Pick<Session['output'], 'note'> = session.output,
 ): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
-  const placing = { ...given, isOlderCluster: (await foundingLevel(session)) < levelWithLayouts }
+  const placing = {
+    ...given,
+    isOlderCluster: !orderChoiceAt(await foundingLevel(session)).isNewCluster,
+  }
   const { environment, resolve } = session
   const leftOut: LeftOut[] = []
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
@@ -76,12 +80,6 @@ export async function readPlace(
   return { settings, leftOut }
 }
 
-/** Programs that read an older cluster may not expect a layout among its values. */
-const levelWithLayouts = 13
-
-/** Readers that know no positions refuse a cluster that was founded at this level, but follow one that was raised to it. */
-const levelWithPositions = 16
-
 async function foundingLevel(session: Session): Promise<number> {
   return (await session.clusterIfThere())?.genesis.featureLevel ?? 0
 }
@@ -90,12 +88,7 @@ export async function orderOf(
   session: Session,
   { keepOrder }: PlacingOptions,
 ): Promise<OrderChoice> {
-  const level = await foundingLevel(session)
-  return {
-    asked: keepOrder,
-    isNewCluster: level >= levelWithLayouts,
-    hasPositions: level >= levelWithPositions,
-  }
+  return orderChoiceAt(await foundingLevel(session), keepOrder)
 }
 
 function levelsOf(text: string): number {

@@ -16,6 +16,8 @@ export interface ListedChange extends Pick<
 > {
   /** Over HTTP, only the first few. */
   readonly paths: ChangeSummary['paths']
+  /** Set where `paths` may be only the first few. */
+  readonly pathCount?: number
   readonly activatedIndex?: number | null
 }
 

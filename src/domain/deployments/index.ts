@@ -20,6 +20,12 @@ export {
   type Deployment,
   type DeploymentSource,
 } from './document.js'
+export {
+  deploymentRules,
+  hasEmergencyRule,
+  hotfixAllowance,
+  noHotfixRuleText,
+} from './hotfix-rules.js'
 export { deploymentLimits } from './limits.js'
 export { imagesOfRelease, releaseDigest } from './releases.js'
 export {

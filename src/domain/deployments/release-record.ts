@@ -56,9 +56,13 @@ function recorded(
 }
 
 /** Returns a row for each current release, followed by one for the release before it. */
-export function releaseRows(
-  targets: readonly TargetReleases[],
-): readonly (RecordedRelease & { readonly target: string; readonly which: string })[] {
+export function releaseRows<Release extends RecordedRelease>(
+  targets: readonly {
+    readonly target: string
+    readonly current: Release
+    readonly previous: Release | null
+  }[],
+): readonly (Release & { readonly target: string; readonly which: string })[] {
   return targets.flatMap(({ target, current, previous }) => [
     { ...current, target, which: 'current' },
     ...(previous === null ? [] : [{ ...previous, target, which: 'previous' }]),

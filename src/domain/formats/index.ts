@@ -55,7 +55,7 @@ export {
   withoutFilledMappings,
 } from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
-export { parseTyped, readValues, type Reading } from './settings/read-values.js'
+export { parseTyped, readValues, readValuesText, type Reading } from './settings/read-values.js'
 export type { ConfigurationFile, FileSetting, Unread } from './settings/flat-settings.js'
 export { readManifest } from './kubernetes/read-manifest.js'
 export { summarizePlan } from './infrastructure-plan.js'

@@ -26,7 +26,7 @@ export {
   type PipelineOrigin,
   type PullRequestOrigin,
 } from './plan/pull-request-change.js'
-export { planLayouts, type OrderChoice } from './layouts/plan-layouts.js'
+export { orderChoiceAt, planLayouts, type OrderChoice } from './layouts/plan-layouts.js'
 export { readSettings, type Setting, type Placing } from './read/read-settings.js'
 export {
   maskedValue,
@@ -79,3 +79,11 @@ export {
 export type { ImportTask, ImportReporter, ImportTerms } from './propose/task.js'
 export { sealTargetsOf } from './secrets/seal-targets.js'
 export { retryingConflicts } from './propose/conflicts.js'
+export { readPasted, type Pasted } from './paste/read-pasted.js'
+export {
+  planPaste,
+  type PasteChoice,
+  type PastePlan,
+  type PasteRow,
+  type PasteDoubt,
+} from './paste/plan-paste.js'

@@ -12,7 +12,12 @@ import {
   type TargetReleases,
 } from '../../domain/deployments/index.js'
 import type { CountersignClient, ReadOptions } from '../../client/api/index.js'
-import { productOf } from '../../domain/wording/review/index.js'
+import {
+  markDeployments,
+  markReleases,
+  type MarkedDeployment,
+  type MarkedReleases,
+} from '../../domain/wording/review/index.js'
 
 interface Query {
   readonly prefix: string
@@ -21,18 +26,11 @@ interface Query {
   readonly local: boolean
 }
 
-/** Null for an ordinary approval. */
-export type Emergency = { readonly isRatified: boolean } | null
-
 interface DeploymentRecord {
   /** Newest first. */
-  readonly deployments: readonly RecordedDeployment[]
-  /** By the id of the change, for those deployments and releases that were emergencies. */
-  readonly emergencies: ReadonlyMap<string, Emergency>
-  /** By the id of an active deployment's change, the change of a version that was proposed later and took effect earlier. */
-  readonly overtakers: ReadonlyMap<string, string>
+  readonly deployments: readonly MarkedDeployment[]
   /** Sorted by target. */
-  readonly releases: readonly TargetReleases[]
+  readonly releases: readonly MarkedReleases[]
   readonly waiting: readonly ChangeSummary[]
   readonly revision: Revision
 }
@@ -59,41 +57,12 @@ export async function readRecord(
     client.listChanges({ idPrefix, local, limit: 1 }),
   )
   const summaries = changes.flatMap(({ value }) => value)
-  const urgent = summaries.filter(({ kind }) => kind === 'emergency')
   return {
-    deployments: newest,
-    emergencies: new Map(
-      urgent.map(({ changeId, review }) => [
-        changeId,
-        { isRatified: review?.state === 'ratified' },
-      ]),
-    ),
-    overtakers: overtakersAmong(newest, summaries),
-    releases,
+    deployments: markDeployments(newest, summaries),
+    releases: markReleases(releases, summaries),
     waiting: open.value,
     revision: open.revision,
   }
-}
-
-/** `deployments` has the newest first. */
-function overtakersAmong(
-  deployments: readonly RecordedDeployment[],
-  changes: readonly ChangeSummary[],
-): ReadonlyMap<string, string> {
-  const opened = new Map(changes.map(({ changeId, openedIndex }) => [changeId, openedIndex]))
-  const overtakers = new Map<string, string>()
-  const latest = new Map<string, { readonly changeId: string; readonly openedIndex: Revision }>()
-  for (const { target, artifact, changeId, state, author } of deployments.toReversed()) {
-    const openedIndex = opened.get(changeId)
-    // What a rollback has restored has the id of another change.
-    if (state !== 'active' || author === null || openedIndex === undefined) continue
-    const thing = `${target} ${productOf(artifact)}`
-    const ahead = latest.get(thing)
-    if (ahead !== undefined && ahead.openedIndex > openedIndex)
-      overtakers.set(changeId, ahead.changeId)
-    else latest.set(thing, { changeId, openedIndex })
-  }
-  return overtakers
 }
 
 const isRelease = (path: Path): boolean => releaseTargetAt(path) !== null

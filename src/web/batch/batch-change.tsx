@@ -14,7 +14,7 @@ import { setbacks } from '../changes/concerns.js'
 import { furtherTerms, PlannedWrites, TermLine, termRows } from '../changes/conditions.js'
 import { resultText } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
-import { LeftOut, NodeWarnings } from '../changes/objections.js'
+import { Objections } from '../changes/objections.js'
 import { VersionList } from '../changes/previous-versions.js'
 import { findingsOf, RiskLine } from '../changes/risk.js'
 import type { Signed } from '../changes/sign-shown.js'
@@ -72,8 +72,7 @@ export function ChangeInBatch({ shown, first, person, result }: Props) {
         </div>
       )}
       {follows !== undefined && <p>{follows}</p>}
-      <LeftOut change={change} opened={opened} />
-      <NodeWarnings change={change} />
+      <Objections shown={shown} />
       {setbacks(change).map(({ label, text }) => (
         <Notice key={label} tone="warn">
           {capitalised(label)}: {escapeLine(text)}

@@ -3,6 +3,7 @@ import {
   consequenceOf,
   movedSince,
   planBatch,
+  whyNotRoutine,
   type Consequence,
 } from '../../domain/wording/review/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
@@ -52,8 +53,11 @@ export function whyUnsigned(
 ): string | undefined {
   const moves = movedSince(shown, now, 'approve', momentText)
   if (moves.length > 0) return moves.map(({ text }) => text).join(' ')
-  const { groups, leftOut } = planBatch([now], person, now.change.changeId)
-  if (groups.length === 0) return leftOut[0]?.why ?? 'It no longer needs an approval from you.'
+  const { groups, leftOut } = planBatch([{ ...shown, ...now }], person, now.change.changeId)
+  // A linked change is offered even if it needs attention. It must need no other than when it was shown.
+  const wasWarned = leftOut.some(({ why }) => why === whyNotRoutine(shown))
+  if (groups.length === 0 && !wasWarned)
+    return leftOut[0]?.why ?? 'It no longer needs an approval from you.'
   const was = consequenceOf('approve', shown, person, momentText)
   const is = consequenceOf('approve', now, person, momentText)
   // Only becoming the last approval counts, because an earlier one of the same batch can start or end a wait.

@@ -8,7 +8,7 @@ import {
   type ChangeAction,
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
-import { ReviewLinked } from '../batch/review-linked.js'
+import { useLinkedReview } from '../batch/review-linked.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
@@ -47,6 +47,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
   const [pending, setPending] = useState<PendingAction | null>(null)
   const [comment, setComment] = useState('')
   const [done, setDone] = useState<string | null>(null)
+  const linked = useLinkedReview(shown, signer?.person)
   const { change, opened } = shown
   // The result of a signature belongs to the revision that was signed.
   useEffect(() => {
@@ -78,6 +79,10 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
     (obstacle === null || (isKeyUsable && !isApprover)
       ? `You are not among those who can ${verb} it now.`
       : null)
+  const begin = (action: ChangeAction): void => {
+    setDone(null)
+    setPending({ action, shown })
+  }
   return (
     <section class="decide" aria-label={`Sign as ${signer.person}`}>
       <p role="status">{done}</p>
@@ -96,8 +101,8 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
           type="button"
           class={action === main ? 'first' : undefined}
           onClick={() => {
-            setDone(null)
-            setPending({ action, shown })
+            if (action !== 'approve') begin(action)
+            else void linked.approve(() => begin(action))
           }}
         >
           {actionLabel(action, shown)}
@@ -109,7 +114,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
         </a>
       )}
       <TalkButtons shown={shown} />
-      {lead === 'approve' && <ReviewLinked shown={shown} person={signer.person} />}
+      {linked.buttons(lead === 'approve' ? () => begin('approve') : undefined)}
       {!allowed.includes('rollback') && <NextChange change={change} />}
       {pending !== null && (
         <Confirm

@@ -10,6 +10,7 @@ import { PageHeader, Panel } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { FreezeNotice } from '../timeline/freezes.js'
+import { PasteLink } from '../values/paste/paste-link.js'
 import { CellFacts } from './cell-facts.js'
 import { Differences } from './differences.js'
 import { Files } from './files.js'
@@ -114,6 +115,9 @@ function Card({ service, cell }: { readonly service: ServiceDetail; readonly cel
         <>
           <RollbackNotice path={folder} />
           <FreezeNotice path={folder} />
+          <p class="buttons">
+            <PasteLink folder={folder} />
+          </p>
         </>
       )}
     </Panel>
@@ -162,7 +166,12 @@ function OfFolder({ service: { name, cells }, query: { show, in: chosen, before 
           </p>
         )}
         {show === 'file' ? (
-          <Files cell={cell} />
+          <>
+            <Files cell={cell} />
+            <p class="buttons">
+              <PasteLink folder={folder} />
+            </p>
+          </>
         ) : (
           <History
             folder={folder}

@@ -158,13 +158,12 @@ function FirstSteps() {
       </p>
       <ol>
         <li>
-          Invite it, under another name for each environment. Run the <code>join</code> command that
-          this prints on the service’s machine, and have the change approved.
-          <pre>countersign invite shop --reads /prod/shop/</pre>
+          <a href={linkTo(['people'])}>Invite it</a>, under another name for each environment. It
+          joins from its own machine. Have that change approved.
         </li>
         <li>
-          Import its settings, and have them approved.
-          <pre>countersign import .env --below /prod/shop/</pre>
+          <a href={linkTo(['paste'])}>Paste its .env or YAML file</a>, and have the settings
+          approved.
         </li>
         <li>
           Start it on its machine.

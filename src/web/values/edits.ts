@@ -1,4 +1,4 @@
-import { isPath, readSealedFor } from '../../core/approval/index.js'
+import { isPath, isSealedJson, readSealedFor } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import {
   recipientsOf,
@@ -6,14 +6,13 @@ import {
   verifyRecipients,
   type ProposedOp,
   chooseRecipients,
-  recordsAmong,
   type RecipientChoice,
 } from '../../client/api/in-browser.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import { readTypedJson } from './typed-json.js'
-import { nodeClient } from '../node-client.js'
+import { readServiceRecords } from './seal-targets.js'
 
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
 export type EditForm = 'json' | 'text' | 'secret' | 'kept' | 'delete'
@@ -32,6 +31,8 @@ export interface Edit {
   readonly secret: string
   /** A secret that was typed as JSON. It keeps its type while it is not edited. */
   readonly typedSecret?: string
+  /** The sealed value is a number, a list or a mapping. A new secret that is valid JSON then keeps its type too. */
+  readonly isTyped?: boolean
   /** The services that can open the secret, separated by commas. Empty for all that read the path. */
   readonly services: string
   readonly sealed?: Extract<ProposedOp, { sealed: object }>['sealed']
@@ -55,7 +56,8 @@ export function editOf(op: ProposedOp): Edit {
   }
   if (!('sealed' in op)) return { ...edit, form: 'delete' }
   const services = readSealedFor(op.sealed)?.map(({ service }) => service) ?? []
-  return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', ') }
+  const isTyped = isSealedJson(op.sealed.ciphertext)
+  return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', '), isTyped }
 }
 
 /** Returns an op that writes this content again. */
@@ -148,8 +150,9 @@ export async function opOf(
         `No service was invited to read ${path}.`,
         'Name the services that can open it.',
       )
-    const value =
-      secret !== '' && secret === edit.typedSecret ? (JSON.parse(secret) as Json) : secret
+    const read = readTypedJson(secret)
+    const isTyped = edit.isTyped === true || secret === edit.typedSecret
+    const value = isTyped && read.kind === 'ok' ? read.value : secret
     return { action: 'put', path, sealed: await sealJson(path, value, services) }
   }
   const value = form === 'text' ? text : (JSON.parse(text) as Json)
@@ -158,9 +161,5 @@ export async function opOf(
 
 /** Finds the services that get a secret unless its author names others. */
 async function readChoice(path: string, had?: readonly string[]): Promise<RecipientChoice> {
-  const lists = await Promise.all([
-    nodeClient.list('/sys/people/'),
-    nodeClient.list('/sys/services/'),
-  ])
-  return chooseRecipients(recordsAmong(lists.flatMap(({ value }) => value)), path, had)
+  return chooseRecipients(await readServiceRecords(), path, had)
 }

@@ -8,6 +8,7 @@ import {
   verifiedDocuments,
   withoutOrdinaryTerms,
 } from '../../client/api/in-browser.js'
+import { rotationWarnings } from '../../client/changes/index.js'
 import { withoutFalseAlarms } from '../../domain/risk/index.js'
 import { escapeLine, timelyResult } from '../../domain/wording/review/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
@@ -17,6 +18,7 @@ import { checkTexts } from '../changes/secret-texts.js'
 import type { Signer } from '../keys/signer.js'
 import { composeCovered, type Covered } from './compose-covered.js'
 import { opOf, type Edit } from './edits.js'
+import type { OldSecret } from './old-secret.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { stillCurrent } from './revising.js'
@@ -32,6 +34,7 @@ export interface Draft {
   readonly isOrdinary?: boolean
   readonly isEmergency: boolean
   readonly isManual: boolean
+  readonly oldSecret?: OldSecret
 }
 
 export interface Prepared extends Proposal, Pick<Covered, 'use'> {
@@ -123,6 +126,10 @@ export async function prepare(
   pushAll(
     warnings,
     (typeof advice === 'string' ? [advice] : (answer.warnings ?? [])).map(escapeLine),
+  )
+  pushAll(
+    warnings,
+    Object.values(await rotationWarnings(nodeClient, proposal.message.body, diff, answer)),
   )
   const diffs = await delivered({ ...proposal, diff }, clusterId)
   return {

@@ -13,6 +13,7 @@ import { Field, Notice, submitTo } from '../parts/layout.js'
 import { EditFields } from './edit-fields.js'
 import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
+import { OldSecretField, replacesValue, withRotation } from './old-secret.js'
 import { settle } from '../settled.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
 import { Preview } from './preview.js'
@@ -32,6 +33,7 @@ export function ProposalForm({
   fixed,
   edits,
   isFixed = false,
+  replacesSecret = false,
   revises,
   copies,
   outlook,
@@ -41,6 +43,8 @@ export function ProposalForm({
   readonly edits: readonly Edit[]
   /** Hides the fields of `edits`. The preview still shows them. */
   readonly isFixed?: boolean
+  /** True if `fixed` replaces a value with a secret. */
+  readonly replacesSecret?: boolean
   /** The open change that gets a next revision. Without it, a new change is proposed. */
   readonly revises?: OpenedChange | undefined
   readonly copies?: OpenedChange | undefined
@@ -49,8 +53,10 @@ export function ProposalForm({
 }) {
   const signer = useSigner()
   const obstacle = useObstacles()('propose')
-  // A draft that began with an earlier revision would undo the later one.
-  const [address] = useState(location.hash + (revises?.opened.contentDigest ?? ''))
+  // A draft that began with an earlier revision or another file would undo or misdescribe the later one.
+  const [address] = useState(
+    [location.hash, revises?.opened.contentDigest, fixed.title, fixed.reason].join(),
+  )
   const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
   const isEmergency = fixed.emergency === true
   const blank: Draft = {
@@ -87,15 +93,18 @@ export function ProposalForm({
     })
     return next
   }
+  const isRotation = (of: Draft): boolean => replacesSecret || of.edits.some(replacesValue)
   const ask = async (asked: Draft): Promise<void> => {
     setChecked(true)
     if (signer === null || isAsking || !isSound(asked)) return
+    if (isRotation(asked) && asked.oldSecret === undefined) return
+    const request = isRotation(asked) ? withRotation(fixed, asked) : fixed
     setAsking(true)
     setPreviewed(null)
     setPreviewed({
       draft: asked,
       signer,
-      outcome: await settle(() => prepare(asked, fixed, { signer, revises, copies })),
+      outcome: await settle(() => prepare(asked, request, { signer, revises, copies })),
     })
     setAsking(false)
   }
@@ -125,11 +134,16 @@ export function ProposalForm({
         )}
         {children}
         {!isRollback && !isFixed && <Edits {...{ draft, change, isChecked }} />}
+        {isRotation(draft) && (
+          <OldSecretField {...{ draft, isChecked }} change={(oldSecret) => change({ oldSecret })} />
+        )}
         <Explanation
           ticketNeed={ticketNeed}
           {...{ draft, change, isChecked, isRollback }}
           isRevision={revises !== undefined}
-          canEnd={!isRollback && (!isFixed || lasts !== '')}
+          canEnd={
+            !isRollback && (isRotation(draft) ? draft.lasts !== '' : !isFixed || lasts !== '')
+          }
         />
         <p class="buttons">
           <button type="submit" class={isReady ? undefined : 'first'} disabled={obstacle !== null}>

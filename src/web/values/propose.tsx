@@ -6,6 +6,7 @@ import {
   rebaseLayouts,
   requestOf,
   requestOfExtension,
+  titleOf,
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import type { RequestedChange } from '../../domain/wording/review/index.js'
@@ -20,6 +21,7 @@ import { useLive } from '../store.js'
 import { editOf, newEdit, putOf, withPresentReaders, type Edit } from './edits.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled, valueIn } from '../settled.js'
+import { replacesValue } from './old-secret.js'
 import { PathTrail } from './path-trail.js'
 import { ProposalForm } from './proposal-form.js'
 import { refuseClosed } from './revising.js'
@@ -76,19 +78,20 @@ function Started({ query, clusterId }: { readonly query: Query; readonly cluster
   const start = useSettled(async (): Promise<Start> => {
     if (revise !== undefined) return startRevision(revise, clusterId, signer?.person)
     if (like !== undefined) return startLike(like, clusterId)
-    return {
-      fixed: noTerms,
-      edits: [path === undefined ? newEdit(prefix) : await editAt(path, query)],
-    }
+    const edit = path === undefined ? newEdit(prefix) : await editAt(path, query)
+    const title = replacesValue(edit) ? titleOf({ reason: `Rotate ${edit.path}` }) : undefined
+    return { fixed: { ...noTerms, ...(title !== undefined && { title }) }, edits: [edit] }
   }, signer?.keyId ?? '')
   const earlier = start.kind === 'ready' ? start.value.earlier : undefined
   const revises = revise === undefined ? undefined : earlier
   const isNew = revise === undefined && like === undefined
+  const isRotation = start.kind === 'ready' && start.value.edits.some(replacesValue)
+  const fresh = isRotation ? 'Rotate a secret' : 'Propose a change'
   const again = revise === undefined ? 'Propose again' : 'Revise a change'
   return (
     <>
       <PageHeader
-        title={isNew ? 'Propose a change' : again}
+        title={isNew ? fresh : again}
         trail={isNew ? <PathTrail of={path ?? `${prefix}new`} /> : undefined}
       >
         {earlier && <Source change={earlier.change} isRevised={revises !== undefined} />}

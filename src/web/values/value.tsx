@@ -1,5 +1,5 @@
 /** The view of one path: its current value, open proposals, and every write with its approvers. */
-import { restoreId } from '../../core/approval/index.js'
+import { hasFeature, isLayoutPath, isSystemPath, restoreId } from '../../core/approval/index.js'
 import {
   escapeLine,
   flagSentencesOf,
@@ -21,6 +21,7 @@ import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { ServicesOfPath } from '../services/links.js'
 import { InForce } from '../standing/in-force.js'
+import { useFeatureLevel } from '../store.js'
 import { FreezeNotice } from '../timeline/freezes.js'
 import { useValuesVersion } from '../settled.js'
 import { PathTrail } from './path-trail.js'
@@ -30,6 +31,8 @@ import { WriteReason } from './write-reason.js'
 /** One more write is fetched, as the old value for the last diff on the page. */
 const pageLength = 20
 
+const isSetting = (path: string): boolean => !isSystemPath(path) && !isLayoutPath(path)
+
 export function Value({ query: { path = '', before } }: { readonly query: Query }) {
   const version = useValuesVersion()
   const route = (from?: string) =>
@@ -38,6 +41,8 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
   const older = useAnswer<HistoryAnswer>(before === undefined ? null : route(before), version)
   const latest = newest.kind === 'ready' ? newest.value.writes[0] : undefined
   const isSet = latest !== undefined && latest.content.kind !== 'deleted'
+  const isSealed = latest?.content.kind === 'sealed'
+  const hasStanding = hasFeature(useFeatureLevel(), 'standingApprovals')
   return (
     <>
       <PageHeader
@@ -56,8 +61,13 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
                   Propose to delete
                 </a>
               )}
+              {isSet && !isSealed && hasStanding && isSetting(path) && (
+                <a class="button" href={linkTo(['switch'], { path })}>
+                  Create a switch …
+                </a>
+              )}
               <a class="button first" href={linkTo(['propose'], { path })}>
-                {isSet ? 'Propose a change' : 'Propose a value'}
+                {isSealed ? 'Rotate' : isSet ? 'Propose a change' : 'Propose a value'}
               </a>
             </>
           )

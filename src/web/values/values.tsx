@@ -16,6 +16,7 @@ import { ServicesOfPath } from '../services/links.js'
 import { useFeatureLevel } from '../store.js'
 import { covers, FreezeNotice, useFreezes } from '../timeline/freezes.js'
 import { useValuesVersion } from '../settled.js'
+import { PasteLink, takesFiles } from './paste/paste-link.js'
 import { PathTrail } from './path-trail.js'
 
 const pageLength = 50
@@ -53,6 +54,7 @@ export function Values({ query }: { readonly query: Query }) {
                 Standing approvals
               </a>
             )}
+            <PasteLink folder={prefix} />
             <a class="button" href={linkTo(['propose'], { prefix })}>
               Propose a new value
             </a>
@@ -164,11 +166,23 @@ function Listing({
     { title: 'Value', of: (row) => <Content row={row} /> },
     { title: 'Changed', of: (row) => 'path' in row && <Changed row={row} /> },
   ]
+  // A new cluster has only its people and rules.
+  const isBare =
+    chosen.q + chosen.after === '' &&
+    takesFiles(chosen.prefix) &&
+    rows.every((row) => pathOf(row) === '/sys/')
   const count = `${rows.length}${next === null ? '' : ' or more'}`
   return (
     <div class="panel values-list">
       {rows.length > 0 && <Table label="Values" columns={columns} rows={rows} keyOf={pathOf} />}
-      {rows.length === 0 && !isSearching && <Empty>{nothingText(chosen)}</Empty>}
+      {isBare && !isSearching ? (
+        <Empty>
+          There are no settings here that you can read. To begin,{' '}
+          <a href={linkTo(['paste'], { prefix: chosen.prefix })}>paste a .env or YAML file</a>.
+        </Empty>
+      ) : (
+        rows.length === 0 && !isSearching && <Empty>{nothingText(chosen)}</Empty>
+      )}
       <p role="status" class={isSearching ? 'empty' : 'unseen'}>
         {isSearching ? 'Searching …' : chosen.q !== '' && `${count} found`}
       </p>

@@ -27,9 +27,9 @@ export interface Reading {
 export async function readValues(
   file: string,
   given?: SettingsFormat,
-  { stdin, warn, keepsEmptySections }: Reading = {},
+  reading: Reading = {},
 ): Promise<RawValue> {
-  const input = file === '-' ? stdin : undefined
+  const input = file === '-' ? reading.stdin : undefined
   const shown = input === undefined ? file : 'standard input'
   const ending = path.extname(file)
   const format = given ?? formatOf(file) ?? (ending === '' && !input ? 'env' : undefined)
@@ -43,11 +43,25 @@ export async function readValues(
   }
   const bytes = input === undefined ? await readBytes(file) : await readInput(input)
   const text = format === 'text' ? exactTextOf(bytes, shown) : textOf(bytes, shown)
+  const fence = format === 'text' && !/^\.(md|markdown)$/i.test(ending) && findOpeningFence(text)
+  if (fence) warningsOf(shown, reading)(fence.line, fence.why)
+  return readValuesText(text, format, shown, reading)
+}
+
+const warningsOf =
+  (shown: string, { warn }: Reading): Warn =>
+  (line, why) =>
+    warn?.(`${shown}, line ${line}: ${why}`)
+
+/** Errors and warnings name the text as `shown`, with their line. */
+export function readValuesText(
+  text: string,
+  format: SettingsFormat,
+  shown: string,
+  reading: Reading,
+): RawValue {
   try {
-    const warnAt: Warn = (line, why) => warn?.(`${shown}, line ${line}: ${why}`)
-    const fence = format === 'text' && !/^\.(md|markdown)$/i.test(ending) && findOpeningFence(text)
-    if (fence) warnAt(fence.line, fence.why)
-    return parseValues(text, format, warnAt, keepsEmptySections)
+    return parseValues(text, format, warningsOf(shown, reading), reading.keepsEmptySections)
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
     const where = error.line === undefined ? shown : `${shown}, line ${error.line}`

@@ -45,7 +45,10 @@ export interface Batch<T> {
   readonly leftOut: readonly Skipped<T>[]
 }
 
-/** If the person has asked for a part by its id, `named`, its other parts are offered too, each by itself. */
+/**
+ * If the person has asked for a part by its id, `named`, its other parts are offered too, each by itself. If they have
+ * asked for one of several changes with the same edits, all of these are offered, whatever attention they need.
+ */
 export function planBatch<T extends Found>(found: readonly T[], person: Id, named = ''): Batch<T> {
   const all = found.toSorted((a, b) => a.change.openedIndex - b.change.openedIndex)
   const versions = new Map(groupedBy(all, ({ opened }) => versionKey(opened.body)))
@@ -60,7 +63,9 @@ export function planBatch<T extends Found>(found: readonly T[], person: Id, name
     const [futile] = group.flatMap(
       (one) => whyFutile(one, versions.get(versionKey(one.opened.body))) ?? [],
     )
-    const isNamed = group.every(({ change }) => namedParts.includes(change.changeId))
+    const isNamed =
+      group.every(({ change }) => namedParts.includes(change.changeId)) ||
+      (group.length > 1 && group.some(({ change }) => change.changeId === named))
     const why =
       futile ?? (isNamed ? undefined : group.flatMap((one) => whyNotRoutine(one) ?? [])[0])
     if (why === undefined) groups.push(group)
@@ -90,7 +95,8 @@ function whyFutile(
   return newer && `Change ${shortId(newer.change.changeId)} is a newer version of it.`
 }
 
-function whyNotRoutine(found: Found): string | undefined {
+/** Returns a sentence that is safe to print, if the change needs more attention than a batch usually gets. */
+export function whyNotRoutine(found: Found): string | undefined {
   const {
     change,
     opened: { body },

@@ -1,5 +1,14 @@
 /** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
-export { planBatch, type Batch, type Skipped } from './batch.js'
+export { planBatch, whyNotRoutine, type Batch, type Skipped } from './batch.js'
+export {
+  emergencyText,
+  markDeployments,
+  markReleases,
+  type DeployingChange,
+  type Emergency,
+  type MarkedDeployment,
+  type MarkedReleases,
+} from './deployment-marks.js'
 export { groupSameEdits } from './same-edits.js'
 export {
   groupLinked,

@@ -1,5 +1,4 @@
 /** The JSON answers of a node's status port, as the OpenAPI document describes them. */
-import type { RecordedDeployment } from '../../../domain/deployments/index.js'
 import type {
   IncidentSummary,
   RolledBack,
@@ -110,7 +109,7 @@ const rollback = objectOf<RolledBack>(
 
 export const rollbacksAnswer = objectOf<RollbacksAnswer>({ rollbacks: listOf(rollback), revision })
 
-const deployment = objectOf<RecordedDeployment>(
+const deployment = objectOf<DeploymentsAnswer['deployments'][number]>(
   {
     target: text,
     digest: text,
@@ -124,12 +123,16 @@ const deployment = objectOf<RecordedDeployment>(
     author: orNull(text),
     approvers: texts,
     ended: orNull(anyObject),
+    emergency: explained(orNull(anyObject), 'For an emergency, whether it `isRatified`.'),
+    overtakenBy: optional(text),
   },
   'Deployment',
 )
 
 export const deploymentsAnswer = objectOf<DeploymentsAnswer>({
   deployments: listOf(deployment),
+  current: explained(listOf(deployment), 'The latest approval that holds, for each target.'),
+  hasMoreCurrent: boolean,
   releases: objects,
   hasMoreReleases: boolean,
   next: cursor,

@@ -10,21 +10,34 @@ import { pushAll } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
 import {
   recordOf,
+  releaseRows,
   releasesOf,
   type RecordedDeployment,
-  type TargetReleases,
 } from '../../../domain/deployments/index.js'
+import {
+  markDeployments,
+  markReleases,
+  type DeployingChange,
+  type MarkedDeployment,
+  type MarkedReleases,
+} from '../../../domain/wording/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, HistoryView } from '../../../domain/queries/index.js'
 import { cursorOf } from './change-filters.js'
 import { searchInSteps } from './changes-view.js'
-import { releasesListedMax, targetsSearchedMax } from './limits.js'
+import { changesListedMax, releasesListedMax, targetsSearchedMax } from './limits.js'
 
 export interface DeploymentsAnswer {
   /** Newest first. A short or empty list is not the end: only a null `next` is. */
-  readonly deployments: readonly RecordedDeployment[]
-  /** By target. Only the first page of a request without search words has them. */
-  readonly releases: readonly TargetReleases[]
+  readonly deployments: readonly MarkedDeployment[]
+  /**
+   * The latest approval that still holds, for each target without a release. Only the first page of a request without
+   * search words has these and the releases. Both are sorted by target.
+   */
+  readonly current: readonly MarkedDeployment[]
+  /** True if a target may be missing from `current`, because its last deployment is too long ago. */
+  readonly hasMoreCurrent: boolean
+  readonly releases: readonly MarkedReleases[]
   readonly hasMoreReleases: boolean
   /** Pass as `cursor` to continue. Null once every change has been searched. */
   readonly next: string | null
@@ -35,14 +48,25 @@ export interface DeploymentsAnswer {
 export function* deploymentsView(
   now: () => ConfigReads,
   search: ChangeSearch & { readonly prefix: Path },
-  withReleases: boolean,
+  withTargets: boolean,
 ): Steps<Omit<DeploymentsAnswer, 'revision'>> {
+  const listed = yield* findDeployments(now, search)
+  return { ...listed, ...(withTargets ? yield* targetsUnder(now, search.prefix) : noTargets) }
+}
+
+function* findDeployments(
+  now: () => ConfigReads,
+  search: ChangeSearch & { readonly prefix: Path },
+): Steps<Pick<DeploymentsAnswer, 'deployments' | 'next'>> {
   const states = ['ACTIVE', 'ROLLED_BACK'] as const
   const { changeIds, next } = yield* searchInSteps(now, { ...search, states, order: 'decided' })
   const deployments: RecordedDeployment[] = []
+  const changes: DeployingChange[] = []
   for (const changeId of changeIds) {
-    const { index = 0, written = [] } =
-      now().change(changeId, undefined, 'latest')?.activation ?? {}
+    const change = now().change(changeId, undefined, 'latest')
+    if (change?.activation === undefined) continue
+    changes.push(change)
+    const { index, written } = change.activation
     for (const { path } of written.filter((one) => one.path.startsWith(search.prefix))) {
       const writes = yield* writesSince(now, path, index)
       // A rollback writes under the id of the change that it undoes, and may restore an approval.
@@ -54,19 +78,32 @@ export function* deploymentsView(
       )
     }
   }
-  return {
-    deployments: deployments.sort((a, b) => b.revision - a.revision),
-    ...(withReleases ? yield* releasesUnder(now, search.prefix) : noReleases),
-    next: cursorOf(next),
-  }
+  deployments.sort((a, b) => b.revision - a.revision)
+  return { deployments: markDeployments(deployments, changes), next: cursorOf(next) }
 }
 
 type Releases = Pick<DeploymentsAnswer, 'releases' | 'hasMoreReleases'>
+type Targets = Releases & Pick<DeploymentsAnswer, 'current' | 'hasMoreCurrent'>
 
-const noReleases: Releases = { releases: [], hasMoreReleases: false }
+const noTargets: Targets = {
+  current: [],
+  hasMoreCurrent: false,
+  releases: [],
+  hasMoreReleases: false,
+}
+
+function* targetsUnder(now: () => ConfigReads, prefix: Path): Steps<Targets> {
+  const { releases, hasMoreReleases } = yield* releasesUnder(now, prefix)
+  const { deployments, next } = yield* findDeployments(now, { prefix, limit: changesListedMax })
+  const holding = deployments.filter(({ state }) => state === 'active')
+  const latest = new Map(holding.toReversed().map((one) => [one.target, one]))
+  for (const { target } of releases) latest.delete(target)
+  const current = [...latest.values()].sort((a, b) => (a.target < b.target ? -1 : 1))
+  return { current, hasMoreCurrent: next !== null, releases, hasMoreReleases }
+}
 
 function* releasesUnder(now: () => ConfigReads, prefix: Path): Steps<Releases> {
-  const releases: TargetReleases[] = []
+  const releases: MarkedReleases[] = []
   let [after, read] = [prefix, 0]
   for (let step = 0; step < targetsSearchedMax && read < releasesListedMax; step++) {
     const {
@@ -81,8 +118,15 @@ function* releasesUnder(now: () => ConfigReads, prefix: Path): Steps<Releases> {
     if (path === undefined || releaseTargetAt(path) === null) continue
     read += 1
     const found = releasesOf(now().history(path, { limit: 2 }))
-    if (found !== null) releases.push(found)
     yield limits.commandBytesMax
+    if (found === null) continue
+    const changes: DeployingChange[] = []
+    for (const { changeId } of releaseRows([found])) {
+      const change = now().outline(changeId)
+      if (change !== undefined) changes.push(change)
+      yield 0
+    }
+    pushAll(releases, markReleases([found], changes))
   }
   return { releases, hasMoreReleases: true }
 }

@@ -5,7 +5,7 @@ import type { CountersignClient } from '../../../client/api/index.js'
 import { contentLine, isSameWritten } from '../../../domain/wording/review/index.js'
 import { writtenBy } from '../plan/change-ids.js'
 import { FileBase } from './file-base.js'
-import type { KnownSecrets } from '../secrets/known-secrets.js'
+import type { KnownSecrets, SecretComparer } from '../secrets/known-secrets.js'
 import { LocalState } from './local-state.js'
 import {
   compareSettings,
@@ -175,7 +175,7 @@ export async function compareFiles(
 }
 
 /** Returns the stored empty mappings that have settings beneath them on both sides. No reader gets them. */
-function filledInBoth(
+export function filledInBoth(
   settings: readonly Setting[],
   entries: readonly EntryView[],
 ): ReadonlySet<EntryView> {
@@ -229,7 +229,7 @@ export async function saveComparison(
 export async function hasValue(
   content: HistoryView['content'] | undefined,
   item: DiffView,
-  secrets: KnownSecrets,
+  secrets: SecretComparer,
 ): Promise<boolean | undefined> {
   if (content?.kind !== 'sealed')
     return contentLine(content ?? { kind: 'deleted' }) === writtenBy(item)

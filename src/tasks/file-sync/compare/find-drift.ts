@@ -3,8 +3,8 @@ import { placeOf, type Layouts } from '../../../core/approval/index.js'
 import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
 import { spellingAt } from '../../../domain/formats/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
-import { readLevel, type CountersignClient } from '../../../client/api/index.js'
-import { readPolicies } from '../../../client/api/internal.js'
+import { readLevel } from '../../../client/api/index.js'
+import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
 import { namesOf } from '../../../client/changes/path-names.js'
 import { iniSigns } from '../pull/choose-spelling.js'
@@ -20,7 +20,7 @@ type LayoutRules = Required<
 >
 
 export async function readLayoutRules(
-  client: CountersignClient,
+  client: ClusterReads,
   below: string,
   order: OrderChoice,
 ): Promise<LayoutRules> {

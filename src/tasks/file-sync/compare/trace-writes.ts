@@ -2,8 +2,9 @@
 import { extended } from '../../../base/extended.js'
 import { mapInGroups } from '../../../base/map-in-groups.js'
 import type { HistoryView } from '../../../domain/queries/index.js'
-import type { CountersignClient } from '../../../client/api/index.js'
-import { hasValue, type WorkingCopy } from './compare-files.js'
+import type { ClusterReads } from '../../../client/api/internal.js'
+import type { SecretComparer } from '../secrets/known-secrets.js'
+import { hasValue } from './compare-files.js'
 import type { Divergence } from './verdicts.js'
 
 export type Doubt =
@@ -37,8 +38,8 @@ const writesMax = 50
 const changesMax = 200
 
 export async function traceWrites(
-  client: CountersignClient,
-  { below, secrets }: WorkingCopy,
+  client: ClusterReads,
+  { below, secrets }: { readonly below: string; readonly secrets: SecretComparer },
   divergences: readonly Divergence[],
 ): Promise<readonly Traced[]> {
   const hasNew = divergences.some(({ item }) => item.before === undefined)
@@ -60,10 +61,13 @@ export async function traceWrites(
 
 /** Spares a first import a read for each of its paths. Returns undefined if the prefix has a long history. */
 async function readWrittenPaths(
-  client: CountersignClient,
+  client: ClusterReads,
   prefix: string,
 ): Promise<ReadonlySet<string> | undefined> {
   const query = { prefix, states: ['ACTIVE', 'ROLLED_BACK'], limit: changesMax } as const
   const { value: changes } = await client.listChanges(query)
-  return changes.length < changesMax ? new Set(changes.flatMap(({ paths }) => paths)) : undefined
+  const isWhole =
+    changes.length < changesMax &&
+    changes.every(({ paths, pathCount = 0 }) => pathCount <= paths.length)
+  return isWhole ? new Set(changes.flatMap(({ paths }) => paths)) : undefined
 }

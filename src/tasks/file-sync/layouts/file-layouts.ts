@@ -1,10 +1,11 @@
 /** One file of an import, and what readers get of it from a set of layouts. */
-import { isDeepStrictEqual } from 'node:util'
 import {
+  layoutValue,
   pathOfName,
   placeIn,
   placeOf,
   stepsTo,
+  type Layout,
   type Layouts,
   type NameStep,
   type Path,
@@ -17,6 +18,7 @@ import {
   type RawMap,
   type Spelling,
 } from '../../../domain/formats/index.js'
+import { canonicalText } from '../../../core/signing/index.js'
 import { isReordered } from '../../../client/api/internal.js'
 
 export interface FileValue extends Placed {
@@ -82,13 +84,22 @@ export function spelledText(value: FileValue, top: string, layouts: Layouts): st
   return JSON.stringify([way.map(({ name }) => name), spellingsOn(way)]) + innerText(value, layouts)
 }
 
+export function isSameLayout(one: Layout, other: Layout | undefined): boolean {
+  if (other === undefined) return false
+  return one === other || canonicalText(layoutValue(one)) === canonicalText(layoutValue(other))
+}
+
 /** Reports whether readers get the file's own settings alike from both. */
 export function deliversAlike(
   { top, values, folders }: ImportedFile,
   one: Layouts,
   other: Layouts,
 ): boolean {
-  if (isDeepStrictEqual(one, other)) return true
+  if (
+    one.size === other.size &&
+    [...one].every(([path, layout]) => isSameLayout(layout, other.get(path)))
+  )
+    return true
   return (
     [...folders].every(
       ([path, { members }]) =>

@@ -8,13 +8,10 @@ import {
 } from '../../../core/approval/index.js'
 import { ignoring } from '../../../base/failures.js'
 import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
-import type { CountersignClient } from '../../../client/api/index.js'
+import type { ClusterReads } from '../../../client/api/internal.js'
 
 /** Returns what the nearest layout above the prefix says about it, as a layout at the prefix. */
-export async function readInheritedLayout(
-  client: CountersignClient,
-  prefix: string,
-): Promise<Layouts> {
+export async function readInheritedLayout(client: ClusterReads, prefix: string): Promise<Layouts> {
   const reads = await Promise.all(
     layoutPathsOver(prefix)
       .slice(1)

@@ -49,6 +49,21 @@ export interface OrderChoice {
   readonly suitsOlderReaders?: boolean
 }
 
+/** Programs that read an older cluster may not expect a layout among its values. */
+const levelWithLayouts = 13
+
+/** Readers that know no positions refuse a cluster that was founded at this level, but follow one that was raised to it. */
+const levelWithPositions = 16
+
+/** `foundedAt` is the feature level of the genesis. */
+export function orderChoiceAt(foundedAt: number, asked?: boolean): OrderChoice {
+  return {
+    asked,
+    isNewCluster: foundedAt >= levelWithLayouts,
+    hasPositions: foundedAt >= levelWithPositions,
+  }
+}
+
 export interface LayoutPlan {
   readonly differences: readonly DiffView[]
   /** Active layouts that differ from the files, and that the rules do not let anybody write below level 15. */

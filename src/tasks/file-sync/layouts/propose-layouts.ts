@@ -10,7 +10,7 @@ import { ignoring } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
 import { layoutsIn } from '../../../domain/wording/documents/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import type { CountersignClient } from '../../../client/api/index.js'
+import type { ClusterReads } from '../../../client/api/internal.js'
 import { writesIn } from '../plan/change-ids.js'
 import { isOfPullRequest, type EarlierChange } from '../plan/earlier-imports.js'
 import { planLayouts, type Comparing, type LayoutPlan } from './plan-layouts.js'
@@ -18,7 +18,7 @@ import { plainOf } from '../read/read-settings.js'
 
 /** `own` are the author's open changes under the prefix, newest first. */
 export async function proposeLayouts(
-  client: CountersignClient,
+  client: ClusterReads,
   below: string,
   own: readonly EarlierChange[],
   comparing: Comparing,
@@ -54,7 +54,7 @@ const staleLine = (changeId: string, path: string): string =>
 
 /** Returns the layouts of the sources, by the paths that they are promoted to. */
 async function readPromoted(
-  client: CountersignClient,
+  client: ClusterReads,
   below: string,
   { governed }: Comparing,
 ): Promise<Layouts> {

@@ -1,5 +1,4 @@
 /** Makes one layout for a whole file: with the order and spelling that its author edited, and the cluster's for the rest. */
-import { isDeepStrictEqual } from 'node:util'
 import {
   emptyLayout,
   folderOfLayout,
@@ -19,6 +18,7 @@ import { isReviewMark, withSyntax } from '../../../domain/wording/documents/inde
 import { makeLayout, needsOrder } from '../../../domain/formats/index.js'
 import {
   fileOf,
+  isSameLayout,
   spelledText,
   spellingsOn,
   wayTo,
@@ -117,7 +117,7 @@ function spelledByAuthor(
   const main = layoutPathOf(`${top}/`)
   // Usually the only active layout is the one that these values would write again, so none needs a look.
   const only = active.size === 1 ? active.get(main) : undefined
-  if (only && isDeepStrictEqual(withSyntax(only, ''), makeLayout(values, undefined, bindsMarks)))
+  if (only && isSameLayout(withSyntax(only, ''), makeLayout(values, undefined, bindsMarks)))
     return values
   const asWritten = new Map([[main, makeLayout(values)]])
   const respelled = new Set(

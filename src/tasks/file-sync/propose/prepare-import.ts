@@ -13,11 +13,11 @@ import { readLevel, type CountersignClient } from '../../../client/api/index.js'
 import { olderReadersLevel, olderReadersText } from '../../../domain/wording/documents/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
 import type { PlainWrite } from '../../../domain/risk/index.js'
-import { addsSecret, withoutSecrets } from '../../../domain/risk/secrets.js'
+import { withoutSecrets } from '../../../domain/risk/secrets.js'
 import type { DiffView } from '../../../domain/queries/index.js'
 import { planImport, type ImportPlan } from '../plan/plan-import.js'
 import { plainOf } from '../read/read-settings.js'
-import { pathsWithSecrets, reportedSecrets } from '../secrets/secrets.js'
+import { isNewSecret, pathsWithSecrets, reportedSecrets } from '../secrets/secrets.js'
 import { splitByReaders, splitImport } from '../plan/split-import.js'
 import { quotaUsedUp, readQuota, type Quota } from './quota.js'
 import { refuseRolledBack } from './retry.js'
@@ -158,10 +158,6 @@ function writesOf(differences: readonly DiffView[]): readonly PlainWrite[] {
   return differences.flatMap(({ path, after }) =>
     after?.kind === 'value' ? { path, value: after.value } : [],
   )
-}
-
-function isNewSecret({ path, before, after }: DiffView): boolean {
-  return after?.kind === 'value' && addsSecret(path, after.value, plainOf(before))
 }
 
 function withPlaceholders(item: DiffView): DiffView {

@@ -32,8 +32,9 @@ import {
   type SettingsFormat,
   type Spelling,
 } from '../../../domain/formats/index.js'
-import { readCurrent, type CountersignClient } from '../../../client/api/index.js'
+import { readCurrent } from '../../../client/api/index.js'
 import { contentLine } from '../../../domain/wording/review/index.js'
+import type { ClusterReads } from '../../../client/api/internal.js'
 import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'
 import { maskedValue } from '../secrets/secrets.js'
 
@@ -92,13 +93,17 @@ export async function readSettings(
       'Use .env, JSON, YAML, TOML, .properties or INI files, or --format text for any others.',
     )
   }
+  refuseCollisions(settings)
+  return settings
+}
+
+export function refuseCollisions(settings: readonly Setting[]): void {
   const places = new Map<string, Setting>()
   for (const setting of settings) {
     const other = places.get(setting.path)
     if (other !== undefined) throw collision(other, setting)
     places.set(setting.path, setting)
   }
-  return settings
 }
 
 function collision(one: Setting, other: Setting): Error {
@@ -254,7 +259,7 @@ export function plainOf(content: EntryContent | undefined): Json | undefined {
 
 /** Reads what the files are compared with. A whole file lies at the prefix itself, which a list leaves out. */
 export async function readActive(
-  client: CountersignClient,
+  client: ClusterReads,
   below: string,
   settings: readonly Setting[],
 ): Promise<{ readonly entries: readonly EntryView[]; readonly revision: number }> {
@@ -272,7 +277,7 @@ export async function readActive(
 }
 
 /** A file may have been printed from one mapping at the prefix itself. */
-async function readMapping(client: CountersignClient, at: string): Promise<readonly EntryView[]> {
+async function readMapping(client: ClusterReads, at: string): Promise<readonly EntryView[]> {
   try {
     const entry = (await readCurrent(client, [at])).entries.get(at)
     if (entry === undefined) return []

@@ -1,7 +1,7 @@
 /** Shapes settings, and asks the cluster whether their lists may get sealed parts. */
 import { hasFeature, ruleMatches } from '../../../core/approval/index.js'
-import { readLevel, type CountersignClient, type SealTarget } from '../../../client/api/index.js'
-import { readPolicies } from '../../../client/api/internal.js'
+import { readLevel, type SealTarget } from '../../../client/api/index.js'
+import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
 import type { Setting } from './read-settings.js'
 import { shapeSettings, type Shaping, type Stored } from './shape-settings.js'
@@ -14,7 +14,7 @@ export interface ClusterShaping extends Omit<Shaping, 'maySplit'> {
 }
 
 export async function shapeForCluster(
-  client: CountersignClient,
+  client: ClusterReads,
   settings: readonly Setting[],
   entries: readonly Stored[],
   options: ClusterShaping,

@@ -2,8 +2,7 @@
 import { pushAll } from '../../../base/lists.js'
 import { hintsAtSecret } from '../../../base/secret-names.js'
 import { falseAlarmsIn } from '../../../domain/risk/index.js'
-import { entriesAt, Reasons } from '../../../client/api/internal.js'
-import type { CountersignClient } from '../../../client/api/index.js'
+import { entriesAt, Reasons, type ClusterReads } from '../../../client/api/internal.js'
 import { plainOf, type Setting } from '../read/read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
 import { secretText } from './known-secrets.js'
@@ -18,7 +17,7 @@ const mayBeSecret = (line: string): boolean => hintsAtSecret(line) || /@|[\w+/=-
 
 /** Returns paths of settings, and of the false alarms inside a list that was edited or has sealed parts. */
 export async function findCarriedMarks(
-  client: CountersignClient,
+  client: ClusterReads,
   clusterId: string,
   settings: readonly Setting[],
 ): Promise<readonly string[]> {

@@ -4,8 +4,9 @@ import { ignoreFailure } from '../../../base/failures.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { fieldPathOf, listOfPart } from '../../../domain/formats/index.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
-import { openRevision, type CountersignClient } from '../../../client/api/index.js'
-import type { KnownSecrets } from './known-secrets.js'
+import { openRevision } from '../../../client/api/index.js'
+import type { ClusterReads } from '../../../client/api/internal.js'
+import type { KnownSecrets, SecretComparer } from './known-secrets.js'
 import { plainOf, type Setting } from '../read/read-settings.js'
 import type { Divergence } from '../compare/verdicts.js'
 
@@ -13,7 +14,7 @@ const changesMax = 50
 
 /** Returns the paths without a value whose latest change, waiting or lost, has sealed them. */
 export async function readProposedSecrets(
-  client: CountersignClient,
+  client: ClusterReads,
   { below, clusterId }: { readonly below: string; readonly clusterId: string },
   settings: readonly Setting[],
   entries: readonly EntryView[],
@@ -32,10 +33,11 @@ export async function readProposedSecrets(
   ] as const
   const { value: changes } = await client.listChanges({ prefix: below, states, limit: changesMax })
   const secrets: string[] = []
-  for (const { changeId, paths } of changes) {
-    const read = paths.some(isNew)
-      ? await client.getChange(changeId).catch(ignoreFailure)
-      : undefined
+  for (const { changeId, paths, pathCount = 0 } of changes) {
+    const read =
+      paths.some(isNew) || pathCount > paths.length
+        ? await client.getChange(changeId).catch(ignoreFailure)
+        : undefined
     for (const op of read ? openRevision(read.value, { clusterId }).body.ops : []) {
       if ('sealed' in op && isNew(op.path)) secrets.push(op.path)
       settled.add(op.path)
@@ -48,7 +50,7 @@ export async function readProposedSecrets(
 export async function findMovedSecrets(
   differences: readonly DiffView[],
   sealed: readonly DiffView[],
-  secrets: KnownSecrets,
+  secrets: SecretComparer,
 ): Promise<readonly string[]> {
   const added = differences.filter(({ before }) => before === undefined)
   const moved: string[] = []

@@ -16,6 +16,13 @@ interface SecretKeys {
 export const secretText = (value: Json): string =>
   typeof value === 'string' ? value : canonicalText(value)
 
+export function differsInLength({ ciphertext }: SealedContent, value: Json): boolean {
+  const bytes = sealedBytes(ciphertext)
+  return bytes !== undefined && bytes !== Buffer.byteLength(secretText(value))
+}
+
+export type SecretComparer = Pick<KnownSecrets, 'holds'>
+
 export class KnownSecrets {
   readonly #state: LocalState
   readonly #keys: SecretKeys
@@ -30,8 +37,7 @@ export class KnownSecrets {
   async holds(path: string, sealed: SealedContent, value: Json): Promise<boolean | undefined> {
     const { ciphertext } = sealed
     const text = secretText(value)
-    const bytes = sealedBytes(ciphertext)
-    if (bytes !== undefined && bytes !== Buffer.byteLength(text)) return false
+    if (differsInLength(sealed, value)) return false
     const noted = await this.#state.read(['sealed', ciphertext])
     if (noted !== undefined) return noted === this.#state.fingerprint(ciphertext, text)
     const opened = await this.open(path, sealed)

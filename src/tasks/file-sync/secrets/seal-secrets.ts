@@ -30,15 +30,23 @@ export interface Sealing {
   readonly secret?: ReadonlySet<string>
 }
 
+type Sealer = Pick<KnownSecrets, 'seal'>
+
+type Compared = Pick<FileComparison, 'settings' | 'entries' | 'divergences' | 'sameSecrets'> & {
+  readonly base: Pick<FileComparison['base'], 'secrets'>
+}
+
 interface Unsealed {
   readonly edits: readonly DiffView[]
-  readonly comparison: FileComparison
+  readonly comparison: Compared
   readonly waiting: WaitingSecrets
 }
 
 /** Returns the edits, and the unchanged values that are sealed or unsealed now. `again` counts those that were plain. */
 export async function sealSecrets(
-  sealing: Sealing,
+  sealing: Omit<Sealing, 'copy'> & {
+    readonly copy: { readonly below: string; readonly secrets: Sealer }
+  },
   { edits, comparison, waiting }: Unsealed,
 ): Promise<{
   readonly differences: readonly DiffView[]
@@ -163,7 +171,7 @@ export async function carrySecrets(
 
 const none: ReadonlySet<string> = new Set()
 
-function unchangedValues({ settings, entries, divergences }: FileComparison): readonly DiffView[] {
+function unchangedValues({ settings, entries, divergences }: Compared): readonly DiffView[] {
   const agreeing = new Set(settings.map(({ path }) => path))
   for (const { item } of divergences) agreeing.delete(item.path)
   return entries.flatMap(({ path, content, modRevision }): readonly DiffView[] => {
@@ -197,7 +205,7 @@ function wholeSealLines({ path, after }: DiffView): readonly string[] {
 }
 
 async function sealedContent(
-  secrets: KnownSecrets,
+  secrets: Sealer,
   path: string,
   value: Setting['value'],
   sealFor: readonly SealTarget[],

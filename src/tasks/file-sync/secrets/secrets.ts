@@ -39,6 +39,11 @@ export function pathsWithSecrets(
   return new Set(found.map(({ path }) => path))
 }
 
+/** Some secrets show only in a whole value. */
+export function isNewSecret({ path, before, after }: DiffView): boolean {
+  return after?.kind === 'value' && addsSecret(path, after.value, valueOf(before))
+}
+
 /** Returns true for what a file has in the place of a secret: a reference, a placeholder, or nothing. */
 export function standsForSecret(value: Json): boolean {
   if (typeof value === 'object') return Object.values<Json>(value ?? {}).every(standsForSecret)

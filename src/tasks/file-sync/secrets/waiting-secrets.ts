@@ -4,11 +4,12 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { membersOf } from '../../../base/unknown-json.js'
 import type { EntryView } from '../../../domain/queries/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import type { CountersignClient, SealedContent } from '../../../client/api/index.js'
+import type { SealedContent } from '../../../client/api/index.js'
 import type { EarlierChange } from '../plan/earlier-imports.js'
-import type { KnownSecrets } from './known-secrets.js'
+import type { SecretComparer } from './known-secrets.js'
 import { plainOf } from '../read/read-settings.js'
 import { exactLine } from '../../../domain/wording/review/index.js'
+import type { ClusterReads } from '../../../client/api/internal.js'
 
 interface Waiting {
   readonly path: string
@@ -17,12 +18,12 @@ interface Waiting {
 }
 
 export class WaitingSecrets {
-  readonly #client: CountersignClient
-  readonly #secrets: KnownSecrets
+  readonly #client: ClusterReads
+  readonly #secrets: SecretComparer
   readonly #byPath: ReadonlyMap<string, readonly Waiting[]>
   #services: readonly EntryView[] | undefined
 
-  constructor(client: CountersignClient, open: readonly EarlierChange[], secrets: KnownSecrets) {
+  constructor(client: ClusterReads, open: readonly EarlierChange[], secrets: SecretComparer) {
     this.#client = client
     this.#secrets = secrets
     const all = open.flatMap(({ opened, isOwn }) =>

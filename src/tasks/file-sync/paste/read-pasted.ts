@@ -1,0 +1,65 @@
+/** Reads a pasted text as `import` reads a file. Such a text may have no name that tells its format. */
+import { CountersignError } from '../../../base/errors.js'
+import { badInput } from '../../../base/failures.js'
+import {
+  documentBytesMax,
+  readValuesText,
+  type SettingsFormat,
+} from '../../../domain/formats/index.js'
+import { orderChoiceAt } from '../layouts/plan-layouts.js'
+import { refuseCollisions, settingsIn, type Setting } from '../read/read-settings.js'
+
+export interface Pasted {
+  /** The prefix for the settings. It ends in "/". */
+  readonly below: string
+  /** The feature level of the genesis. */
+  readonly foundedAt: number
+  readonly format: SettingsFormat
+  readonly settings: readonly Setting[]
+  /** One for each line that other programs would read differently. They are not escaped. */
+  readonly warnings: readonly string[]
+}
+
+type Place = Pick<Pasted, 'below' | 'foundedAt'>
+
+/** Without a format, the text must be valid either as `.env` or as YAML, which includes JSON. */
+export function readPasted(text: string, format: SettingsFormat | undefined, place: Place): Pasted {
+  if (Buffer.byteLength(text) > documentBytesMax)
+    throw badInput(`The text is larger than ${documentBytesMax} bytes.`)
+  if (format !== undefined) return readAs(text, format, 'The text', place)
+  const [env, yaml] = [
+    attempt(() => readAs(text, 'env', 'As .env, the text', place)),
+    attempt(() => readAs(text, 'yaml', 'As YAML, the text', place)),
+  ]
+  // YAML would take a broken line such as `A="b: c` for a name with a value.
+  const isYaml =
+    !(yaml instanceof Error) && !yaml.settings.some(({ names }) => names[0]?.includes('='))
+  if (!(env instanceof Error)) {
+    if (isYaml) throw badInput('The text is valid both as .env and as YAML. Choose its format.')
+    return env
+  }
+  if (isYaml) return yaml
+  const faults = [env, yaml].flatMap((one) => (one instanceof Error ? one.message : []))
+  throw badInput([...faults, 'Correct it, or choose its format.'].join('\n'))
+}
+
+function readAs(text: string, format: SettingsFormat, shown: string, place: Place): Pasted {
+  const warnings: string[] = []
+  const reading = {
+    warn: (line: string) => void warnings.push(line),
+    keepsEmptySections: orderChoiceAt(place.foundedAt).isNewCluster,
+  }
+  const document = readValuesText(text, format, shown, reading)
+  const settings = settingsIn(document, shown, { below: place.below, levels: Infinity, format })
+  refuseCollisions(settings)
+  return { ...place, format, settings, warnings }
+}
+
+function attempt(read: () => Pasted): Pasted | CountersignError {
+  try {
+    return read()
+  } catch (thrown) {
+    if (thrown instanceof CountersignError) return thrown
+    throw thrown
+  }
+}
