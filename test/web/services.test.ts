@@ -23,7 +23,7 @@ const shows = (place: Locator, hasText: string | RegExp): Promise<void> =>
   place.filter({ hasText }).waitFor()
 
 await t.test('without services, it says how to add one', async (t) => {
-  await page.getByRole('link', { name: 'Services' }).click()
+  await page.getByRole('link', { name: 'Configuration' }).click()
   await shows(main, 'Paste its .env or YAML file')
   await checkEveryScreen(t, page, 'services-none')
 })

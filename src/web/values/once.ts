@@ -1,11 +1,11 @@
 /** Returns a function that reads once for the same arguments, and then repeats that answer. */
-export function once<Given extends readonly unknown[], Result>(
-  read: (...given: Given) => Promise<Result>,
-): (...given: Given) => Promise<Result> {
+export function once<Subject, Options, Result>(
+  read: (subject: Subject, options?: Options) => Promise<Result>,
+): (subject: Subject, options?: Options) => Promise<Result> {
   const known = new Map<string, Promise<Result>>()
-  return (...given) => {
-    const key = JSON.stringify(given)
-    const answer = known.get(key) ?? read(...given)
+  return (subject, options) => {
+    const key = JSON.stringify([subject, options])
+    const answer = known.get(key) ?? read(subject, options)
     known.set(key, answer)
     return answer
   }

@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isLayoutPath } from '../../../core/approval/index.js'
 import { counted, firstFew } from '../../../base/wording.js'
 import { titleOf, type ProposalRequest } from '../../../client/api/in-browser.js'
+import type { ChangesQuery } from '../../../client/api/index.js'
 import type { ClusterReads } from '../../../client/changes/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
 import {
@@ -85,14 +86,14 @@ export function Compared({
 
 /** Each answer plans again. That is quick and changes no other row if the cluster is read only once. */
 function readOnce(): ClusterReads {
-  const { get, list, history, getChange, listChanges } = nodeClient
+  const { get, list, history, getChange } = nodeClient
   return {
     ...nodeClient,
     get: once(get),
     list: once(list),
     history: once(history),
     getChange: once(getChange),
-    listChanges: once(listChanges),
+    listChanges: once((query?: ChangesQuery) => nodeClient.listChanges(query)),
   }
 }
 
