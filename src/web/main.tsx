@@ -40,12 +40,13 @@ const Verify = onDemand(async () => (await import('./views/verify.js')).Verify)
 const Values = onDemand(async () => (await import('./values/values.js')).Values)
 const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)
+const Paste = onDemand(async () => (await import('./values/paste/paste.js')).Paste)
 const Rollback = onDemand(async () => (await import('./values/rollback.js')).Rollback)
 const Undo = onDemand(async () => (await import('./follow-ups/undo-rollback.js')).UndoRollback)
 const Promotion = onDemand(async () => (await import('./follow-ups/promote.js')).Promotion)
 const Emergency = onDemand(async () => (await import('./follow-ups/emergency.js')).Emergency)
 const Redact = onDemand(async () => (await import('./follow-ups/redact.js')).Redact)
-const Deployments = onDemand(async () => (await import('./views/deployments.js')).Deployments)
+const Deployments = onDemand(async () => (await import('./deployments/deployments.js')).Deployments)
 const People = onDemand(async () => (await import('./people/people.js')).People)
 const Join = onDemand(async () => (await import('./join/join.js')).Join)
 const JoinByLogin = onDemand(async () => (await import('./login/join-by-login.js')).JoinByLogin)
@@ -103,6 +104,8 @@ function View({ route }: { readonly route: Route }) {
       return <Value key={route.query['path']} query={route.query} />
     case 'propose':
       return <Propose key={location.hash} query={route.query} />
+    case 'paste':
+      return <Paste key={location.hash} query={route.query} />
     case 'rollback':
       if ('undo' in route.query) return <Undo key={location.hash} query={route.query} />
       return <Rollback key={location.hash} query={route.query} />

@@ -42,7 +42,7 @@ const sections: readonly Section[] = [
   section(
     'Configuration',
     place('Services', 'services', 'service'),
-    place('Values', 'values', 'value', 'propose'),
+    place('Values', 'values', 'value', 'propose', 'paste'),
     place('Flags', 'flags', 'flag'),
     place('Switches', 'standing', 'switch'),
     place('Deployments', 'deployments'),

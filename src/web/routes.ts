@@ -21,6 +21,7 @@ const listViews = [
   'values',
   'value',
   'propose',
+  'paste',
   'rollback',
   'promote',
   'emergency',

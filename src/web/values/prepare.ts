@@ -10,6 +10,7 @@ import {
   copyAsEmergency,
   mayRepeatValues,
   mergeRequests,
+  rotationWarnings,
   wholeReason,
   type ChangeRequest,
   type ClusterReads,
@@ -23,6 +24,7 @@ import { checkTexts } from '../changes/secret-texts.js'
 import type { Signer } from '../keys/signer.js'
 import { composeCovered, type Covered } from './compose-covered.js'
 import { opOf, type Edit } from './edits.js'
+import type { OldSecret } from './old-secret.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { stillCurrent } from './revising.js'
@@ -38,6 +40,7 @@ export interface Draft {
   readonly isOrdinary?: boolean
   readonly isEmergency: boolean
   readonly isManual: boolean
+  readonly oldSecret?: OldSecret
 }
 
 export interface Prepared extends Proposal, Pick<Covered, 'use'> {
@@ -140,6 +143,10 @@ export async function prepare(
   pushAll(
     warnings,
     (typeof advice === 'string' ? [advice] : (answer.warnings ?? [])).map(escapeLine),
+  )
+  pushAll(
+    warnings,
+    Object.values(await rotationWarnings(nodeClient, proposal.message.body, diff, answer)),
   )
   const diffs = await delivered({ ...proposal, diff }, clusterId)
   return {
