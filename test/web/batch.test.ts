@@ -7,7 +7,7 @@ import { encodeDetached } from '../../src/core/signing/index.js'
 import { json, person, type ProposeFields } from '../support/state-machine/harness.js'
 import type { ReviewHarness } from './review-harness.js'
 import { button, checkOnPhone, onPhone, proposeStanding, shop } from './routine-harness.js'
-import { approveLinked } from './steps/values.js'
+import { approveLinked } from './values-steps.js'
 
 /** `digit` makes up the digest and the commit. */
 function deployment(target: string, digit: string): ProposeFields {

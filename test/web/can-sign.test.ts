@@ -142,6 +142,6 @@ await t.test('a new key is led through its registration, and then is too new', a
   await button(page, 'Reject').click()
   await page.getByRole('dialog').getByLabel('Reason').fill('Not today')
   await button(page, 'Sign: reject').click()
-  await says(page, /^Signed, log index/)
+  await says(page, /^Signed\. The change is/)
   t.match(harness.change(changeId).decisions, [{ person: 'dave', counts: true }])
 })

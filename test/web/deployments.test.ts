@@ -9,7 +9,7 @@ import { checkEveryScreen } from './every-screen.js'
 import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
 import { openKey, plain, pageHarnessOf } from './signing-harness.js'
-import { findHotfixLink } from './steps/values.js'
+import { findHotfixLink } from './values-steps.js'
 
 const hashOf = (text: string): string => sha256Hex(new TextEncoder().encode(text))
 
@@ -118,7 +118,7 @@ await t.test(
     const { changeId } = harness.propose({ ...emergency({}), ...fieldsFor('till:2', 'prod/till') })
     node.applied(harness.approve('bob', changeId).events)
     const link = await findHotfixLink(page, 'Deploy till:3')
-    t.equal(await link.getAttribute('href'), `#/propose?emergency=${waiting}`)
+    t.equal(await link.getAttribute('href'), `#/emergency?change=${waiting}`)
     const rows = page.getByRole('table', { name: 'Current versions' }).locator('tbody tr')
     await rows.getByText('till:2').waitFor()
     t.match(await rows.allInnerTexts(), [

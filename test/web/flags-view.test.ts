@@ -7,18 +7,18 @@ import { checkEveryScreen } from './every-screen.js'
 import type { ReviewHarness } from './review-harness.js'
 import { allow, button, go, onPhone, shop } from './routine-harness.js'
 import { pageHarnessOf } from './signing-harness.js'
+import { propose } from './changes-steps.js'
 import {
   cellOf,
   createFlag,
   openFlag,
   proposePercentage,
   proposeRule,
-  signProposal,
   stepFlag,
   toggleFlag,
   tryUser,
   useKillSwitch,
-} from './steps/flags.js'
+} from './flags-steps.js'
 
 const stepAt = (percent: number): Json => onOff(customers('acme'), share(percent))
 const staged = '/staging/shop/flags/checkout'
@@ -108,7 +108,7 @@ await t.test('a switch makes a step or a toggle one signature, and keeps the rul
 
   await go(page, '/flags')
   await cellOf(page, '/prod/mail/flags/digest').getByRole('switch').click()
-  approve(harness, await signProposal(page))
+  approve(harness, await propose(page))
   t.same(harness.value('/prod/mail/flags/digest/rules'), [{ variant: 'off' }])
   t.same(complaints, [])
 })
@@ -175,6 +175,6 @@ await t.test('a flag is added to another environment with its variants, and off'
   await cellOf(page, flagPath).getByRole('link', { name: 'Add it here' }).click()
   await button(page, 'Continue').click()
   await page.getByText('All users get grey').waitFor()
-  approve(harness, await signProposal(page))
+  approve(harness, await propose(page))
   t.same(harness.value(flagPath), { variants: colours()['variants'], otherwise: 'grey' })
 })

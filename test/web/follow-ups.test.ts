@@ -17,7 +17,7 @@ import {
   redact,
   rollBack,
   undoRollback,
-} from './steps/changes.js'
+} from './changes-steps.js'
 
 const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())

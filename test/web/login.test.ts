@@ -10,7 +10,7 @@ import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js
 import { privacy } from '../../src/core/approval/index.js'
 import { listening } from '../support/balancer.js'
 import { faultsOf, picture, visit } from './browser.js'
-import { openPeople } from './steps/people.js'
+import { openPeople } from './people-steps.js'
 
 const ports = [await reservePort(), await reservePort(), await reservePort()]
 /** The ports that the balancer deals connections to, in turn. */
@@ -222,7 +222,7 @@ await t.test('while the provider is down, sessions last and keys work', async (t
   await page.goto(`${address}#/changes/${open}`)
   await button(page, 'Approve').click()
   await button(page, 'Sign: approve').click()
-  await page.getByText('Signed, log index').waitFor()
+  await page.getByText(/^Signed\./).waitFor()
   await reader.reload()
   await t.resolves(heading(reader, 'Raise it'))
 })

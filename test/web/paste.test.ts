@@ -9,7 +9,8 @@ import { json, person } from '../support/state-machine/harness.js'
 import { visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { keyActive, openKey } from './signing-harness.js'
-import { compareText, pasteFile, previewAndPropose, rotateSecret } from './steps/values.js'
+import { propose } from './changes-steps.js'
+import { compareText, pasteFile, rotateSecret } from './values-steps.js'
 
 const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
@@ -84,7 +85,7 @@ await t.test('a .env file gets its types and its secrets sealed, as by an import
   await page.getByRole('button', { name: 'Sign and propose' }).waitFor()
   t.notMatch(await page.content(), new RegExp(`${password}|open-sesame|<img src=x|\u202e`))
   await checkEveryScreen(t, page, 'paste-preview')
-  await approve(await previewAndPropose(page))
+  await approve(await propose(page))
   t.same(
     [await secretAt(`${folder}DB_PASSWORD`), await secretAt(`${folder}DOOR`)],
     [password, 'open-sesame'],
@@ -107,7 +108,7 @@ await t.test(
     await page.locator('option[value="yaml"]:checked').waitFor({ state: 'attached' })
     await checkEveryScreen(t, page, 'paste-text')
     await click('Compare')
-    const { ops } = await approve(await previewAndPropose(page))
+    const { ops } = await approve(await propose(page))
     t.equal(ops.filter((op) => 'sealed' in op).length, 2)
     t.notMatch(sent.join(), password)
     t.equal(await driftOf('app.yaml', yaml, '/prod/till/app/'), 'none')
@@ -127,7 +128,7 @@ await t.test('it asks about sealed and earlier values, and deletes only on reque
   await checkEveryScreen(t, page, 'paste-questions')
   await click('Leave the 3 open ones as they are')
   const writes = async (): Promise<string[]> =>
-    (await bodyOf(await previewAndPropose(page))).ops
+    (await bodyOf(await propose(page))).ops
       .filter((op) => !op.path.includes('~'))
       .map((op) => `${op.action} ${op.path.slice(folder.length)}`)
   t.same(await writes(), ['put NEW'])
@@ -168,7 +169,7 @@ await t.test('a rotation has no rollback, unless the old secret stays valid', as
   await page.getByRole('button', { name: 'Sign and propose' }).waitFor()
   await checkEveryScreen(t, page, 'rotate')
   await page.getByLabel('Yes, it stays valid').check()
-  t.equal((await bodyOf(await previewAndPropose(page))).rollback, undefined)
+  t.equal((await bodyOf(await propose(page))).rollback, undefined)
 
   const body = await approve(await rotateSecret(page, at, 'third-word'))
   t.same(

@@ -14,6 +14,7 @@ import {
 import { decodeInvitation, type MemberInvitation } from '../../src/client/api/invitations/index.js'
 import { visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
+import { propose } from './changes-steps.js'
 import {
   invite,
   joinGroup,
@@ -22,8 +23,7 @@ import {
   openRemoval,
   openRotation,
   proposeInvited,
-  signProposal,
-} from './steps/people.js'
+} from './people-steps.js'
 
 const stage = await ProcessCluster.open({ nodes: 1 })
 t.teardown(() => stage.close())
@@ -187,7 +187,7 @@ await t.test('a person joins a group, and a lost key is revoked', async (t) => {
   await page.getByRole('link', { name: /^Revoke/ }).click()
   await page.getByText('This is the last key of erin.').waitFor()
   await page.getByText('The new person frank in support').waitFor()
-  await approve(await signProposal(page))
+  await approve(await propose(page))
   await openPeople(page)
   await t.resolves(rowOf(page, 'erin').getByText('1 revoked').waitFor())
 })
@@ -227,7 +227,7 @@ await t.test('a removal shows all that it affects, and leaves the secrets to rot
   t.match(form, 'dave may have seen it')
   t.notMatch(form, /countersign |--\w/, 'nothing is for a terminal')
   await checkEveryScreen(t, page, 'people-remove')
-  await approve(await signProposal(page))
+  await approve(await propose(page))
   t.match(await valueAt('/sys/people/dave'), { status: 'removed' })
 
   await openPeople(page)
@@ -237,7 +237,7 @@ await t.test('a removal shows all that it affects, and leaves the secrets to rot
   await checkEveryScreen(t, page, 'people-removed')
   await link(page, 'Choose a new sponsor').click()
   await button(page, 'Continue').click()
-  await approve(await signProposal(page))
+  await approve(await propose(page))
   t.match(await valueAt('/sys/people/bot'), { sponsor: 'alice' })
   await openRotation(page, 'dave', '/prod/till/password')
   t.match(page.url(), 'path=%2Fprod%2Ftill%2Fpassword')

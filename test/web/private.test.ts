@@ -57,7 +57,7 @@ await t.test('a visitor is told what to do, opens a key, and then approves', asy
   await page.getByRole('heading', { name: 'Raise it' }).waitFor()
   await button(page, 'Approve').click()
   await button(page, 'Sign: approve').click()
-  await t.resolves(page.getByText('Signed, log index').waitFor())
+  await t.resolves(page.getByText(/^Signed\./).waitFor())
 })
 
 for (const [person, address, key] of [

@@ -61,7 +61,7 @@ await t.test(
     for (const [word, expected] of steps) {
       await page.getByRole('button', { name: word, exact: true }).press('Enter')
       await page.getByRole('button', { name: `Sign: ${word.toLowerCase()}` }).press('Enter')
-      await page.getByText(/^Signed, log index/).waitFor()
+      await page.getByText(/^Signed\. The change is/).waitFor()
       await page.getByRole('button', { name: word, exact: true }).waitFor({ state: 'detached' })
       t.match(state(), expected, word)
     }

@@ -148,7 +148,7 @@ await t.test('a temporary use is extended and ended, and never reads as a rollba
   // The end does not depend on the rollback, which is no longer possible after 15 minutes.
   for (const { events } of [harness.tick(), harness.tick(16 * minute)]) node.applied(events)
   await go(page, '/')
-  await page.getByRole('link', { name: 'Standing approvals' }).waitFor()
+  await page.getByRole('heading', { name: 'Overview' }).waitFor()
   await running.waitFor()
   await checkOnPhone(t, page, 'standing-overview')
   await button(running, 'End now …').click()

@@ -6,13 +6,8 @@ import { hour } from '../support/state-machine/harness.js'
 import { checkEveryScreen } from './every-screen.js'
 import type { ReviewHarness } from './review-harness.js'
 import { allow, button, go, level, onPhone, replicas, shop } from './routine-harness.js'
-import {
-  createKillSwitch,
-  createSwitch,
-  renewSwitch,
-  signProposal,
-  stepFlag,
-} from './steps/flags.js'
+import { propose } from './changes-steps.js'
+import { createKillSwitch, createSwitch, renewSwitch, stepFlag } from './flags-steps.js'
 
 function setFlag(harness: ReviewHarness, value: Json): void {
   harness.carry({ by: 'alice', set: { [flagPath]: value } }, ['bob', 'carol'])
@@ -43,7 +38,7 @@ await t.test('a switch for a value is created from the empty view, by keyboard',
   await button(page, 'Back to its terms').press('Enter')
   await page.getByLabel('Allowed values').fill('2..9')
   await page.keyboard.press('Enter')
-  approve(harness, await signProposal(page))
+  approve(harness, await propose(page))
   t.match(
     harness.value('/sys/standing/prod-shop-replicas'),
     { people: ['carol'], choices: [[{ path: replicas, min: 2, max: 9, type: 'text' }]] },

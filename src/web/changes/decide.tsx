@@ -126,7 +126,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
           close={(result, kept) => {
             setPending(null)
             setComment(kept)
-            setDone(result && (routineResultText(pending, result) ?? resultText(result)))
+            setDone(result && (routineResultText(pending) ?? resultText(result)))
           }}
           onReview={(now, written) => {
             setPending(null)
@@ -219,16 +219,13 @@ function NextChange({ change }: { readonly change: ChangeView }) {
 }
 
 /** The state in the answer would call an end a rollback, and a suspended approval active. */
-function routineResultText(
-  { action, shown }: PendingAction,
-  { index }: Submitted,
-): string | undefined {
-  return meaningOf(action, shown.change) === action ? undefined : `Signed, log index ${index}.`
+function routineResultText({ action, shown }: PendingAction): string | undefined {
+  return meaningOf(action, shown.change) === action ? undefined : 'Signed.'
 }
 
-export function resultText({ state, activatedAt, index }: Submitted): string {
-  if (activatedAt !== undefined) return `Signed. It took effect at log index ${activatedAt}.`
+export function resultText({ state, activatedAt }: Submitted): string {
+  if (activatedAt !== undefined) return 'Signed. It took effect.'
   const outcome =
     state === undefined ? '' : ` The change is ${state.toLowerCase().replaceAll('_', ' ')}.`
-  return `Signed, log index ${index}.${outcome}`
+  return `Signed.${outcome}`
 }

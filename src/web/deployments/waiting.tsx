@@ -35,10 +35,7 @@ export function Waiting({
         time={opened}
         marks={(change) =>
           mayHurry(change) && (
-            <a
-              class="deployments-hotfix"
-              href={linkTo(['propose'], { emergency: change.changeId })}
-            >
+            <a class="deployments-hotfix" href={linkTo(['emergency'], { change: change.changeId })}>
               Make it a hotfix …
             </a>
           )

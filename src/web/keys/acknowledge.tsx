@@ -32,7 +32,7 @@ export function Acknowledge({ signer, isDue, isAutomatic = false }: AcknowledgeP
   useEffect(() => {
     if (startsItself) void acknowledge()
   }, [startsItself])
-  if (index !== null) return <p role="status">Key acknowledged at log index {index}.</p>
+  if (index !== null) return <p role="status">Key acknowledged.</p>
   if (!isDue) return null
   if (outage !== null)
     return <Notice tone="warn">You cannot acknowledge the key now. {outage}</Notice>

@@ -36,6 +36,7 @@ const links: readonly Link[] = [
   [pattern('services'), 'Services', () => linkTo(['services'])],
   [pattern('status'), 'Overview', () => '#/'],
   [pattern('changes'), 'Changes', () => linkTo(['changes'])],
+  [pattern('allow NAME --renew'), 'Renew …', (renew) => linkTo(['switch'], { renew })],
   [pattern('allow(?: NAME)?(?: --renew| --suspend)?'), 'Switches', (q) => linkTo(['standing'], { q })],
   [pattern('people|person groups .*'), 'People', () => linkTo(['people'])],
   [pattern('freeze list|signal list|signal show .*'), 'Timeline', () => linkTo(['timeline'])],

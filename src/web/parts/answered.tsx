@@ -3,11 +3,20 @@ import { plainWords } from '../../domain/wording/review/index.js'
 import type { Answer, Failure } from '../http.js'
 import { keyLink } from '../keys/key-link.js'
 
+const isAboutInput = ({ code }: Failure): boolean => code === 'INPUT_INVALID' || code === 'USAGE'
+
 export function FailureNote({ failure }: { readonly failure: Failure }) {
   const { overrule } = failure
   return (
     <p class="failure" role="alert">
-      {plainWords(failure.message)} <code>{failure.code}</code>
+      {plainWords(failure.message)}
+      {/* Only the codes of other failures lead to anything in the manual. */}
+      {!isAboutInput(failure) && (
+        <>
+          {' '}
+          <code>{failure.code}</code>
+        </>
+      )}
       {failure.code === 'TOKEN_NEEDED' && (
         <>
           {' '}

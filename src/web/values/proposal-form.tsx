@@ -148,7 +148,7 @@ export function ProposalForm({
         <Explanation
           ticketNeed={ticketNeed}
           {...{ draft, change, isChecked, isRollback }}
-          isRevision={revises !== undefined}
+          mayHurry={revises === undefined && !fixed.ops.some(({ path }) => isSystemPath(path))}
           canEnd={
             !isRollback && (isRotation(draft) ? draft.lasts !== '' : !isFixed || lasts !== '')
           }
@@ -295,11 +295,11 @@ function Explanation({
   change,
   isChecked,
   isRollback,
-  isRevision,
+  mayHurry,
   canEnd,
   ticketNeed,
 }: Part & { readonly ticketNeed: TicketNeed } & Readonly<
-    Record<'isRollback' | 'isRevision' | 'canEnd', boolean>
+    Record<'isRollback' | 'mayHurry' | 'canEnd', boolean>
   >) {
   const { title, reason, isEmergency, isManual } = draft
   const problem = isChecked ? titleProblem(title) : null
@@ -342,7 +342,7 @@ function Explanation({
             />{' '}
             Activate by hand <span class="quiet">after it is approved</span>
           </label>
-          {!isRevision && (
+          {mayHurry && (
             <label class="choice propose-choice">
               <input
                 type="checkbox"

@@ -49,9 +49,9 @@ export function Values({ query }: { readonly query: Query }) {
         }
         actions={
           <>
-            {hasStanding && (
-              <a class="button" href={linkTo(['standing'], { q: isRoot ? '' : prefix })}>
-                Standing approvals
+            {hasStanding && !isRoot && (
+              <a class="button" href={linkTo(['standing'], { q: prefix })}>
+                Switches here
               </a>
             )}
             <PasteLink folder={prefix} />

@@ -127,8 +127,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['ends after', String],
   },
   activate: {
-    shown: (how) =>
-      how === 'manual' ? term('activation', 'manual, with `countersign activate`') : [],
+    shown: (how) => (how === 'manual' ? term('activation', 'manual, once it is approved') : []),
     compared: ['activation', (how) => (how === 'manual' ? 'by hand' : undefined)],
   },
   schedule: {

@@ -1,8 +1,6 @@
 /** What a person does with values and deployments on the page. Each step ends when its result is shown. */
 import type { Locator, Page } from 'playwright-core'
-
-const button = (page: Page, name: string | RegExp): Locator =>
-  page.getByRole('button', { name, exact: true })
+import { button, propose } from './changes-steps.js'
 
 const open = (page: Page, view: string): Promise<unknown> =>
   page.goto(new URL(`/#${view}`, page.url()).href)
@@ -17,18 +15,10 @@ export async function compareText(page: Page, folder: string, text: string): Pro
   await page.getByRole('heading', { name: 'Settings', exact: true }).waitFor()
 }
 
-/** Previews and signs the form, and returns the id of the change. */
-export async function previewAndPropose(page: Page): Promise<string> {
-  await button(page, 'Preview').click()
-  await button(page, 'Sign and propose').click()
-  await page.waitForURL(/#\/changes\//)
-  return page.url().slice(-32)
-}
-
 /** The text must raise no question. Returns the id of the change. */
 export async function pasteFile(page: Page, folder: string, text: string): Promise<string> {
   await compareText(page, folder, text)
-  return previewAndPropose(page)
+  return propose(page)
 }
 
 /** Returns the id of the change. */
@@ -37,7 +27,7 @@ export async function rotateSecret(page: Page, path: string, secret: string): Pr
   await page.getByRole('link', { name: 'Rotate', exact: true }).click()
   await page.getByLabel('New secret').fill(secret)
   await page.getByLabel('Only until I revoke it').check()
-  return previewAndPropose(page)
+  return propose(page)
 }
 
 /** Approves a deployment, and the one for the next environment with it. */

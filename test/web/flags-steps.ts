@@ -1,22 +1,12 @@
 /** What a person does on the page with flags and switches. A step that proposes returns the id of its change. */
 import type { Locator, Page } from 'playwright-core'
-
-const button = (within: Page | Locator, name: string): Locator =>
-  within.getByRole('button', { name, exact: true })
+import { button, propose } from './changes-steps.js'
 
 const go = (page: Page, view: string): Promise<unknown> =>
   page.goto(new URL(`#${view}`, page.url()).href)
 
 export const cellOf = (page: Page, path: string): Locator =>
   page.getByRole('table', { name: 'Flags' }).getByRole('group', { name: path, exact: true })
-
-/** Previews and signs the proposal that is open. */
-export async function signProposal(page: Page): Promise<string> {
-  await button(page, 'Preview').click()
-  await button(page, 'Sign and propose').click()
-  await page.waitForURL(/#\/changes\/\w+$/)
-  return page.url().replace(/.*\//, '')
-}
 
 /** `folder` is that of a service, such as `/prod/shop/`. */
 export async function createFlag(page: Page, folder: string, name: string): Promise<string> {
@@ -26,7 +16,7 @@ export async function createFlag(page: Page, folder: string, name: string): Prom
   await page.getByLabel('Name').fill(name)
   await page.getByLabel('Environment and service').fill(folder)
   await button(page, 'Continue').click()
-  return signProposal(page)
+  return propose(page)
 }
 
 async function signUnderSwitch(page: Page): Promise<void> {
@@ -57,7 +47,7 @@ export async function proposePercentage(
   await go(page, '/flags')
   await cellOf(page, path).getByRole('spinbutton').fill(String(percent))
   await button(cellOf(page, path), 'Set').click()
-  return signProposal(page)
+  return propose(page)
 }
 
 export async function openFlag(page: Page, path: string): Promise<void> {
@@ -78,7 +68,7 @@ export async function proposeRule(
   await page.getByLabel('Users whose').last().fill(attribute)
   await page.getByLabel('is one of').last().fill(values)
   await button(page, 'Continue').click()
-  return signProposal(page)
+  return propose(page)
 }
 
 /** Fills in a user on the page of a flag, by the labels of the fields, and returns where the answer appears. */
@@ -113,7 +103,7 @@ export async function createSwitch(
 async function proposeSwitchFor(page: Page, group: string): Promise<string> {
   await page.getByLabel(`Any member of ${group}`, { exact: true }).check()
   await button(page, 'Continue').click()
-  return signProposal(page)
+  return propose(page)
 }
 
 export async function useKillSwitch(page: Page, path: string): Promise<void> {
@@ -126,5 +116,5 @@ export async function renewSwitch(page: Page, name: string): Promise<string> {
   await go(page, '/standing')
   await page.getByRole('region', { name, exact: true }).getByRole('link', { name: 'Renew' }).click()
   await button(page, 'Continue').click()
-  return signProposal(page)
+  return propose(page)
 }

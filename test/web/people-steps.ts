@@ -1,8 +1,6 @@
 /** The tasks of the People view, as a person does them. Each begins on any view of the page. */
 import type { Page } from 'playwright-core'
-
-const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
-const link = (page: Page, name: string) => page.getByRole('link', { name, exact: true })
+import { button, link, propose } from './changes-steps.js'
 
 export async function openPeople(page: Page): Promise<void> {
   await page
@@ -16,14 +14,6 @@ export async function openMember(page: Page, id: string): Promise<void> {
   await openPeople(page)
   await link(page, id).click()
   await page.getByRole('heading', { name: id, exact: true }).waitFor()
-}
-
-/** Previews the form that is open, and signs it. Returns the id of the change. */
-export async function signProposal(page: Page): Promise<string> {
-  await button(page, 'Preview').click()
-  await button(page, 'Sign and propose').click()
-  await page.waitForURL(/#\/changes\/\w{32}$/)
-  return page.url().slice(-32)
 }
 
 /** Returns the link to pass on. */
@@ -41,7 +31,7 @@ export async function proposeInvited(page: Page, fingerprint: string): Promise<s
   await openPeople(page)
   await page.locator('.notice', { hasText: fingerprint }).getByRole('link').click()
   await page.locator('.key-code', { hasText: fingerprint }).waitFor()
-  return signProposal(page)
+  return propose(page)
 }
 
 /** Proposes somebody who has logged in and asks to join. Returns the id of the change. */
@@ -50,7 +40,7 @@ export async function proposeLoggedIn(page: Page, email: string, group: string):
   await page.locator('.notice', { hasText: email }).getByRole('link').click()
   await page.getByRole('checkbox', { name: group }).check()
   await button(page, 'Continue').click()
-  return signProposal(page)
+  return propose(page)
 }
 
 /** Returns the id of the change. */
@@ -59,7 +49,7 @@ export async function joinGroup(page: Page, id: string, group: string): Promise<
   await link(page, 'Change groups').click()
   await page.getByRole('checkbox', { name: group }).check()
   await button(page, 'Continue').click()
-  return signProposal(page)
+  return propose(page)
 }
 
 /** Opens the form that shows what a removal would do. */
@@ -72,7 +62,7 @@ export async function openRemoval(page: Page, id: string): Promise<void> {
 /** Returns the id of the change. */
 export async function remove(page: Page, id: string): Promise<string> {
   await openRemoval(page, id)
-  return signProposal(page)
+  return propose(page)
 }
 
 /** Follows the link to rotate a secret that a removed person has seen. */

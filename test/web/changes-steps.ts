@@ -1,7 +1,8 @@
 /** What a person does on the page of a change. Each step begins there. */
-import type { Page } from 'playwright-core'
+import type { Locator, Page } from 'playwright-core'
 
-export const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
+export const button = (within: Page | Locator, name: string): Locator =>
+  within.getByRole('button', { name, exact: true })
 export const link = (page: Page, name: string) => page.getByRole('link', { name, exact: true })
 
 export async function openChange(page: Page, changeId: string): Promise<void> {
