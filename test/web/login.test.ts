@@ -1,91 +1,16 @@
-/** The login in real Chromium: three nodes serve HTTPS behind one address, and `oidc-provider` is the company's provider. */
-import { readFile, writeFile } from 'node:fs/promises'
-import net from 'node:net'
-import path from 'node:path'
+/** The login in real Chromium. */
 import type { Page } from 'playwright-core'
-import t, { type Test } from 'tap'
-import { clientSecret, LoginProvider } from '../../cluster/testing/harness/login-provider.js'
-import { reservePort } from '../../cluster/testing/harness/ports.js'
-import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
-import { privacy } from '../../src/core/approval/index.js'
-import { listening } from '../support/balancer.js'
-import { faultsOf, picture, visit } from './browser.js'
+import t from 'tap'
+import { faultsOf, picture } from './browser.js'
+import { button } from './changes-steps.js'
+import { addAuthenticator, logIn, openLoginCluster } from './login-harness.js'
 import { openPeople } from './people-steps.js'
 
-const ports = [await reservePort(), await reservePort(), await reservePort()]
-/** The ports that the balancer deals connections to, in turn. */
-let healthy = ports.slice(0, 1)
-let dealt = 0
-const shared = await listening(t, (socket) => {
-  const node = net.connect(healthy[dealt++ % healthy.length]!, '127.0.0.1')
-  node.on('error', () => socket.destroy()).on('close', () => socket.destroy())
-  socket
-    .on('close', () => node.destroy())
-    .pipe(node)
-    .pipe(socket)
-})
-const address = `https://${shared.replace('127.0.0.1', 'localhost')}/`
-const provider = await LoginProvider.open([address])
-t.teardown(() => provider.stop())
-
-const stage = await ProcessCluster.open({
-  initOptions: () => Promise.resolve(['--example', '--private']),
-  async prepare(directory) {
-    await writeFile(path.join(directory, 'login.secret'), `${clientSecret}\n`)
-    for (const [at, port] of ports.entries()) {
-      const file = path.join(directory, 'nodes', `node-${at + 1}`, 'node.json')
-      const config = JSON.parse(await readFile(file, 'utf8')) as Record<string, object>
-      const added = {
-        listen: { page: `127.0.0.1:${port}` },
-        advertise: { page: address },
-        tls: { pageCertificateFile: 'certificate.pem', pageKeyFile: 'certificate.key.pem' },
-        access: { loginSecretFile: '../../login.secret' },
-      }
-      for (const [name, keys] of Object.entries(added)) config[name] = { ...config[name], ...keys }
-      await writeFile(file, JSON.stringify(config))
-    }
-  },
-})
-t.teardown(() => stage.close())
-
-async function changeOf(person: string, ...words: readonly string[]): Promise<string> {
-  const outcome = JSON.stringify(await stage.countersign(...words, '--as', person, '--yes'))
-  const [, found] = /"changeId":"(\w+)"/.exec(outcome) ?? []
-  if (found === undefined) throw new Error(outcome)
-  return found
-}
-
-async function carry(...words: readonly string[]): Promise<string> {
-  const changeId = await changeOf('alice', ...words)
-  for (const person of ['bob', 'carol']) await changeOf(person, 'approve', changeId)
-  return changeId
-}
-
-const document = { ...privacy.document, login: provider.readers('engineering') }
-await carry('propose', '--title=Login', `--set=${privacy.path}=${JSON.stringify(document)}`)
+const { stage, provider, address, ports, dealTo, changeOf, carry, browse, withKey } =
+  await openLoginCluster(t)
 const open = await changeOf('alice', 'propose', '--set=/prod/limit=25', '--title=Raise it')
 
-const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
 const heading = (page: Page, name: string) => page.getByRole('heading', { name }).waitFor()
-
-async function browse(t: Test, view = '/'): Promise<Page> {
-  return (await visit(t, `${address}#${view}`, { trustsAnyCertificate: true })).page
-}
-
-async function logIn(page: Page, email: string): Promise<void> {
-  await button(page, 'Log in').click()
-  await page.getByLabel('Address', { exact: true }).fill(email)
-  await button(page, 'Continue').click()
-}
-
-async function withKey(t: Test, person: string): Promise<Page> {
-  const page = await browse(t, '/key?then=/')
-  const file = path.join(stage.directory, 'people', `${person}.key.pem`)
-  await page.getByLabel('Key file').setInputFiles(file)
-  await button(page, 'Open').click()
-  await page.waitForURL(`${address}#/`)
-  return page
-}
 
 await t.test('a colleague logs in, reads what the link named, and outlasts a node', async (t) => {
   const page = await browse(t, `/changes/${open}`)
@@ -100,13 +25,13 @@ await t.test('a colleague logs in, reads what the link named, and outlasts a nod
     { httpOnly: true, secure: true, sameSite: 'Strict' },
   ])
 
-  healthy = ports.slice(1)
+  dealTo(ports.slice(1))
   await stage.cluster.node('node-1').kill()
   await page.reload()
   await heading(page, 'Raise it')
   stage.cluster.node('node-1').start()
   await stage.cluster.node('node-1').ready()
-  healthy = ports
+  dealTo(ports)
 
   await page.goto(`${address}#/key`)
   await page.getByText('You are logged in as dana@corp.example.').waitFor()
@@ -128,11 +53,7 @@ await t.test(
   'a colleague joins with a passkey, works, and reads nothing once removed',
   async (t) => {
     const page = await browse(t, '/key')
-    const devtools = await page.context().newCDPSession(page)
-    await devtools.send('WebAuthn.enable')
-    await devtools.send('WebAuthn.addVirtualAuthenticator', {
-      options: { protocol: 'ctap2', transport: 'internal', automaticPresenceSimulation: true },
-    })
+    await addAuthenticator(page)
     await logIn(page, 'erin.lee@corp.example')
     await page.getByRole('link', { name: 'Ask to join' }).click()
     // The view that is being left has a field with the same label.
