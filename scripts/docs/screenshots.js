@@ -37,7 +37,7 @@ async function takePictures(page, address, changeId) {
   await save('overview')
   await page.goto(`http://${address}/#/changes/${changeId}`)
   await page.getByRole('button', { name: 'Approve', exact: true }).waitFor()
-  await page.getByText('quantity.cut').first().waitFor({ state: 'attached' })
+  await page.getByTitle('quantity.cut').first().waitFor({ state: 'attached' })
   await save('review')
 }
 

@@ -2,11 +2,13 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../cluster/testing/harness/loopback.js'
 import { distPath, runProgram, withoutOwnClusters } from '../../cluster/testing/harness/program.js'
 import { skipWithoutBubblewrap } from '../support/bubblewrap.js'
 import { faultsOf, pageHarness, picture, visit } from './browser.js'
+import { checkEveryScreen } from './every-screen.js'
 
 /** Resolves once the program has printed all that it prints at the start. */
 async function start(t: Test, directory: string) {
@@ -28,7 +30,7 @@ async function start(t: Test, directory: string) {
     })
     void ended.then(() => reject(new Error(`It ended early:\n${printed}`)))
   })
-  return { printed, stop }
+  return { printed, stop, output: () => printed }
 }
 
 await t.test('a change waits, and three clicks approve it', async (t) => {
@@ -68,6 +70,27 @@ await t.test('a change waits, and three clicks approve it', async (t) => {
     complaints.filter((text) => !/^failed: .*\/changes\/.*=bob$/.test(text)),
     [],
   )
+
+  await t.test('each view has something to show', async (t) => {
+    while (!/The example is (not )?complete/.test(first.output())) await delay(100)
+    t.match(first.output(), 'The example is complete')
+    const { page } = await visit(t, url)
+    for (const [view, text] of [
+      ['services', /mailer[^]*healthy[^]*healthy/],
+      ['flags', /weekly-digest[^]*50 % of users[^]*10 % of users/],
+      ['standing', /weekly-digest/],
+      ['values?prefix=/prod/mailer/', /smtp_password/],
+      ['deployments', /checkout:1\.4[^]*Deploy checkout 1\.5 to prod/],
+      ['promote?from=/prod/checkout/', /items[^]*30/],
+      ['people', /alice[^]*bob[^]*carol/],
+    ] as const) {
+      await page.goto(`${url}#/${view}`)
+      await page.getByRole('main').filter({ hasText: text }).waitFor()
+      await checkEveryScreen(t, page, `example-${view.replace(/\?.*/, '')}`)
+    }
+    const mailer = await fetch(`http://${new URL(url).hostname}:7351/`)
+    t.match(await mailer.text(), /with a password\. user-1 gets (the|no) weekly digest/)
+  })
 
   await t.test('the person stays after a reload, and a key of your own is kept', async (t) => {
     await page.reload()
