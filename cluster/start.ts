@@ -63,9 +63,8 @@ async function start(): Promise<number> {
   const serving = async (file: ClusterFile): Promise<void> => {
     if (!isExample(file)) return
     try {
-      const isNew = await proposeFirstChange(file)
-      if (isNew) lines.unshift('', ...invitationTo(file))
-      stopServices = runExample(file, isNew, print)
+      if (await proposeFirstChange(file)) lines.unshift('', ...invitationTo(file))
+      stopServices = runExample(file, print)
     } catch (error) {
       print(`The example change was not proposed. The next start tries again.\n${String(error)}`)
     }

@@ -1,5 +1,6 @@
 /** The change that waits in a new example cluster, so that there is something to approve at once. */
 import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { connect } from '../../src/client/api/index.js'
 import { exampleKeys } from '../../src/server/node/config/index.js'
@@ -22,14 +23,20 @@ export function isExample({ nodes }: ClusterFile): boolean {
   return nodes.some(({ config }) => existsSync(path.join(path.dirname(config), exampleKeys.folder)))
 }
 
+/** Only a cluster that has this file is filled further, because an older one has become its owner's. */
+export const unfinishedMarkOf = ({ directory }: ClusterFile): string =>
+  path.join(directory, 'example-unfinished')
+
 /** Proposes the change if the cluster has never had one. Returns whether it did. */
-export async function proposeFirstChange({ directory, nodes, ca }: ClusterFile): Promise<boolean> {
+export async function proposeFirstChange(file: ClusterFile): Promise<boolean> {
+  const { directory, nodes, ca } = file
   const client = connect({ addresses: nodes.map((node) => node.client), ca })
   try {
     if ((await client.listChanges({ limit: 1 })).value.length > 0) return false
   } finally {
     client.close()
   }
+  await writeFile(unfinishedMarkOf(file), '')
   const { code, stderr } = await runProgram(['propose', '--dir', directory, ...proposal, '--yes'])
   if (code !== 0) throw new Error(stderr.trim())
   return true

@@ -1,6 +1,6 @@
 /** Fills the example cluster and runs its services under `exec`. Nothing waits for that, and the cluster works without it. */
 import { existsSync } from 'node:fs'
-import { chmod, copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { chmod, copyFile, mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { splitAddress } from '../../src/base/address.js'
 import { messageOf } from '../../src/base/errors.js'
@@ -8,6 +8,7 @@ import { connect } from '../../src/client/api/index.js'
 import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
 import { addService, setFirstValues } from './add-service.js'
 import { Background } from './background.js'
+import { unfinishedMarkOf } from './first-change.js'
 import { addDeployments, addStaging, addSwitch } from './routine.js'
 import { checkout, otherServices, placeOf, type ExampleService } from './services.js'
 import type { Setup } from './setup.js'
@@ -16,8 +17,8 @@ const trialsLevel = 16
 
 type Print = (line: string) => void
 
-/** `isNew` says that the cluster has had no change before this start. Returns a function that stops the services. */
-export function runExample(file: ClusterFile, isNew: boolean, print: Print): () => Promise<void> {
+/** Returns a function that stops the services. */
+export function runExample(file: ClusterFile, print: Print): () => Promise<void> {
   const logFile = path.join(file.directory, 'logs', 'example.log')
   const background = new Background(logFile)
   const report = (what: string) => (thrown: unknown) => {
@@ -26,19 +27,18 @@ export function runExample(file: ClusterFile, isNew: boolean, print: Print): () 
     if (existsSync(logFile)) print(`See ${path.relative(process.cwd(), logFile)}`)
   }
   const client = connect({ addresses: file.nodes.map((node) => node.client), ca: file.ca })
+  const isUnfinished = existsSync(unfinishedMarkOf(file))
   const setup = { file, client, background }
   const start = async (service: ExampleService): Promise<void> => {
-    if (!hasJoined(file, service)) {
+    const isAdded = !hasJoined(file, service)
+    if (isAdded) {
       await mkdir(placeOf(file, service.id, 'app'), { recursive: true })
       await addService(setup, service)
     }
-    await setFirstValues(setup, service)
+    if (isAdded || isUnfinished) await setFirstValues(setup, service)
     run(setup, service, print).catch(report(`The example service ${service.id} is not running.`))
   }
   const fill = async (): Promise<void> => {
-    // Only a cluster that began with them gets these changes, because an older one has become its owner's.
-    const unfinished = path.join(file.directory, 'example-unfinished')
-    if (isNew) await writeFile(unfinished, '')
     await rm(logFile, { force: true })
     if ((await client.status()).featureLevel < trialsLevel) {
       throw new Error(
@@ -46,14 +46,13 @@ export function runExample(file: ClusterFile, isNew: boolean, print: Print): () 
       )
     }
     await start(checkout)
-    const isUnfinished = existsSync(unfinished)
     if (isUnfinished) await addStaging(setup)
     for (const service of otherServices)
       if (isUnfinished || hasJoined(file, service)) await start(service)
     if (!isUnfinished) return
     await addSwitch(setup)
     await addDeployments(setup)
-    await rm(unfinished)
+    await rm(unfinishedMarkOf(file))
     print(
       '\nThe example is complete: it also has a flag with its switch, and a deployment that waits.',
     )

@@ -3,6 +3,7 @@
  * and a browser cannot show different things. Preact, because React is ten times the code for what is used here.
  */
 import { options, render } from 'preact'
+import { useMemo } from 'preact/hooks'
 import { watchLog } from './audit-log/watched-log.js'
 import { findExamplePeople } from './example/example-people.js'
 import { readWith, usePrivateRefusals } from './http.js'
@@ -14,7 +15,8 @@ import { Empty } from './parts/answered.js'
 import { onDemand } from './parts/on-demand.js'
 import { useRoute, type Route } from './routes.js'
 import { Shell } from './shell.js'
-import { listen } from './store.js'
+import { currentRevision, listen, useLive } from './store.js'
+import { ViewRevision } from './view-revision.js'
 import { Changes } from './views/changes.js'
 import { Node } from './views/node.js'
 import { Nodes } from './views/nodes.js'
@@ -71,7 +73,16 @@ function Page() {
   // Only a private cluster has a login.
   const isPrivate = refusals > 0 || issuer !== undefined
   const isRefused = isPrivate && !hasToken && email === undefined && !openViews.includes(route.view)
-  return <Shell route={route}>{isRefused ? <PrivateCluster /> : <View route={route} />}</Shell>
+  const hasState = useLive(({ nodeState }) => nodeState !== null)
+  const revision = useMemo(
+    () => (hasState ? currentRevision() : Infinity),
+    [location.hash, hasState],
+  )
+  return (
+    <ViewRevision.Provider value={revision}>
+      <Shell route={route}>{isRefused ? <PrivateCluster /> : <View route={route} />}</Shell>
+    </ViewRevision.Provider>
+  )
 }
 
 function View({ route }: { readonly route: Route }) {

@@ -42,6 +42,8 @@ const cases: readonly (readonly [text: string, parts: readonly AdvicePart[]])[] 
     'See: countersign services javascript:alert(1)',
     ['See: ', { command: 'countersign services javascript:alert(1)' }],
   ],
+  ['Unknown field "`countersign status`".', ['Unknown field "`countersign status`".']],
+  ['manual, with `countersign activate`', ['manual, with ', '“Activate”']],
   [`The digest ${id} is no change.`, [`The digest ${id} is no change.`]],
 ]
 

@@ -88,6 +88,18 @@ await t.test('linked changes that need attention say so, and can be approved', a
   t.same(approvedByCarol(harness, ids), [true, true])
 })
 
+await t.test('a warning that arrives beside a known one stops the signature', async (t) => {
+  const harness = shop()
+  harness.reject('erin', harness.propose(deployment('staging/shop', 'b')).changeId)
+  const ids = linked(harness)
+  const { page } = await onPhone(t, harness, `/review?change=${ids[0]}`)
+  await button(page, 'Sign: approve 1 of 1').waitFor()
+  harness.reject('erin', ids[0])
+  await button(page, 'Sign: approve 1 of 1').click()
+  await page.getByText('Somebody has rejected it.').waitFor()
+  t.same(approvedByCarol(harness, ids), [false, false])
+})
+
 await t.test('one linked change can be approved alone, and then leads to the other', async (t) => {
   const harness = shop()
   const ids = linked(harness)

@@ -1,19 +1,21 @@
 /** The changes that follow another, made on the page of a real node: promotions, emergencies, undone rollbacks and redactions. */
+import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
-import { openRevision } from '../../src/client/api/index.js'
+import { generateIdentity, openRevision, openSealedJson } from '../../src/client/api/index.js'
+import { json, person } from '../support/state-machine/harness.js'
 import { picture, visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { openKey } from './signing-harness.js'
 import {
   button,
   link,
-  makeEmergency,
   openChange,
   promote,
   propose,
+  proposeEmergency,
   redact,
   rollBack,
   undoRollback,
@@ -31,7 +33,7 @@ await openKey(page, path.join(stage.directory, 'people', 'alice.key.pem'))
 await page.getByText('This browser signs as alice').waitFor()
 
 async function approveAs(changeId: string, people = ['bob', 'carol']): Promise<void> {
-  for (const person of people) await stage.countersign('approve', changeId, '--as', person, '--yes')
+  for (const name of people) await stage.countersign('approve', changeId, '--as', name, '--yes')
 }
 
 async function signed(changeId: string) {
@@ -102,12 +104,71 @@ await t.test('what was changed later in production is copied only if ticked', as
   t.match((await signed(await propose(page))).ops, [{ path: '/prod/shop/pool', value: 14 }])
 })
 
+await t.test('a secret is not copied, but asked for and rotated', async (t) => {
+  const { recipient, secret: identity } = await generateIdentity()
+  const reads = ['/prod/till', '/staging/till']
+  await stage.carry('Add the till', {
+    '/sys/people/till': json(
+      person('till', { kind: 'service', scope: reads.map((at) => `${at}/**`) }),
+    ),
+    '/sys/services/till': { name: 'till', reads, calls: [], recipient },
+  })
+  const file = path.join(stage.directory, 'secret')
+  await writeFile(file, 'first-word')
+  const seal = async (environment: string): Promise<string> => {
+    const folder = `/${environment}/till/`
+    const words = [
+      `--seal=${folder}door=${file}`,
+      `--set=${folder}name=${environment}`,
+      '--for=till',
+    ]
+    const outcome = await stage.countersign(
+      'propose',
+      ...words,
+      '--title=A door',
+      '--as=alice',
+      '--yes',
+    )
+    if (!outcome.ok) throw new Error(outcome.error.message)
+    const changeId = outcome.result['changeId'] as string
+    await approveAs(changeId)
+    return changeId
+  }
+  await seal('prod')
+  await openChange(page, await seal('staging'))
+  await link(page, 'Promote to prod …').click()
+  await button(page, 'Continue').click()
+  await button(page, 'Promote without it').click()
+  await page.getByLabel('Reason').fill('A draft without the secret')
+  await button(page, 'Choose other values').click()
+  await page.getByRole('checkbox', { name: /door/ }).check()
+  await button(page, 'Continue').click()
+  await page.getByLabel('New secret').fill('second-word')
+  await page.getByLabel('Only until I revoke it').check()
+  const promotion = await propose(page)
+  t.match(await signed(promotion), { rollback: { plan: 'none' } })
+  await approveAs(promotion)
+  const content = await valueAt('/prod/till/door')
+  t.equal(
+    content.kind === 'sealed' && (await openSealedJson('/prod/till/door', content, identity)),
+    'second-word',
+  )
+})
+
 await t.test('a change that waits becomes an emergency', async (t) => {
   await page.goto(new URL('#/propose?path=/prod/mail/rate', page.url()).href)
   await page.getByLabel('New value').fill('5')
   await page.getByLabel('Title').fill('Send less')
   await propose(page)
-  const emergency = await makeEmergency(page, 'The provider blocks us.')
+  await link(page, 'Make it an emergency …').click()
+  await button(page, 'Preview').waitFor()
+  t.equal(
+    await page.getByRole('checkbox', { name: 'Emergency' }).count(),
+    0,
+    'it cannot be unticked',
+  )
+  await checkEveryScreen(t, page, 'emergency')
+  const emergency = await proposeEmergency(page, 'The provider blocks us.')
   t.match(await signed(emergency), { kind: 'emergency', rationale: 'The provider blocks us.' })
   await approveAs(emergency, ['bob'])
   t.match(await valueAt('/prod/mail/rate'), { value: 5 })

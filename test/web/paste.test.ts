@@ -142,6 +142,22 @@ await t.test('it asks about sealed and earlier values, and deletes only on reque
   t.same((await bodyOf(page.url().slice(-32))).rollback, { plan: 'none' })
 })
 
+await t.test(
+  'it asks about a secret that may be renamed, and warns of a later write',
+  async (t) => {
+    await compareText(page, folder, 'PORT=1\nENTRY=open-sesame\n')
+    await page.getByRole('row', { name: /ENTRY.*Is it that secret, renamed/ }).waitFor()
+    t.equal(await page.getByRole('button', { name: 'Preview' }).count(), 0)
+    await choice('ENTRY').selectOption('Seal as a secret')
+    await page.getByRole('button', { name: 'Preview' }).waitFor()
+    await stage.carry('Meanwhile', { [`${folder}PORT`]: 99 })
+    await stage.settled()
+    await click('Preview')
+    await page.getByText(`changed ${folder}PORT while you were editing`).waitFor()
+    t.notMatch(sent.join(), 'open-sesame')
+  },
+)
+
 await t.test('a faulty line is named, and a secret without a reader is not sent', async (t) => {
   await page.goto(new URL('/#/paste?prefix=/prod/nobody/', page.url()).href)
   await page.getByLabel('Text of the file').fill('A=1\nB=2\nA=3\n')

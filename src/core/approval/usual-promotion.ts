@@ -3,11 +3,10 @@ import { isFolderGlob } from './service-scope.js'
 
 /** While no rule demands a promotion, people may still promote between the two environments that `init` has set up. */
 export function usualPromotionOf(rules: readonly Rule[]): Rule | undefined {
-  // The example cluster calls its rule for production `prod-default`.
-  const [from, to] = [['low-risk'], ['config', 'prod-default']].map((names) => {
-    const [glob = '', ...others] = rules.flatMap(({ id, paths }) =>
-      names.includes(id) ? paths : [],
-    )
+  // The example cluster has another name for its rule of production.
+  const production = rules.some(({ id }) => id === 'config') ? 'config' : 'prod-default'
+  const [from, to] = ['low-risk', production].map((name) => {
+    const [glob = '', ...others] = rules.flatMap(({ id, paths }) => (id === name ? paths : []))
     return others.length === 0 && isFolderGlob(glob) ? glob.slice(0, -2) : undefined
   })
   if (from === undefined || to === undefined || rules.some(({ promote }) => promote))

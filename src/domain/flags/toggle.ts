@@ -3,7 +3,7 @@ import type { Targeted } from './flag.js'
 import { isForAll } from './ruled.js'
 
 export interface Toggle {
-  /** False if the flag has no rule by which anybody could get another variant than `off`. */
+  /** False if no rule in reach names another variant than `off`. A rollout at 0 % is on. */
   readonly isOn: boolean
   readonly off: string
   /** Undefined unless there is exactly one other variant. */

@@ -36,7 +36,7 @@ function staleEdits({
       severity: 'high',
       path,
       message: 'somebody changed this value first',
-      advice: 'Revise the change, to base it on the current value.',
+      advice: 'Run `countersign revise` to base the change on the current value.',
     }))
 }
 

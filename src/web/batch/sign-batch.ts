@@ -55,7 +55,10 @@ export function whyUnsigned(
   if (moves.length > 0) return moves.map(({ text }) => text).join(' ')
   const { groups, leftOut } = planBatch([{ ...shown, ...now }], person, now.change.changeId)
   // A linked change is offered even if it needs attention. It must need no other than when it was shown.
-  const wasWarned = leftOut.some(({ why }) => why === whyNotRoutine(shown))
+  const known = whyNotRoutine(shown)
+  const news = whyNotRoutine({ ...shown, ...now }).find((why) => !known.includes(why))
+  if (news !== undefined) return news
+  const wasWarned = leftOut.some(({ why }) => known.includes(why))
   if (groups.length === 0 && !wasWarned)
     return leftOut[0]?.why ?? 'It no longer needs an approval from you.'
   const was = consequenceOf('approve', shown, person, momentText)

@@ -28,7 +28,11 @@ export function inLocalTime(body: ProposeBody): TermContext {
 export function termRows(
   terms: readonly Term[],
 ): readonly (readonly [name: string, value: ComponentChildren])[] {
-  return terms.map(({ name, lines }) => [capitalised(name), <Phrases of={lines} />])
+  return terms.map(({ name, lines }) => [
+    capitalised(name),
+    // Only this term has no word of the author's.
+    name === 'activation' ? <AdvicePhrases of={lines} /> : <Phrases of={lines} />,
+  ])
 }
 
 /** Shows one field in a line, outside a list of facts. */

@@ -20,8 +20,9 @@ import { RiskFindings, toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 import type { OpenedChange } from './open-answer.js'
 
-/** A mere note changes no decision, so it stands in the summary and not between the lines. */
-export const isBesideLine = ({ severity }: Finding): boolean => severity !== 'low'
+/** A mere note changes no decision, so it stands in the summary and not between the lines. An earlier failure may. */
+export const isBesideLine = ({ severity, ruleId }: Finding): boolean =>
+  severity !== 'low' || ruleId === 'history.ended-badly'
 
 /** Returns all that is shown beside the lines of a change's difference. */
 export function findingsOf({ change, opened, report }: OpenedChange): readonly Finding[] {
@@ -51,16 +52,20 @@ export function WithoutDetails({ tier }: { readonly tier: Severity }) {
 export function RiskSummary({
   report,
   paths,
+  isLate = false,
   children,
 }: {
   readonly report: RiskReport
   readonly paths: readonly string[]
+  /** True if it came too late to change the required approvals. */
+  readonly isLate?: boolean
   /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
   const { tier, basis, reasons, findings, wayBack: rollback } = report
   const label = riskLabel(tier, report)
   const isOpen =
+    (isLate && tier !== 'low') ||
     rollback.stays.length > 0 ||
     basis?.harm !== undefined ||
     findings.some((finding) => isBesideLine(finding) && !isAbout(finding, paths))
@@ -134,7 +139,8 @@ function Verdict({
 }
 
 function countText(findings: readonly Finding[]): string {
-  if (!findings.some(isBesideLine)) return `${counted(findings.length, 'note')}.`
+  if (findings.every(({ severity }) => severity === 'low'))
+    return `${counted(findings.length, 'note')}.`
   if (findings.length === 1) return '1 finding.'
   const counts = (['high', 'medium', 'low'] as const).flatMap((level) => {
     const { length } = findings.filter(({ severity }) => severity === level)

@@ -17,8 +17,7 @@ import { linkTo } from '../routes.js'
 import { useSettled } from '../settled.js'
 import { useFeatureLevel } from '../store.js'
 
-export const environmentText = (prefix: string): string =>
-  escapeLine(prefix.replace(/^\/|\/$/g, ''))
+export const prefixName = (prefix: string): string => escapeLine(prefix.replace(/^\/|\/$/g, ''))
 
 /** A pipeline promotes deployments, because only it has their artifacts. */
 export function Promote({ change }: { readonly change: ChangeView }) {
@@ -33,7 +32,7 @@ export function Promote({ change }: { readonly change: ChangeView }) {
   if (only === undefined) return null
   return (
     <a class="button first" href={linkTo(['promote'], { from: changeId })}>
-      Promote{other === undefined && ` to ${environmentText(only)}`} …
+      Promote{other === undefined && ` to ${prefixName(only)}`} …
     </a>
   )
 }

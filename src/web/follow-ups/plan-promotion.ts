@@ -13,6 +13,8 @@ import {
   type WhyKept,
 } from '../../client/changes/index.js'
 import { nodeClient } from '../node-client.js'
+import { editAt } from '../values/edit-at.js'
+import type { Edit } from '../values/edits.js'
 
 export interface PromotionRow {
   readonly candidate: Candidate
@@ -47,7 +49,7 @@ export async function readOffer(from: string, clusterId: string): Promise<Offer>
 export interface Chosen {
   readonly request: ChangeRequest
   /** The secrets that the author enters for the target. */
-  readonly secrets: readonly Path[]
+  readonly secrets: readonly Edit[]
   readonly unconfirmed: readonly LeftOut[]
 }
 
@@ -79,7 +81,12 @@ export async function choose(
   const title = (hasSeveralReaders ? undefined : request.title) ?? request.promoted?.title ?? ''
   return {
     request: { ...request, title, ...(hasSeveralReaders && { isOneOfSeveral: true }) },
-    secrets,
+    secrets: await Promise.all(secrets.map(secretAt)),
     unconfirmed,
   }
 }
+
+const secretAt = async (path: Path): Promise<Edit> => ({
+  ...(await editAt(path, {})),
+  form: 'secret',
+})

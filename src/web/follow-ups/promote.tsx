@@ -12,9 +12,8 @@ import { capitalised } from '../parts/phrases.js'
 import type { Query } from '../routes.js'
 import { useAttempt, useSettled } from '../settled.js'
 import { useLive } from '../store.js'
-import { newEdit, type Edit } from '../values/edits.js'
 import { ProposalForm } from '../values/proposal-form.js'
-import { environmentText } from './links.js'
+import { prefixName } from './links.js'
 import { choose, readOffer, type Chosen, type Offer, type PromotionRow } from './plan-promotion.js'
 
 const namedMax = 10
@@ -39,7 +38,7 @@ function From(source: Source) {
   return (
     <>
       <PageHeader
-        title={only === undefined || other ? 'Promote' : `Promote to ${environmentText(only)}`}
+        title={only === undefined || other ? 'Promote' : `Promote to ${prefixName(only)}`}
       >
         <span>
           From {from.includes('/') ? <code>{escapeLine(from)}</code> : <ChangeLink id={from} />}
@@ -52,9 +51,8 @@ function From(source: Source) {
 
 function Steps({ from, clusterId, offer }: Source & { readonly offer: Offer }) {
   const [ticked, setTicked] = useState(offer.ticked)
-  const [chosen, setChosen] = useState<Chosen & { readonly step: number }>()
+  const [chosen, setChosen] = useState<Chosen>()
   const [isConfirmed, setConfirmed] = useState(false)
-  const [tries, setTries] = useState(0)
   const { attempt, isBusy, failure } = useAttempt()
   const rows = offer.rows.filter(({ why }) => why !== 'same')
   if (rows.length === 0)
@@ -65,12 +63,8 @@ function Steps({ from, clusterId, offer }: Source & { readonly offer: Offer }) {
   }
   if (chosen !== undefined && (isConfirmed || chosen.unconfirmed.length === 0))
     return <Proposal chosen={chosen} back={again} />
-  const goOn = (): void => {
-    setTries(tries + 1)
-    attempt(async () =>
-      setChosen({ ...(await choose(from, clusterId, { ...offer, ticked })), step: tries }),
-    )
-  }
+  const goOn = (): void =>
+    attempt(async () => setChosen(await choose(from, clusterId, { ...offer, ticked })))
   return (
     <form class="panel stack promotion" onSubmit={submitTo(goOn)}>
       {offer.hasSeveralReaders && (
@@ -165,17 +159,14 @@ function remarkOn({ why, candidate: { doubt } }: PromotionRow): string | undefin
 }
 
 function Proposal({
-  chosen: { request, secrets, step },
+  chosen: { request, secrets: edits },
   back,
 }: {
-  readonly chosen: Chosen & { readonly step: number }
+  readonly chosen: Chosen
   readonly back: () => void
 }) {
-  const [edits] = useState(() =>
-    secrets.map((path): Edit => ({ ...newEdit(path), isNew: false, form: 'secret' })),
-  )
   return (
-    <ProposalForm fixed={request} edits={edits} isFixed={edits.length === 0} series={{ step }}>
+    <ProposalForm fixed={request} edits={edits} isFixed={edits.length === 0}>
       <p>
         {request.ops.length > 0 &&
           `This copies ${firstFew(request.ops, namedMax, ({ path }) => escapeLine(path))}. `}

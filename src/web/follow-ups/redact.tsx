@@ -83,7 +83,7 @@ function Steps({
         {...{ fixed, edits: [] }}
         isFixed
         rewrites={onBaseOf(plan.entries, null, nodeClient)}
-        series={{ step, proposed: (id) => setProposed([...proposed, id]) }}
+        series={{ proposed: (id) => setProposed([...proposed, id]) }}
       >
         <p>
           <strong>
@@ -107,7 +107,7 @@ function Steps({
       fixed={afterRewrites(redaction, proposed)}
       edits={[]}
       isFixed
-      series={{ step: 0, instead }}
+      series={{ instead }}
     >
       {proposed.length > 0 && (
         <p>

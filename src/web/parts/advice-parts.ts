@@ -38,15 +38,21 @@ const links: readonly Link[] = [
   [pattern('changes'), 'Changes', () => linkTo(['changes'])],
   [pattern('allow NAME --renew'), 'Renew …', (renew) => linkTo(['switch'], { renew })],
   [pattern('allow(?: NAME)?(?: --renew| --suspend)?'), 'Switches', (q) => linkTo(['standing'], { q })],
-  [pattern('people|person groups .*'), 'People', () => linkTo(['people'])],
-  [pattern('freeze list|signal list|signal show .*'), 'Timeline', () => linkTo(['timeline'])],
+  [pattern('people|person groups [\\w<> -]+'), 'People', () => linkTo(['people'])],
+  [pattern('freeze list|signal list|signal show [\\w-]+'), 'Timeline', () => linkTo(['timeline'])],
   [pattern('policy show'), 'Policies', () => linkTo(['values'], { prefix: '/sys/policies/' })],
   [pattern('list /sys/readers/'), 'Readers', () => linkTo(['values'], { prefix: '/sys/readers/' })],
 ]
 
-/** A command stands in backticks or parentheses, or after a colon until the end of its sentence. */
+/** These stand for buttons on the page of the change itself. */
+const buttons = new Map([
+  ['activate', '“Activate”'],
+  ['revise', '“Revise”'],
+])
+
+/** A command stands in backticks or parentheses, or after a colon until the end of its sentence. What is in quotes, a user wrote. */
 const mentions =
-  /`countersign ([^`]+)`|(?<=\()countersign ([^()]+)(?=\))|(?<=: )countersign (.+?)(?=\. [A-Z]|\.?$)|(?<=\b[Cc]hange |\bemergency )([0-9a-f]{8})\b/g
+  /"[^"]*"|`countersign ([^`]+)`|(?<=\()countersign ([^()]+)(?=\))|(?<=: )countersign (.+?)(?=\. [A-Z]|\.?$)|(?<=\b[Cc]hange |\bemergency )([0-9a-f]{8})\b/g
 
 /** The text must be safe to print. */
 export function adviceParts(text: string): readonly AdvicePart[] {
@@ -55,6 +61,7 @@ export function adviceParts(text: string): readonly AdvicePart[] {
   for (const { 0: whole, 1: quoted, 2: enclosed, 3: last, 4: change, index } of text.matchAll(
     mentions,
   )) {
+    if (whole.startsWith('"')) continue
     parts.push(
       text.slice(end, index),
       change ? { change } : partOf(quoted ?? enclosed ?? last ?? ''),
@@ -65,6 +72,8 @@ export function adviceParts(text: string): readonly AdvicePart[] {
 }
 
 function partOf(command: string): AdvicePart {
+  const button = buttons.get(command)
+  if (button !== undefined) return button
   const [, change] = /^show ([0-9a-f]{4,32})(?: --wait \w+)?$/.exec(command) ?? []
   if (change !== undefined) return { change }
   for (const [form, label, href] of links) {

@@ -11,8 +11,9 @@ import {
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
+import { nodeClient } from '../node-client.js'
 import { readTypedJson } from './typed-json.js'
-import { readServiceRecords } from './seal-targets.js'
+import { readServiceRecords } from '../../client/changes/index.js'
 
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
 export type EditForm = 'json' | 'text' | 'secret' | 'kept' | 'delete'
@@ -161,5 +162,5 @@ export async function opOf(
 
 /** Finds the services that get a secret unless its author names others. */
 async function readChoice(path: string, had?: readonly string[]): Promise<RecipientChoice> {
-  return chooseRecipients(await readServiceRecords(), path, had)
+  return chooseRecipients(await readServiceRecords(nodeClient), path, had)
 }

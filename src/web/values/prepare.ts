@@ -63,13 +63,15 @@ interface Circumstances {
   readonly copies?: OpenedChange | undefined
   /** Set for a change that writes the same values again. It answers with those from which that was planned. */
   readonly rewrites?: ClusterReads | undefined
+  /** The log index at which the view was opened. */
+  readonly openedAt: number
 }
 
 /** `fixed` holds the fields that the form cannot edit, such as the stages of a copied change. */
 export async function prepare(
   draft: Draft,
   fixed: ChangeRequest,
-  { signer, revises, copies, rewrites }: Circumstances,
+  { signer, revises, copies, rewrites, openedAt }: Circumstances,
 ): Promise<Prepared> {
   const failure = checkTexts({
     ...(draft.title !== fixed.title && { title: draft.title }),
@@ -92,7 +94,15 @@ export async function prepare(
   const merged = isHurried
     ? copyAsEmergency(copies.opened, { ...fixed, reason: copiedReason }, given)
     : mergeRequests(fixed, given)
-  const { reason: _reason, activate: _activate, ticket: _ticket, lasts: _lasts, ...terms } = merged
+  // The form decides on these.
+  const {
+    reason: _reason,
+    activate: _activate,
+    emergency: _emergency,
+    ticket: _ticket,
+    lasts: _lasts,
+    ...terms
+  } = merged
   const reason = wholeReason(merged)?.trim() ?? ''
   const request = {
     ...terms,
@@ -124,7 +134,7 @@ export async function prepare(
   })
   const moved = proposal.diff.filter(({ path, modRevision }) => {
     const seen = edits.find((edit) => edit.path === path)?.seenRevision
-    return seen !== undefined && seen !== modRevision
+    return seen === undefined ? modRevision > openedAt : seen !== modRevision
   })
   const warnings = await Promise.all(moved.map(({ path }) => warningFor(path)))
   const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
@@ -135,7 +145,7 @@ export async function prepare(
     !isExtension &&
     ordinaryInstead(fixed, answer.result.refusal)
   if (ordinary) {
-    const staged = await prepare(draft, ordinary, { signer, revises, rewrites })
+    const staged = await prepare(draft, ordinary, { signer, revises, rewrites, openedAt })
     return { ...staged, warnings: [...(rewrites ? [] : [ordinaryInsteadText]), ...staged.warnings] }
   }
   // The refusal is shown by itself, so only its advice is left to say.

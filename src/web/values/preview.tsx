@@ -34,8 +34,6 @@ import { ApprovalsRestart, SinceReplaced } from './revising.js'
 
 /** For a view that proposes several changes, one after the other. */
 export interface Series {
-  /** Tells the forms of the series apart. */
-  readonly step: number
   /** Called in place of opening the change. */
   readonly proposed?: ((changeId: string) => void) | undefined
   /** Returns what to show in place of a refusal that another step can lift. */

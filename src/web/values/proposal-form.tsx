@@ -1,6 +1,6 @@
 /** The form to edit, preview and sign a proposal. The previewed bytes are signed, so any edit discards the preview. */
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { isSystemPath, isTicket, limits } from '../../core/approval/index.js'
 import type { ChangeRequest, ClusterReads } from '../../client/changes/index.js'
 import { withFalseAlarms } from '../../domain/risk/index.js'
@@ -10,6 +10,7 @@ import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
+import { ViewRevision } from '../view-revision.js'
 import { EditFields } from './edit-fields.js'
 import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
@@ -57,10 +58,12 @@ export function ProposalForm({
 }) {
   const signer = useSigner()
   const obstacle = useObstacles()('propose')
-  // A draft that began with an earlier revision or another file would undo or misdescribe the later one.
+  const paths = [...fixed.ops, ...edits].map(({ path }) => path)
+  // A draft that began with an earlier revision or other values would undo or misdescribe the later ones.
   const [address] = useState(
-    [location.hash, revises?.opened.contentDigest, fixed.title, fixed.reason, series?.step].join(),
+    [location.hash, revises?.opened.contentDigest, fixed.title, fixed.reason, ...paths].join(),
   )
+  const openedAt = useContext(ViewRevision)
   const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
   const isEmergency = fixed.emergency === true
   const blank: Draft = {
@@ -112,7 +115,9 @@ export function ProposalForm({
     setPreviewed({
       draft: asked,
       signer,
-      outcome: await settle(() => prepare(asked, request, { signer, revises, copies, rewrites })),
+      outcome: await settle(() =>
+        prepare(asked, request, { signer, revises, copies, rewrites, openedAt }),
+      ),
     })
     setAsking(false)
   }
@@ -148,7 +153,7 @@ export function ProposalForm({
         <Explanation
           ticketNeed={ticketNeed}
           {...{ draft, change, isChecked, isRollback }}
-          mayHurry={revises === undefined && !fixed.ops.some(({ path }) => isSystemPath(path))}
+          mayHurry={revises === undefined && !(isEmergency && isFixed) && !paths.some(isSystemPath)}
           canEnd={
             !isRollback && (isRotation(draft) ? draft.lasts !== '' : !isFixed || lasts !== '')
           }

@@ -1,32 +1,24 @@
 /** Finds the services that get a secret. Their keys are verified, because a node that could make one up would get it. */
-import { readSealedFor, type ServiceRecord } from '../../core/approval/index.js'
+import { readSealedFor } from '../../core/approval/index.js'
 import { ignoring } from '../../base/failures.js'
 import {
   chooseRecipients,
-  recordsAmong,
   verifiedDocuments,
   verifyRecipients,
 } from '../../client/api/in-browser.js'
 import type { SealTarget } from '../../client/api/index.js'
+import { readServiceRecords } from '../../client/changes/index.js'
 import type { ImportRequest } from '../../tasks/file-sync/index.js'
 import { verifyDiff } from '../changes/old-values.js'
 import { nodeClient } from '../node-client.js'
 import { once } from './once.js'
-
-export async function readServiceRecords(): Promise<readonly ServiceRecord[]> {
-  const lists = await Promise.all([
-    nodeClient.list('/sys/people/'),
-    nodeClient.list('/sys/services/'),
-  ])
-  return recordsAmong(lists.flatMap(({ value }) => value))
-}
 
 /** Each document is verified once, however many secrets the file under `below` has. */
 export async function readSealTargets(
   clusterId: string,
   below: string,
 ): Promise<Pick<ImportRequest, 'sealFor' | 'sealedFor'>> {
-  const records = await readServiceRecords()
+  const records = await readServiceRecords(nodeClient)
   const verified = verifiedDocuments(nodeClient, (claimed) => verifyDiff(claimed, clusterId))
   const get = once(verified.get)
   const at = (path: string, had?: readonly string[]): Promise<readonly SealTarget[]> =>

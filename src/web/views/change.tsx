@@ -208,7 +208,7 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
     )
   }
   return (
-    <RiskSummary report={report} paths={change.paths}>
+    <RiskSummary report={report} paths={change.paths} isLate={!signed.counts}>
       {source}
     </RiskSummary>
   )

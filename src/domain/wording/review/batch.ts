@@ -66,8 +66,7 @@ export function planBatch<T extends Found>(found: readonly T[], person: Id, name
     const isNamed =
       group.every(({ change }) => namedParts.includes(change.changeId)) ||
       (group.length > 1 && group.some(({ change }) => change.changeId === named))
-    const why =
-      futile ?? (isNamed ? undefined : group.flatMap((one) => whyNotRoutine(one) ?? [])[0])
+    const why = futile ?? (isNamed ? undefined : group.flatMap(whyNotRoutine)[0])
     if (why === undefined) groups.push(group)
     else leftOut.push({ group, why, isApprovable: futile === undefined })
   }
@@ -95,22 +94,23 @@ function whyFutile(
   return newer && `Change ${shortId(newer.change.changeId)} is a newer version of it.`
 }
 
-/** Returns a sentence that is safe to print, if the change needs more attention than a batch usually gets. */
-export function whyNotRoutine(found: Found): string | undefined {
+/** Returns why the change needs more attention than a batch usually gets, the gravest first. The sentences are safe to print. */
+export function whyNotRoutine(found: Found): readonly string[] {
   const {
     change,
     opened: { body },
     objections = [],
   } = found
-  if (body.ops.some(({ path }) => isSystemPath(path)))
-    return 'It changes who may do what, under /sys/.'
-  if (partOf(body.changeId) !== undefined) return 'It is part of a retirement or a rename.'
-  if (body.kind === 'emergency') return 'It is an emergency.'
-  const warning = findSourceFailure(found)?.text ?? trialWarning(shownTrials(change))
-  if (warning !== undefined) return `${warning}.`
   const report = shownReport(change)
-  if (report !== undefined && signedRating(report) === 'high') return 'Its risk is high.'
-  if (rejectersOf(change).length > 0) return 'Somebody has rejected it.'
-  if (objections.length > 0) return 'It was rejected or revoked before.'
-  return (change.revokedSigners ?? []).length > 0 ? 'A key that signed it is revoked.' : undefined
+  const warnings = [findSourceFailure(found)?.text, trialWarning(shownTrials(change))]
+  return [
+    body.ops.some(({ path }) => isSystemPath(path)) && 'It changes who may do what, under /sys/.',
+    partOf(body.changeId) !== undefined && 'It is part of a retirement or a rename.',
+    body.kind === 'emergency' && 'It is an emergency.',
+    ...warnings.map((warning) => warning !== undefined && `${warning}.`),
+    report !== undefined && signedRating(report) === 'high' && 'Its risk is high.',
+    rejectersOf(change).length > 0 && 'Somebody has rejected it.',
+    objections.length > 0 && 'It was rejected or revoked before.',
+    (change.revokedSigners ?? []).length > 0 && 'A key that signed it is revoked.',
+  ].filter((why) => why !== false)
 }

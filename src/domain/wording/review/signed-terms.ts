@@ -127,7 +127,8 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['ends after', String],
   },
   activate: {
-    shown: (how) => (how === 'manual' ? term('activation', 'manual, once it is approved') : []),
+    shown: (how) =>
+      how === 'manual' ? term('activation', 'manual, with `countersign activate`') : [],
     compared: ['activation', (how) => (how === 'manual' ? 'by hand' : undefined)],
   },
   schedule: {

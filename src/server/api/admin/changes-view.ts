@@ -154,9 +154,13 @@ export function changeRows(
 
 /** A restricted change is omitted without an error, as in every list, so that its existence is not revealed. */
 function rowIfVisible(reads: ConfigReads, changeId: string): ChangeRow | undefined {
+  const change = outlineIfVisible(reads, changeId)
+  return change && changeRow(reads, change)
+}
+
+export function outlineIfVisible(reads: ConfigReads, changeId: string): ChangeOutline | undefined {
   try {
-    const change = reads.outline(changeId)
-    return change && changeRow(reads, change)
+    return reads.outline(changeId)
   } catch (thrown) {
     const code = thrown instanceof CountersignError ? thrown.code : null
     if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') return undefined

@@ -24,7 +24,7 @@ import {
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, HistoryView } from '../../../domain/queries/index.js'
 import { cursorOf } from './change-filters.js'
-import { searchInSteps } from './changes-view.js'
+import { outlineIfVisible, searchInSteps } from './changes-view.js'
 import { changesListedMax, releasesListedMax, targetsSearchedMax } from './limits.js'
 
 export interface DeploymentsAnswer {
@@ -122,7 +122,7 @@ function* releasesUnder(now: () => ConfigReads, prefix: Path): Steps<Releases> {
     if (found === null) continue
     const changes: DeployingChange[] = []
     for (const { changeId } of releaseRows([found])) {
-      const change = now().outline(changeId)
+      const change = outlineIfVisible(now(), changeId)
       if (change !== undefined) changes.push(change)
       yield 0
     }

@@ -94,11 +94,17 @@ export function* listFlags(now: Now, query: FlagsQuery): Steps<FlagsAnswer> {
   for (const [folder = '', inside] of groupedBy(all, flagsFolderOf)) {
     const place = { folder, ...environments.locate(parentOf(folder)) }
     places.push(place)
-    for (const [path, own] of flagsAmong(inside)) {
-      if (words.every((word) => path.toLowerCase().includes(word)))
-        found.push({ ...place, path, paths: own })
+    // A flag never spans two names in the folder, so each name is a step of its own.
+    for (const named of groupedBy(
+      inside,
+      (path) => path.slice(folder.length).split('/')[0],
+    ).values()) {
+      for (const [path, own] of flagsAmong(named)) {
+        if (words.every((word) => path.toLowerCase().includes(word)))
+          found.push({ ...place, path, paths: own })
+      }
+      yield 0
     }
-    yield 0
   }
   const byName = groupedBy(
     found,

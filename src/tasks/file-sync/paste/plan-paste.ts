@@ -44,6 +44,8 @@ export type PasteDoubt =
   | 'reshaped'
   /** The file's list lacks an item with a sealed secret. */
   | 'drops secret'
+  /** The path is new, and its value is as long as a sealed one that the file lacks. */
+  | 'renamed'
   /** It seems to be a secret, and no service could open it. */
   | 'no reader'
 
@@ -93,6 +95,11 @@ const secrets: Pick<KnownSecrets, 'holds' | 'seal'> = {
   seal: sealJson,
 }
 
+/** Takes every value of the right length for the secret. */
+const byLength: Pick<KnownSecrets, 'holds'> = {
+  holds: (_path, sealed, value) => Promise.resolve(!differsInLength(sealed, value)),
+}
+
 export async function planPaste(client: ClusterReads, request: PasteRequest): Promise<PastePlan> {
   const compared = await compare(client, request)
   const { differences, same, missing } = compared
@@ -127,6 +134,8 @@ interface Compared extends Pick<ReturnType<typeof compareSettings>, 'same' | 're
   readonly reshaped: ReadonlySet<string>
   /** The paths whose values are secrets as a whole, unless the author says otherwise. */
   readonly secret: Set<string>
+  /** The new paths that may have the secret of one that the file lacks. */
+  readonly renamed: ReadonlySet<string>
   /** The values that look like secrets, or like lists with secrets. */
   readonly suspects: ReadonlySet<string>
   /** The false alarms that earlier changes have marked. */
@@ -208,6 +217,7 @@ async function compare(
     missing,
     reshaped,
     secret,
+    renamed: new Set(await findMovedSecrets(differences, sealed, byLength)),
     suspects,
     marked: marked.map((path) => listOfPart(path) ?? path),
   }
@@ -218,7 +228,7 @@ const hasParts = (content: DiffView['after']): boolean => hasPlaceholder(plainOf
 /** Returns undefined for a part that comes or goes with its list. */
 function rowOf(
   { item, writes: [lastWrite], isEarlier }: Traced,
-  { differences, reshaped, secret, marked }: Compared,
+  { differences, reshaped, secret, renamed, marked }: Compared,
   { answers }: PasteRequest,
   canSeal: boolean,
 ): PasteRow | undefined {
@@ -260,8 +270,14 @@ function rowOf(
       ? row(edit, ['seal', 'plain', 'keep'], doubt)
       : row(edit, ['keep', 'plain'], 'no reader')
   }
-  const plain = row(edit, canSeal ? ['plain', 'seal', 'keep'] : ['plain', 'keep'], doubt)
-  return plain.chosen === 'seal' ? plain : { ...plain, shown: item }
+  const isRenamed = renamed.has(path)
+  const plain = row(
+    edit,
+    canSeal ? ['plain', 'seal', 'keep'] : ['plain', 'keep'],
+    isRenamed ? 'renamed' : doubt,
+  )
+  const isHidden = isRenamed ? plain.chosen !== 'plain' : plain.chosen === 'seal'
+  return isHidden ? plain : { ...plain, shown: item }
 }
 
 /** What is left as it is takes the paths above and beneath it along, unless it is a secret that both lists have. */

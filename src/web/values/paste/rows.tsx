@@ -16,6 +16,7 @@ const doubtTexts: Readonly<Record<PasteDoubt, string>> = {
   reshaped:
     'The file turns a value into a folder here, or the reverse. To keep this, those settings are left out.',
   'drops secret': 'This would delete a sealed secret of the list.',
+  renamed: 'This is as long as a sealed secret that the file lacks. Is it that secret, renamed?',
   'no reader':
     'This looks like a secret, and no service could open it here. Invite the service first.',
 }

@@ -1,0 +1,28 @@
+/** Begins an edit with the value that a path has, or had. */
+import { CountersignError } from '../../base/errors.js'
+import { readCurrent } from '../../client/api/in-browser.js'
+import { nodeClient } from '../node-client.js'
+import type { Query } from '../routes.js'
+import { editOf, newEdit, putOf, withPresentReaders, type Edit } from './edits.js'
+
+export async function editAt(path: string, { from, delete: isDeletion }: Query): Promise<Edit> {
+  const entry = (await readCurrent(nodeClient, [path])).entries.get(path)
+  const content = from === undefined ? entry?.content : await contentAt(path, Number(from))
+  const edit =
+    content === undefined ? { ...newEdit(path), isNew: false } : editOf(putOf(path, content))
+  const seen = { ...edit, seenRevision: entry?.modRevision ?? 0 }
+  if (from !== undefined) return seen
+  // Drop the old ciphertext, since writing it again would change nothing.
+  const { sealed, ...rest } = seen
+  if (isDeletion !== undefined) return { ...rest, form: 'delete' }
+  return sealed === undefined ? rest : withPresentReaders({ ...rest, form: 'secret' })
+}
+
+async function contentAt(path: string, revision: number) {
+  const [write] = (await nodeClient.history(path, { limit: 1, before: revision + 1 })).value
+  if (write?.modRevision === revision && write.content.kind !== 'deleted') return write.content
+  throw new CountersignError(
+    'UNKNOWN_PATH',
+    `No value was written to this path at index ${revision}.`,
+  )
+}
