@@ -15,7 +15,11 @@ export interface Failure {
   /** Set if the page has found a secret in a text. It takes the author's word that this is none. */
   readonly overrule?: (isFalseAlarm: boolean) => void
   /** `why` says why the key that was used does not count. */
-  readonly details?: { readonly isPrivate?: boolean; readonly why?: string }
+  readonly details?: {
+    readonly isPrivate?: boolean
+    readonly isRedacted?: boolean
+    readonly why?: string
+  }
 }
 
 export type Answer<T> =

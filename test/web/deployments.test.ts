@@ -118,7 +118,7 @@ await t.test(
     const { changeId } = harness.propose({ ...emergency({}), ...fieldsFor('till:2', 'prod/till') })
     node.applied(harness.approve('bob', changeId).events)
     const link = await findHotfixLink(page, 'Deploy till:3')
-    t.equal(await link.getAttribute('href'), `#/emergency?change=${waiting}`)
+    t.equal(await link.getAttribute('href'), `#/emergency?change=${waiting}&hotfix=1`)
     const rows = page.getByRole('table', { name: 'Current versions' }).locator('tbody tr')
     await rows.getByText('till:2').waitFor()
     t.match(await rows.allInnerTexts(), [

@@ -88,6 +88,10 @@ await t.test('a change waits, and three clicks approve it', async (t) => {
       await page.getByRole('main').filter({ hasText: text }).waitFor()
       await checkEveryScreen(t, page, `example-${view.replace(/\?.*/, '')}`)
     }
+    await page.goto(`${url}#/deployments`)
+    await page.getByRole('link', { name: 'Deploy checkout 1.5 to prod/checkout' }).click()
+    await page.getByRole('link', { name: 'approved for staging/checkout' }).waitFor()
+    await checkEveryScreen(t, page, 'example-deployment')
     const mailer = await fetch(`http://${new URL(url).hostname}:7351/`)
     t.match(await mailer.text(), /with a password\. user-1 gets (the|no) weekly digest/)
   })

@@ -53,13 +53,13 @@ await t.test('a promotion copies what is ticked, and its review fits one screen'
   await stage.carry('Production at first', under('/prod/shop/', usual))
   const hostile = '<img src=x onerror=alert(1)>\u202e'
   const edited = { pool: 12, retries: 3, banner: hostile }
-  const source = await stage.carry('<b>Tune</b> the shop', under('/staging/shop/', edited))
+  const source = await stage.carry('<b>Tune</b> /staging/shop/', under('/staging/shop/', edited))
   await openChange(page, source)
   await link(page, 'Promote to prod …').click()
   const banner = page.getByRole('checkbox', { name: /\/prod\/shop\/banner/ })
   await banner.waitFor()
   t.match(await mainText(page), '<img src=x onerror=alert(1)>\\u{202e}')
-  await page.getByText('“<b>Tune</b> the shop”').waitFor()
+  await page.getByText('“<b>Tune</b> /staging/shop/”').waitFor()
   await checkEveryScreen(t, page, 'promote')
   await banner.press('Space')
   await banner.press('Enter')
@@ -67,7 +67,7 @@ await t.test('a promotion copies what is ticked, and its review fits one screen'
   await page.getByText(`Promotes change ${source}`).waitFor()
   await checkEveryScreen(t, page, 'promote-preview')
   const part = await propose(page)
-  t.match(await signed(part), { title: '<b>Tune</b> the shop', rationale: source })
+  t.match(await signed(part), { title: '<b>Tune</b> /prod/shop/', rationale: source })
   t.strictSame((await signed(part)).paths, ['/prod/shop/pool', '/prod/shop/retries'])
   await page.getByText(/It leaves out values \(\/prod\/shop\/banner\)/).waitFor()
   await stage.countersign('withdraw', part, '--as', 'alice', '--yes')
@@ -115,13 +115,9 @@ await t.test('a secret is not copied, but asked for and rotated', async (t) => {
   })
   const file = path.join(stage.directory, 'secret')
   await writeFile(file, 'first-word')
-  const seal = async (environment: string): Promise<string> => {
+  const seal = async (environment: string, name: string): Promise<string> => {
     const folder = `/${environment}/till/`
-    const words = [
-      `--seal=${folder}door=${file}`,
-      `--set=${folder}name=${environment}`,
-      '--for=till',
-    ]
+    const words = [`--seal=${folder}door=${file}`, `--set=${folder}name=${name}`, '--for=till']
     const outcome = await stage.countersign(
       'propose',
       ...words,
@@ -134,8 +130,8 @@ await t.test('a secret is not copied, but asked for and rotated', async (t) => {
     await approveAs(changeId)
     return changeId
   }
-  await seal('prod')
-  await openChange(page, await seal('staging'))
+  for (const environment of ['staging', 'prod']) await seal(environment, 'old')
+  await openChange(page, await seal('staging', 'new'))
   await link(page, 'Promote to prod …').click()
   await button(page, 'Continue').click()
   await button(page, 'Promote without it').click()
@@ -204,8 +200,9 @@ await t.test('a redaction first writes again what is still in use', async (t) =>
   await page.getByLabel('Reason').fill('It has a name.')
   await button(page, 'Preview').click()
   await link(page, 'Replace /prod/a/size …').waitFor()
+  t.equal(await link(page, 'Replace /prod/a/note …').count(), 0, 'that one is replaced already')
   await checkEveryScreen(t, page, 'redact')
-  await button(page, 'None of them is secret: go on').click()
+  await button(page, 'Keep these, and go on').click()
   await page.getByText('Step 1 of 2.').waitFor()
   await button(page, 'Preview').click()
   await button(page, 'Sign and propose').click()
@@ -231,4 +228,7 @@ await t.test('a withdrawn change is redacted in one step', async (t) => {
   await stage.countersign('withdraw', mistake, '--as', 'alice', '--yes')
   await approveAs(await redact(page, 'It has a name.'))
   t.ok(await isRedacted(mistake))
+  await page.goto(new URL(`#/changes/${mistake}`, page.url()).href)
+  await page.getByRole('heading', { name: 'This change is redacted' }).waitFor()
+  await page.getByRole('link', { name: /^“Redact change/ }).waitFor()
 })

@@ -8,7 +8,7 @@ import {
   findChangeId,
   findCopies,
   findStoppedBackups,
-  redactionTexts,
+  remainsText,
   requestOfRedaction,
 } from '../../client/changes/index.js'
 import { planRewriteOfPaths, type RewritePlan } from '../../tasks/file-sync/index.js'
@@ -39,7 +39,7 @@ export function define(command: Command, open: OpenSession): void {
         const changeId = await findChangeId(client, text)
         // This fails if the change is redacted already, and says by whom.
         const { paths: written } = (await client.getChange(changeId)).value
-        session.output.warn(redactionTexts.remains)
+        session.output.warn(remainsText)
         await warnOfCopies(session, changeId, written)
         await warnOfBackups(session)
         const { clusterId } = await session.cluster()
@@ -57,7 +57,9 @@ export function define(command: Command, open: OpenSession): void {
 function warnOfValues({ output }: Session, plan: RewritePlan): RewritePlan {
   if (plan.entries.length === 0) return plan
   const paths = firstFew(plan.entries, pathsShownMax, ({ path }) => path)
-  output.warn(redactionTexts.current(escapeLine(paths)))
+  output.warn(
+    `the current values of ${escapeLine(paths)} stay readable, and are first written again. If one of them is the secret, stop here and replace it.`,
+  )
   return plan
 }
 

@@ -17,7 +17,12 @@ export { earlierObjections, type ObjectionSource } from './proposals/earlier-obj
 export { warnOfLeftOut } from './proposals/left-out.js'
 export { readPolicies } from './proposals/policies.js'
 export { previousVersions, type VersionSource } from './proposals/previous-versions.js'
-export { ordinaryInstead, ordinaryInsteadText, requestOfInverse } from './proposals/inverse.js'
+export {
+  ordinaryInstead,
+  ordinaryInsteadText,
+  requestOfInverse,
+  requestOfUndoneRollback,
+} from './proposals/inverse.js'
 export { earlierTierOf, requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { findSecretTexts, secretTextsMessage, type WrittenTexts } from './proposals/secret-texts.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'

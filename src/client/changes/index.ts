@@ -61,7 +61,7 @@ export {
   type PromotionPlan,
   type WhyKept,
 } from './promotion.js'
-export { findCopies, findStoppedBackups, redactionTexts, requestOfRedaction } from './redaction.js'
+export { findCopies, findStoppedBackups, remainsText, requestOfRedaction } from './redaction.js'
 export { requestOfUndoing, stagesAgainText } from './undo-rollback.js'
 export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'

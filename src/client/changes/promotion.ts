@@ -14,7 +14,7 @@ import { promotedIn, promotionLink } from '../../base/stored-marks.js'
 import { counted } from '../../base/wording.js'
 import { gapsIn } from '../../domain/formats/index.js'
 import { isSameWritten } from '../../domain/wording/review/index.js'
-import { readCurrent, readLevel, type ProposedOp } from '../api/index.js'
+import { readCurrent, readLevel, titleOf, type ProposedOp } from '../api/index.js'
 import { findLeftOut, type ClusterReads, type LeftOut } from '../api/internal.js'
 import type { ChangeRequest } from './change-request.js'
 import { namesOf } from './path-names.js'
@@ -46,7 +46,7 @@ export const keptTexts = {
   temporary: 'temporary in the source, so not copied',
   chosen: 'set under a standing approval or for a time, so kept',
   'own-value': 'changed later in the target, so kept',
-  unaltered: 'different, but not by an edit, so kept',
+  unaltered: 'different, but not edited in the source, so kept',
 } as const
 
 export type WhyKept = keyof typeof keptTexts
@@ -231,7 +231,7 @@ export async function withPromotion(
   { found, taken, own, changeIds }: PromotionPlan & Pick<Omissions, 'changeIds'>,
 ): Promise<ChangeRequest> {
   const quoted = await quoteSources(client, clusterId, taken, own)
-  const title = quoted.length === 1 ? quoted[0]?.title : undefined
+  const title = inTarget(quoted.length === 1 ? quoted[0]?.title : undefined, taken)
   const reasons = quoted.map(({ text }) => text)
   const linked = promotedIn(reasons.join('\n'))
   const promoted = {
@@ -242,13 +242,23 @@ export async function withPromotion(
   return {
     ...request,
     ...definedFields({
-      title: request.title ?? first?.title,
+      title: request.title ?? inTarget(first?.title, taken),
       ticket: request.ticket ?? first?.ticket,
     }),
     promoted,
     notSecret: [request, ...quoted].flatMap(({ notSecret = [] }) => notSecret),
     ops: [...request.ops, ...taken.map(opOf)],
   }
+}
+
+/** A title that names a path in staging would make a change of production look harmless. */
+function inTarget(title: string | undefined, [first]: readonly Candidate[]): string | undefined {
+  if (title === undefined || first === undefined) return title
+  const { from, to } = first.promote
+  const moved = title.replace(/(?<![\w/.~-])\/\S+/g, (path) =>
+    path.startsWith(from) ? to + path.slice(from.length) : path,
+  )
+  return moved === title ? title : titleOf({ reason: moved })
 }
 
 function opOf({ path, after }: Candidate): ProposedOp {

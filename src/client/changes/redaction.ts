@@ -17,13 +17,9 @@ import type { ChangeRequest } from './change-request.js'
 
 const auditorsGroup = 'auditors'
 
-/** Each is a sentence without its capital. */
-export const redactionTexts = {
-  remains:
-    "the content stays on the nodes' disks and in backups, and people may have copies. If it has a secret, replace that secret wherever it works.",
-  current: (paths: string): string =>
-    `the current values of ${paths} stay readable, and are first written again. If one of them is the secret, stop here and replace it.`,
-} as const
+/** A sentence without its capital. */
+export const remainsText =
+  "the content stays on the nodes' disks and in backups, and people may have copies. If it has a secret, replace that secret wherever it works."
 
 export function requestOfRedaction(changeId: Hex16): ChangeRequest {
   const value = { paths: [pathOfChange(changeId)], people: [], groups: [auditorsGroup] }

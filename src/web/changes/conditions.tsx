@@ -7,12 +7,14 @@ import {
   escapeLine,
   fieldTerms,
   originTerms,
+  plainText,
   planDiff,
   ungrantedPlanText,
   type Term,
   type TermContext,
 } from '../../domain/wording/review/index.js'
 import type { RollbackView } from '../../domain/queries/index.js'
+import { Advice } from '../parts/advice.js'
 import { Fold, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
@@ -86,7 +88,7 @@ export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
     <Fold
       title="Rollback"
       class="change-rollback"
-      gist={head && <Words of={head} />}
+      gist={head && <Advice of={plainText(head)} />}
       isOpen={isUnusual}
     >
       {ungranted !== undefined && <p>{ungranted}</p>}

@@ -9,7 +9,7 @@ import {
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { useLinkedReview } from '../batch/review-linked.js'
-import { Promote } from '../follow-ups/links.js'
+import { Promote, UndoLink } from '../follow-ups/links.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
@@ -203,13 +203,7 @@ function NextChange({ change }: { readonly change: ChangeView }) {
       </a>
     )
   }
-  if (state === 'ROLLED_BACK') {
-    return (
-      <a class="button" href={linkTo(['rollback'], { change: changeId, undo: 1 })}>
-        Undo the rollback …
-      </a>
-    )
-  }
+  if (state === 'ROLLED_BACK') return <UndoLink change={change} />
   if (!worthAnotherTry.has(state)) return null
   return (
     <a class="button" href={linkTo(['propose'], { like: changeId })}>

@@ -1,14 +1,18 @@
-/** Says which services get the values of a change, and in which stages. */
+/** Says where a change goes, and where its artifact has been. */
 import type { ProposeBody } from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
-import { stageText } from '../../domain/wording/review/index.js'
+import { deploymentIn, stageText } from '../../domain/wording/review/index.js'
+import type { DeploymentsAnswer } from '../../server/api/admin/index.js'
+import { useAnswer } from '../http.js'
+import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
+import { linkTo, routeWith } from '../routes.js'
 import { serviceLink, useKnownServices } from '../services/links.js'
 import { readsPath } from '../services/select.js'
 
 const namedMax = 4
 
-/** The services are those that this node knows, and that the reader may see. The stages are signed. */
+/** Names the services that get its values. They are those that this node knows, and that the reader may see. The stages are signed. */
 export function Reach({ body: { ops, stages = [] } }: { readonly body: ProposeBody }) {
   const readers = (useKnownServices() ?? []).flatMap(({ name, cells }) =>
     cells
@@ -36,9 +40,29 @@ export function Reach({ body: { ops, stages = [] } }: { readonly body: ProposeBo
         </span>
       ))}
       {readers.length > namedMax && ` and ${readers.length - namedMax} more`}
-      {first !== undefined && stages.length > 1
-        ? `, first to ${stageText(first)}.`
-        : ', without stages.'}
+      {first !== undefined && stages.length > 1 ? `, first to ${stageText(first)}.` : '.'}
     </p>
   )
+}
+
+/** Says for which other targets the artifact of a deployment is approved. */
+export function ApprovedElsewhere({ body }: { readonly body: ProposeBody }) {
+  const deployment = deploymentIn(body)
+  const answer = useAnswer<DeploymentsAnswer>(
+    deployment && routeWith('/deployments', { q: deployment.digest.replace(/^.*:/, '') }),
+  )
+  if (deployment === null || answer.kind !== 'ready') return null
+  const others = answer.value.deployments.filter(
+    ({ digest, target, state }) =>
+      digest === deployment.digest && target !== deployment.target && state === 'active',
+  )
+  return others.slice(0, namedMax).map(({ target, changeId, at }) => (
+    <p key={changeId + target} class="change-reach">
+      The same artifact was{' '}
+      <a href={linkTo(['changes', changeId])}>
+        approved for <UserText of={target} />
+      </a>{' '}
+      <Age ms={at} />.
+    </p>
+  ))
 }

@@ -4,6 +4,7 @@ import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { ChangeAnswer, ChangeCandidate } from '../../server/api/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
+import { Advice } from '../parts/advice.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { StateBadge } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
@@ -68,6 +69,16 @@ export function NotFound({
   readonly given: string
   readonly failure: Failure
 }) {
+  if (failure.details?.isRedacted === true) {
+    return (
+      <>
+        <PageHeader title="This change is redacted">Only auditors can read it.</PageHeader>
+        <p>
+          <Advice of={escapeLine(failure.message)} />
+        </p>
+      </>
+    )
+  }
   const isUnknown = failure.code === 'UNKNOWN_CHANGE' || failure.code === 'INPUT_INVALID'
   return (
     <>

@@ -35,7 +35,10 @@ export function Waiting({
         time={opened}
         marks={(change) =>
           mayHurry(change) && (
-            <a class="deployments-hotfix" href={linkTo(['emergency'], { change: change.changeId })}>
+            <a
+              class="deployments-hotfix"
+              href={linkTo(['emergency'], { change: change.changeId, hotfix: 1 })}
+            >
               Make it a hotfix …
             </a>
           )

@@ -11,12 +11,17 @@ import { AboutChange } from './about-change.js'
 
 export function Emergency({ query }: { readonly query: Query }) {
   return (
-    <AboutChange title="Make it an emergency" given={query['change'] ?? ''} prepare={requestOfCopy}>
+    <AboutChange
+      title={'hotfix' in query ? 'Make it a hotfix' : 'Make it an emergency'}
+      given={query['change'] ?? ''}
+      prepare={requestOfCopy}
+    >
       {(fixed, earlier) => (
         <ProposalForm fixed={fixed} edits={[]} copies={earlier} isFixed>
           <p>
-            This proposes the same values for all replicas at once. It needs fewer approvals, and is
-            rolled back unless others ratify it in time. Say why it cannot wait.
+            This proposes the same again as an emergency, which has no stages and needs fewer
+            approvals. Others must ratify it in time, or it loses that approval. Say why it cannot
+            wait.
           </p>
         </ProposalForm>
       )}

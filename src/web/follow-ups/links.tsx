@@ -7,7 +7,7 @@ import {
   isOpen,
   isSystemPath,
 } from '../../core/approval/index.js'
-import { readPolicies } from '../../client/api/in-browser.js'
+import { readPolicies, requestOfUndoneRollback } from '../../client/api/in-browser.js'
 import { findPromotionTargets, isMidRollout } from '../../client/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { escapeLine, shownState } from '../../domain/wording/review/index.js'
@@ -33,6 +33,17 @@ export function Promote({ change }: { readonly change: ChangeView }) {
   return (
     <a class="button first" href={linkTo(['promote'], { from: changeId })}>
       Promote{other === undefined && ` to ${prefixName(only)}`} …
+    </a>
+  )
+}
+
+/** Offered as long as the values are still those that the rollback has left. */
+export function UndoLink({ change }: { readonly change: ChangeView }) {
+  const request = useSettled(() => requestOfUndoneRollback(nodeClient, change), change.changeId)
+  if (request.kind !== 'ready' || request.value.ops.length === 0) return null
+  return (
+    <a class="button" href={linkTo(['rollback'], { change: change.changeId, undo: 1 })}>
+      Undo the rollback …
     </a>
   )
 }

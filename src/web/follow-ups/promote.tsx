@@ -1,8 +1,15 @@
 /** Promotes a change or a folder to the next environment: first the choice of values, then the proposal. */
 import { useState } from 'preact/hooks'
 import { firstFew } from '../../base/wording.js'
-import { isTakenByName, keptTexts, leftOutTexts } from '../../client/changes/index.js'
-import { contentLine, escapeLine } from '../../domain/wording/review/index.js'
+import {
+  isTakenByName,
+  keptTexts,
+  leftOutTexts,
+  type Candidate,
+} from '../../client/changes/index.js'
+import { folderOfLayout, isLayoutPath } from '../../core/approval/index.js'
+import { flagWordsOf } from '../../domain/wording/documents/index.js'
+import { contentLine, escapeLine, valueIn } from '../../domain/wording/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Advice } from '../parts/advice.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'
@@ -29,11 +36,11 @@ interface Source {
   readonly clusterId: string
 }
 
-function From(source: Source) {
-  const { from, clusterId } = source
+function From({ from, clusterId }: Source) {
   const keyId = useSigner()?.keyId ?? ''
   const answer = useSettled(() => readOffer(from, clusterId), keyId)
   const rows = answer.kind === 'ready' ? answer.value.rows : []
+  const source = rows[0]?.candidate.promote.from
   const [only, other] = new Set(rows.map(({ candidate }) => candidate.promote.to))
   return (
     <>
@@ -41,10 +48,12 @@ function From(source: Source) {
         title={only === undefined || other ? 'Promote' : `Promote to ${prefixName(only)}`}
       >
         <span>
-          From {from.includes('/') ? <code>{escapeLine(from)}</code> : <ChangeLink id={from} />}
+          {source !== undefined && (
+            <>From {from.includes('/') ? prefixName(source) : <ChangeLink id={from} />}</>
+          )}
         </span>
       </PageHeader>
-      <Answered answer={answer}>{(offer) => <Steps {...source} offer={offer} />}</Answered>
+      <Answered answer={answer}>{(offer) => <Steps {...{ from, clusterId, offer }} />}</Answered>
     </>
   )
 }
@@ -127,28 +136,48 @@ function Row({
   readonly flip: () => void
 }) {
   const { candidate, why } = row
-  const { path, before, after } = candidate
+  const { path } = candidate
   const isOffered =
     why === undefined ? candidate.doubt !== 'replaced' : why === 'sealed' || isTakenByName(why)
   const remark = remarkOn(row)
   return (
     <label class="promotion-row">
       <input type="checkbox" checked={isTicked} disabled={!isOffered} onChange={flip} />
-      <code>{escapeLine(path)}</code>
-      {why !== 'sealed' && (
-        <span class="promotion-values">
-          {before === undefined ? 'not set' : <code>{contentLine(before)}</code>} →{' '}
-          {after === undefined ? 'not set' : <code>{contentLine(after)}</code>}
+      {isLayoutPath(path) ? (
+        <span class="promotion-name">
+          The names and the order in the file of {escapeLine(folderOfLayout(path))}
         </span>
+      ) : (
+        <>
+          <code>{escapeLine(path)}</code>
+          {why !== 'sealed' && (
+            <span class="promotion-values">
+              <Edit of={candidate} />
+            </span>
+          )}
+        </>
       )}
       {remark !== undefined && <span class="quiet small">{remark}</span>}
     </label>
   )
 }
 
+function Edit({ of: { path, before, after } }: { readonly of: Candidate }) {
+  const words = flagWordsOf({ path, before: valueIn(before), after: valueIn(after) })
+  if (words !== undefined) return <>{capitalised(words.clauses.join('; '))}.</>
+  return (
+    <>
+      {before === undefined ? 'not set' : <code>{contentLine(before)}</code>} →{' '}
+      {after === undefined ? 'not set' : <code>{contentLine(after)}</code>}
+    </>
+  )
+}
+
 function remarkOn({ why, candidate: { doubt } }: PromotionRow): string | undefined {
   if (why === 'sealed')
     return 'Secrets are never copied. Tick it to enter the one for this environment.'
+  if (why === 'chosen')
+    return 'Somebody has set this with a switch, or for a time. If you tick it, that is overwritten.'
   if (why !== undefined)
     return `${capitalised(keptTexts[why])}${isTakenByName(why) ? ' unless you tick it' : ''}.`
   if (doubt === 'replaced')

@@ -8,7 +8,7 @@ import {
   findCopies,
   findStoppedBackups,
   onBaseOf,
-  redactionTexts,
+  remainsText,
   requestOfRedaction,
   type ChangeRequest,
 } from '../../client/changes/index.js'
@@ -26,6 +26,7 @@ import {
 } from '../../tasks/file-sync/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { OpenedChange } from '../changes/open-answer.js'
+import { useSigner } from '../keys/signer.js'
 import { nodeClient, readRoute } from '../node-client.js'
 import { Answered } from '../parts/answered.js'
 import { ChangeLink } from '../parts/change-link.js'
@@ -98,7 +99,8 @@ function Steps({
   const instead = (refusal: Refusal) => {
     const paths = placesToRewrite(refusal)
     return (
-      plan === undefined && paths.length > 0 && <InUse {...{ paths, clusterId }} onPlan={setPlan} />
+      plan === undefined &&
+      paths.length > 0 && <InUse {...{ paths, changeId, clusterId }} onPlan={setPlan} />
     )
   }
   return (
@@ -124,9 +126,10 @@ function Steps({
 }
 
 function Cautions({ copies, backups }: Warnings) {
+  const person = useSigner()?.person
   return (
     <>
-      <Notice tone="warn">{capitalised(redactionTexts.remains)}</Notice>
+      <Notice tone="warn">{capitalised(remainsText)}</Notice>
       {copies.map(({ changeId, paths }) => (
         <Notice key={changeId} tone="warn">
           <ChangeLink id={changeId} /> wrote the same value at{' '}
@@ -136,8 +139,17 @@ function Cautions({ copies, backups }: Warnings) {
       ))}
       {backups !== undefined && (
         <Notice tone="warn">
-          {escapeLine(capitalised(backups.text))} First add them to that group under{' '}
-          <a href={linkTo(['people'])}>People</a>.
+          {escapeLine(capitalised(backups.text))} That holds for you too. First{' '}
+          <a
+            href={linkTo(['people'], {
+              do: 'groups',
+              id: backups.people[0] ?? person,
+              create: backups.group,
+            })}
+          >
+            add those who need it to that group
+          </a>
+          .
         </Notice>
       )}
     </>
@@ -153,10 +165,12 @@ const adoptions: Pick<CountersignClient, 'adoption'> = {
 
 function InUse({
   paths,
+  changeId,
   clusterId,
   onPlan,
 }: {
   readonly paths: readonly string[]
+  readonly changeId: string
   readonly clusterId: string
   readonly onPlan: (plan: RewritePlan) => void
 }) {
@@ -166,37 +180,50 @@ function InUse({
     return plan
   }, paths.join())
   return (
-    <Answered answer={answer}>
-      {(plan) => (
-        <Panel title="Some of its values are still in use">
-          <div class="stack">
-            {plan.entries.length > 0 && (
-              <Notice tone="warn">
-                {capitalised(
-                  redactionTexts.current(
-                    firstFew(plan.entries, pathsShownMax, ({ path }) => escapeLine(path)),
-                  ),
-                )}
-              </Notice>
-            )}
-            {plan.remarks.map((text) => (
-              <p key={text}>{escapeLine(text)}</p>
-            ))}
-            {plan.entries.slice(0, pathsShownMax).map(({ path }) => (
-              <p key={path}>
-                <a href={linkTo(['propose'], { path })}>
-                  Replace <code>{escapeLine(path)}</code> …
-                </a>
-              </p>
-            ))}
-            <p class="buttons">
-              <button type="button" class="first" onClick={() => onPlan(plan)}>
-                None of them is secret: go on
-              </button>
-            </p>
-          </div>
-        </Panel>
-      )}
-    </Answered>
+    <Answered answer={answer}>{(plan) => <FirstStep {...{ plan, changeId, onPlan }} />}</Answered>
+  )
+}
+
+function FirstStep({
+  plan,
+  changeId,
+  onPlan,
+}: {
+  readonly plan: RewritePlan
+  readonly changeId: string
+  readonly onPlan: (plan: RewritePlan) => void
+}) {
+  const own = plan.entries.filter((entry) => entry.changeId === changeId)
+  return (
+    <Panel title="One step comes first">
+      <div class="stack">
+        <p>
+          Services still need this change to verify today’s values, or those that a rollback would
+          bring back. So you first propose today’s values once more. That alters nothing.
+        </p>
+        {own.length > 0 && (
+          <Notice tone="warn">
+            These values of the change are still in use, and would stay readable. If one is what you
+            want to hide, replace it first.
+          </Notice>
+        )}
+        {own.slice(0, pathsShownMax).map(({ path }) => (
+          <p key={path}>
+            <a href={linkTo(['propose'], { path })}>
+              Replace <code>{escapeLine(path)}</code> …
+            </a>
+          </p>
+        ))}
+        {own.length > pathsShownMax && <p>There are {own.length - pathsShownMax} more.</p>}
+        {plan.remarks.map((text) => (
+          <p key={text}>{escapeLine(text)}</p>
+        ))}
+        <p class="buttons">
+          <button type="button" class="first" onClick={() => onPlan(plan)}>
+            {own.length > 0 ? 'Keep these, and go on' : 'Go on'}
+          </button>
+        </p>
+      </div>
+    </Panel>
   )
 }

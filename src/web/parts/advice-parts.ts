@@ -32,6 +32,7 @@ const links: readonly Link[] = [
   [pattern('withdraw NAME'), 'Withdraw …', toChange],
   [pattern('stage resume NAME'), 'Resume …', toChange],
   [pattern('incident show NAME'), 'the incident', (id) => linkTo(['incidents', id])],
+  [/^history (\/[\w./~-]+)$/, 'its history', (path) => linkTo(['value'], { path })],
   [pattern('services NAME'), 'its replicas', (name) => linkTo(['services', name])],
   [pattern('services'), 'Services', () => linkTo(['services'])],
   [pattern('status'), 'Overview', () => '#/'],
@@ -54,8 +55,12 @@ const buttons = new Map([
 const mentions =
   /"[^"]*"|`countersign ([^`]+)`|(?<=\()countersign ([^()]+)(?=\))|(?<=: )countersign (.+?)(?=\. [A-Z]|\.?$)|(?<=\b[Cc]hange |\bemergency )([0-9a-f]{8})\b/g
 
+/** The page cannot open the manual. */
+const manualPages = /"[^"]*"| \(docs\/\S+\)|(?<=\.) See docs\/\S+$|[:;,] see docs\/\S*[\w-]/g
+
 /** The text must be safe to print. */
-export function adviceParts(text: string): readonly AdvicePart[] {
+export function adviceParts(given: string): readonly AdvicePart[] {
+  const text = given.replace(manualPages, (found) => (found.startsWith('"') ? found : ''))
   const parts: AdvicePart[] = []
   let end = 0
   for (const { 0: whole, 1: quoted, 2: enclosed, 3: last, 4: change, index } of text.matchAll(

@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact'
 import { plainWords } from '../../domain/wording/review/index.js'
 import type { Answer, Failure } from '../http.js'
 import { keyLink } from '../keys/key-link.js'
+import { Advice } from './advice.js'
 
 const isAboutInput = ({ code }: Failure): boolean => code === 'INPUT_INVALID' || code === 'USAGE'
 
@@ -9,7 +10,7 @@ export function FailureNote({ failure }: { readonly failure: Failure }) {
   const { overrule } = failure
   return (
     <p class="failure" role="alert">
-      {plainWords(failure.message)}
+      <Advice of={plainWords(failure.message)} />
       {/* Only the codes of other failures lead to anything in the manual. */}
       {!isAboutInput(failure) && (
         <>

@@ -29,7 +29,7 @@ import { changePath, openAnswer, type OpenedChange } from '../changes/open-answe
 import { Outcome } from '../changes/outcome.js'
 import { PathComments } from '../changes/path-comments.js'
 import { PreviousVersions } from '../changes/previous-versions.js'
-import { Reach } from '../changes/reach.js'
+import { ApprovedElsewhere, Reach } from '../changes/reach.js'
 import { findingsOf, RiskSummary, WithoutDetails } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
@@ -164,6 +164,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
             <Notice tone={login.keyId === undefined ? 'bad' : 'good'}>{login.text}</Notice>
           )}
           {isOpen(change) && <Reach body={body} />}
+          {isReview && <ApprovedElsewhere body={body} />}
           <Objections shown={shown} />
           {follows !== undefined && (
             <p>
@@ -173,8 +174,8 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           <Trials change={change} hasAdvice />
           <Concerns shown={shown} />
           <SinceRevision shown={shown} />
-          <Values shown={shown} />
           <PreviousVersions shown={shown} />
+          <Values shown={shown} />
         </div>
         <div class="content change-rest stack">
           {isReview && units}

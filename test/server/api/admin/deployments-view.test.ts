@@ -25,5 +25,5 @@ await t.test('a release whose change is restricted later does not hide the other
   const read = async (): Promise<string> =>
     (await fetch(`http://${stage.cluster.file.nodes[0]!.status}/deployments`)).text()
   await stage.settled()
-  t.match(JSON.parse(await read()), { releases: [{ current: { commit: '2222222' } }] })
+  t.match(JSON.parse(await read()), { releases: [{ current: { source: { commit: '2222222' } } }] })
 })
