@@ -58,7 +58,7 @@ export function ApprovedElsewhere({ body }: { readonly body: ProposeBody }) {
   )
   return others.slice(0, namedMax).map(({ target, changeId, at }) => (
     <p key={changeId + target} class="change-reach">
-      The same artifact was{' '}
+      The node reports that the same artifact was{' '}
       <a href={linkTo(['changes', changeId])}>
         approved for <UserText of={target} />
       </a>{' '}
