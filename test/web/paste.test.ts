@@ -158,6 +158,35 @@ await t.test(
   },
 )
 
+await t.test('it asks about names in another spelling, and leaves flags alone', async (t) => {
+  const below = '/prod/till/mail/'
+  await approve(
+    await pasteFile(
+      page,
+      below,
+      `sender: a\ndb: {host: h, port: 1}\nsmtp_password: ${password}\nold: 1\n`,
+    ),
+  )
+  await stage.carry('A flag', { [`${below}flags/digest`]: true })
+  await stage.settled()
+  await compareText(page, below, `SENDER=b\ndb_port=1\nDB_HOST=i\nSMTP_PASSWORD=${password}\n`)
+  await page.getByText('Answer the question above').waitFor()
+  await page.getByLabel('No, add them').check()
+  await page.getByText('3 new, 1 unchanged.').waitFor()
+  await page.getByLabel('Yes, use the names of the folder').check()
+  await choice('smtp_password').selectOption('Keep as it is')
+  await page.getByLabel('Delete the 1 value that the file lacks').check()
+  await choice('old').waitFor()
+  await checkEveryScreen(t, page, 'paste-similar')
+  const { ops } = await bodyOf(await propose(page))
+  t.same(
+    ops.flatMap((op) =>
+      op.path.includes('~') ? [] : `${op.action} ${op.path.slice(below.length)}`,
+    ),
+    ['put db/host', 'delete old', 'put sender'],
+  )
+})
+
 await t.test('a faulty line is named, and a secret without a reader is not sent', async (t) => {
   await page.goto(new URL('/#/paste?prefix=/prod/nobody/', page.url()).href)
   await page.getByLabel('Text of the file').fill('A=1\nB=2\nA=3\n')
@@ -192,6 +221,7 @@ await t.test('a rotation has no rollback, unless the old secret stays valid', as
     [body.title, body.rollback, await secretAt(at)],
     [`Rotate ${at}`, { plan: 'none' }, 'third-word'],
   )
+  await page.getByText('Once you know that all do, revoke the old one').waitFor()
   await page.goto(new URL(`/#/value?path=${folder}PORT`, page.url()).href)
   const link = page.getByRole('link', { name: 'Create a switch …' })
   t.equal(await link.getAttribute('href'), `#/switch?path=${encodeURIComponent(`${folder}PORT`)}`)

@@ -8,6 +8,7 @@ import { foldersOver } from '../../../base/folders-over.js'
 import { sealJson, type ProposedOp } from '../../../client/api/index.js'
 import { refuseMalformedFlags, type ClusterReads } from '../../../client/api/internal.js'
 import { replacesWithSecret } from '../../../client/changes/index.js'
+import { isUnderFlags, publicFlagAt } from '../../../domain/flags/index.js'
 import { gapsIn, hasPlaceholder } from '../../../domain/formats/index.js'
 import type { DiffView, EntryView, HistoryView } from '../../../domain/queries/index.js'
 import { filledInBoth } from '../compare/compare-files.js'
@@ -27,6 +28,7 @@ import { sealSecrets, type Sealing } from '../secrets/seal-secrets.js'
 import { isNewSecret, pathsWithSecrets, standsForSecret } from '../secrets/secrets.js'
 import { WaitingSecrets } from '../secrets/waiting-secrets.js'
 import type { Pasted } from './read-pasted.js'
+import { findSimilarNames, withClusterNames } from './similar-names.js'
 
 /** `keep` leaves the path as the cluster has it. */
 export type PasteChoice = 'plain' | 'seal' | 'delete' | 'keep'
@@ -68,9 +70,13 @@ export interface PasteRequest extends Pick<Sealing, 'sealFor' | 'sealedFor'> {
   readonly answers: ReadonlyMap<string, PasteChoice>
   /** Deletes the plain values that the file lacks. */
   readonly prune: boolean
+  /** Whether the names in `similar` mean the cluster's settings. Undefined until the author has answered. */
+  readonly areSimilarSame: boolean | undefined
 }
 
 export interface PastePlan {
+  /** The cluster's path for each path of the file that differs from it only in case or separators. */
+  readonly similar: ReadonlyMap<string, string>
   /** One for each difference that the author decides on. */
   readonly rows: readonly PasteRow[]
   /** The number of plain values that the cluster has already. */
@@ -79,7 +85,7 @@ export interface PastePlan {
   readonly missing: readonly string[]
   /** Warnings about types and lines. They are not escaped. */
   readonly remarks: readonly string[]
-  /** Undefined while a row has no answer. Its secrets are sealed. */
+  /** Undefined while a question has no answer. Its secrets are sealed. */
   readonly change?: {
     readonly ops: readonly ProposedOp[]
     readonly reason: string
@@ -102,7 +108,9 @@ const byLength: Pick<KnownSecrets, 'holds'> = {
 
 export async function planPaste(client: ClusterReads, request: PasteRequest): Promise<PastePlan> {
   const compared = await compare(client, request)
-  const { differences, same, missing } = compared
+  const { differences, same, missing, similar } = compared
+  if (similar.size > 0 && request.areSimilarSame === undefined)
+    return { similar, rows: [], same, missing: [], remarks: [] }
   const canSeal = (await request.sealFor()).length > 0
   const traced = await traceWrites(
     client,
@@ -119,13 +127,14 @@ export async function planPaste(client: ClusterReads, request: PasteRequest): Pr
     ...request.pasted.warnings,
     ...compared.remarks.flatMap(({ path, text }) => (quoted.has(path) ? text : [])),
   ]
-  const found = { rows, same, missing, remarks }
+  const found = { similar, rows, same, missing, remarks }
   if (rows.some(({ chosen }) => chosen === undefined)) return found
   const edits = chosenEdits(compared, rows)
   return { ...found, change: await compose(client, request, compared, rows, edits) }
 }
 
 interface Compared extends Pick<ReturnType<typeof compareSettings>, 'same' | 'remarks'> {
+  readonly similar: PastePlan['similar']
   readonly settings: readonly Setting[]
   readonly entries: readonly EntryView[]
   /** With the sealed values that the file has, and without the values that stay although it lacks them. */
@@ -144,10 +153,13 @@ interface Compared extends Pick<ReturnType<typeof compareSettings>, 'same' | 're
 
 async function compare(
   client: ClusterReads,
-  { pasted, clusterId, answers, prune, sealFor }: PasteRequest,
+  { pasted, clusterId, answers, prune, areSimilarSame, sealFor }: PasteRequest,
 ): Promise<Compared> {
-  const { below, foundedAt, settings: read } = pasted
-  const { entries: all } = await readActive(client, below, read)
+  const { below, foundedAt } = pasted
+  const { entries: all } = await readActive(client, below, pasted.settings)
+  const similar = findSimilarNames(pasted.settings, all)
+  const read =
+    areSimilarSame === true ? withClusterNames(pasted.settings, similar) : pasted.settings
   const active = new Map(all.map(({ path, content }) => [path, content]))
   const whole = shapeFiles(read, all).map(({ path, value }): DiffView => {
     const before = active.get(path)
@@ -186,8 +198,10 @@ async function compare(
     settings,
     gone.filter(({ path }) => listOfPart(path) === undefined),
   )
+  // A file without flags is not where they are kept, so it does not lack them.
+  const hasFlags = settings.some(({ path }) => isAboutFlag(path))
   const missing = differences.flatMap(({ path, after }) =>
-    after === undefined && !reshaped.has(path) ? path : [],
+    after === undefined && !reshaped.has(path) && (hasFlags || !isAboutFlag(path)) ? path : [],
   )
   const needed = new Set(
     settings.flatMap(({ path, value }) => gapsIn(path, value).map((gap) => gap.path)),
@@ -202,11 +216,13 @@ async function compare(
   }
   const secret = new Set([
     ...remembered,
+    ...[...similar].flatMap(([path, other]) => (active.get(other)?.kind === 'sealed' ? path : [])),
     ...(await findMovedSecrets(differences, sealed, secrets)),
     ...pathsWithSecrets(differences),
     ...differences.filter(isNewSecret).map(({ path }) => path),
   ])
   return {
+    similar,
     settings,
     entries,
     differences: [...differences, ...sealed].filter(
@@ -222,6 +238,9 @@ async function compare(
     marked: marked.map((path) => listOfPart(path) ?? path),
   }
 }
+
+const isAboutFlag = (path: string): boolean =>
+  isUnderFlags(path) || publicFlagAt(path) !== undefined
 
 const hasParts = (content: DiffView['after']): boolean => hasPlaceholder(plainOf(content) ?? null)
 

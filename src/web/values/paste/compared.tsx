@@ -20,6 +20,7 @@ import { once } from '../once.js'
 import { ProposalForm } from '../proposal-form.js'
 import { readSealTargets } from '../seal-targets.js'
 import { Rows } from './rows.js'
+import { SimilarNames } from './similar-names.js'
 
 const namedMax = 3
 
@@ -33,11 +34,12 @@ export function Compared({
   const { below } = pasted
   const [answers, setAnswers] = useState<ReadonlyMap<string, PasteChoice>>(new Map())
   const [prune, setPrune] = useState(false)
+  const [areSimilarSame, setSimilarSame] = useState<boolean | undefined>(undefined)
   const client = useMemo(readOnce, [])
   const targets = useMemo(() => readSealTargets(clusterId, below), [])
-  const version = JSON.stringify([prune, ...answers])
+  const version = JSON.stringify([prune, areSimilarSame, ...answers])
   const answer = useSettled(async () => {
-    const request = { pasted, clusterId, answers, prune, ...(await targets) }
+    const request = { pasted, clusterId, answers, prune, areSimilarSame, ...(await targets) }
     return { version, plan: await planPaste(client, request) }
   }, version)
   // After a failure the rows stay, so that the choice which caused it can be undone.
@@ -54,7 +56,15 @@ export function Compared({
       {plan !== undefined && (
         <Panel title="Settings">
           <div class="stack">
-            <p role="status">{summaryOf(plan)}</p>
+            <SimilarNames
+              similar={plan.similar}
+              below={below}
+              areSame={areSimilarSame}
+              answer={setSimilarSame}
+            />
+            <p role="status">
+              {(plan.similar.size === 0 || areSimilarSame !== undefined) && summaryOf(plan)}
+            </p>
             <Rows rows={plan.rows} {...{ below, answers, choose }} />
             {plan.missing.length > 0 && (
               <label class="choice">
@@ -120,9 +130,8 @@ function Proposal({
 }) {
   if (change === undefined) {
     const { length } = rows.filter(({ chosen }) => chosen === undefined)
-    return (
-      <p class="propose-pending">Answer the {counted(length, 'open question')} above to go on.</p>
-    )
+    const open = length === 0 ? 'question' : counted(length, 'open question')
+    return <p class="propose-pending">Answer the {open} above to go on.</p>
   }
   const { ops, reason, notSecret, replacesSecret } = change
   if (ops.length === 0) return <Notice tone="good">There is nothing to propose.</Notice>
