@@ -12,6 +12,8 @@ export interface Failure {
   readonly retryable: boolean
   /** The paths at which the page has found a secret in plain text. */
   readonly secretPaths?: readonly string[]
+  /** Set if a group would have both people and programs, and must not. */
+  readonly isMixedGroup?: true
   /** Set if the page has found a secret in a text. It takes the author's word that this is none. */
   readonly overrule?: (isFalseAlarm: boolean) => void
   /** `why` says why the key that was used does not count. */
@@ -34,7 +36,13 @@ const unreachable: Failure = {
 export function failureOf(thrown: unknown): Failure {
   const { code, message, details } = CountersignError.from(thrown)
   const secretPaths = details['paths'] as readonly string[]
-  return { code, message, retryable: false, ...(code === 'SECRET_NOT_SEALED' && { secretPaths }) }
+  return {
+    code,
+    message,
+    retryable: false,
+    ...(code === 'SECRET_NOT_SEALED' && { secretPaths }),
+    ...(details['isMixed'] === true && { isMixedGroup: true }),
+  }
 }
 
 const refusals = createState(0)

@@ -1,9 +1,7 @@
 import type { Command } from 'commander'
-import { isId, type Group } from '../../core/approval/index.js'
-import { planGroups } from '../../tasks/people/index.js'
+import { newGroup, planGroups } from '../../tasks/people/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
-import { nearest } from '../../base/nearest.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { proposeIdentity, type IdentityPlan } from './propose-identity.js'
 import { findPerson, groupNamed } from './find-person.js'
@@ -50,13 +48,8 @@ function planOf(found: Governance, people: readonly string[], moves: Moves): Ide
     const stranger = left.find(({ members }) => !members.includes(id))
     if (stranger !== undefined) throw badInput(`${id} is not in ${stranger.name}.`)
   }
-  const names = found.groups.map(({ name }) => name)
   return {
-    ...planGroups(ids, { joined, left, created }),
-    remarks: create.flatMap((name) => {
-      const near = nearest(name, names)
-      return near === null ? [] : `${name} is a new group. Another has a similar name: ${near}.`
-    }),
+    ...planGroups(found, ids, { joined, left, created }),
     json: { person: ids[0] ?? null, people: ids, joined: join, left: leave, created: create },
   }
 }
@@ -65,10 +58,4 @@ function memberId(found: Governance, text: string): string {
   const { id, status } = findPerson(found, text)
   if (status !== 'removed') return id
   throw badInput(`${id} was removed.`, 'Add them again with a new id: `countersign invite`.')
-}
-
-function newGroup({ governed }: Governance, name: string): Group {
-  if (!isId(name)) throw usage(`"${name}" is not a valid group name.`, 'Use a-z, 0-9 and "-".')
-  if (governed.group(name) === undefined) return { name, purpose: '', members: [] }
-  throw badInput(`The group ${name} already exists.`, `To add people to it, use --join ${name}.`)
 }

@@ -16,6 +16,7 @@ import {
   type Op,
   type PersonKey,
 } from '../../core/approval/index.js'
+import type { Refusal } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { readLevel } from '../../client/api/index.js'
 import { valuesOf, type Governance } from '../../client/changes/governed-documents.js'
@@ -152,6 +153,13 @@ function refuseTooFewApprovers(
     const next = 'First register a security key or a device-bound passkey of one more person.'
     throw failure(refused.code, refused.message, next, refused.details)
   }
+  if (isAboutKinds(refused)) {
+    const text = `The group ${String(group)} may roll changes back, so the rule ${String(policy)}/${String(rule)} needs it to have only people or only services.`
+    throw failure(refused.code, text, 'Choose another group.', {
+      ...refused.details,
+      isMixed: true,
+    })
+  }
   const namesGroup =
     typeof group === 'string' && typeof rule === 'string' && typeof policy === 'string'
   const author = typeof without === 'string' ? ` when ${without} proposes` : ''
@@ -165,6 +173,10 @@ function refuseTooFewApprovers(
     refused.details,
   )
 }
+
+/** The nodes refuse a mixed group with the same code and details as a group that is too small. */
+const isAboutKinds = ({ message }: Refusal): boolean =>
+  message.endsWith('must hold either humans or services')
 
 function snapshotAfter(
   found: Governance,

@@ -9,7 +9,7 @@ export {
 } from './identity-change.js'
 export { agentsOf, lostSponsorText, planHandover, type Handover } from './plan-handover.js'
 export { lastingLoginText, planRemoval, readerListsOf } from './plan-removal.js'
-export { planGroups } from './plan-groups.js'
+export { newGroup, planGroups } from './plan-groups.js'
 export { keysByPurpose, planRevocation, shownKeyState, type Revocation } from './keys.js'
 export { canSign, findEffects, type Effects } from './effects.js'
 export { findStoppedStanding } from './stopped-standing.js'

@@ -1,11 +1,24 @@
 /** Plans that people join and leave groups. */
-import type { Group } from '../../core/approval/index.js'
+import { isId, type Group } from '../../core/approval/index.js'
+import { badInput, usage } from '../../base/failures.js'
+import { nearest } from '../../base/nearest.js'
 import { titleOf } from '../../client/api/index.js'
+import type { Governance } from '../../client/changes/governed-documents.js'
 import { putMembers, type IdentityChange } from './identity-change.js'
 
 type Moves = Readonly<Record<'joined' | 'left' | 'created', readonly Group[]>>
 
-export function planGroups(ids: readonly string[], moves: Moves): IdentityChange {
+export function newGroup({ governed }: Governance, name: string): Group {
+  if (!isId(name)) throw usage(`"${name}" is not a valid group name.`, 'Use a-z, 0-9 and "-".')
+  if (governed.group(name) === undefined) return { name, purpose: '', members: [] }
+  throw badInput(`The group ${name} already exists.`, `To add people to it, use --join ${name}.`)
+}
+
+export function planGroups(
+  found: Governance,
+  ids: readonly string[],
+  moves: Moves,
+): IdentityChange {
   const { joined, left, created } = moves
   return {
     ops: [
@@ -18,6 +31,10 @@ export function planGroups(ids: readonly string[], moves: Moves): IdentityChange
       ),
     ],
     title: titleOf({ reason: movesText(ids, moves) }) ?? '',
+    remarks: namesOf(created).flatMap((name) => {
+      const near = nearest(name, namesOf(found.groups))
+      return near === null ? [] : `${name} is a new group. Another has a similar name: ${near}.`
+    }),
   }
 }
 

@@ -1,6 +1,6 @@
 /** Proposes a colleague who has logged in. The proposer chooses the groups. */
 import { useState } from 'preact/hooks'
-import { documentIn } from '../../core/approval/index.js'
+import { documentsIn } from '../../core/approval/index.js'
 import { proposalOfLogin, type OpenedLoginRequest } from '../../client/api/invitations/index.js'
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
@@ -19,10 +19,13 @@ interface Props {
 }
 
 export function ProposeLogin({ request, issuer, email, isContested }: Props) {
-  const entries = useSettled(
-    async () => (await nodeClient.list('/sys/groups/')).value,
-    request.keyId,
-  )
+  const entries = useSettled(async () => {
+    const lists = await Promise.all([
+      nodeClient.list('/sys/groups/'),
+      nodeClient.list('/sys/people/'),
+    ])
+    return lists.flatMap(({ value }) => value)
+  }, request.keyId)
   const [chosen, setChosen] = useState<readonly string[]>([])
   const [isDone, setDone] = useState(false)
   const intro = (
@@ -42,7 +45,9 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
   return (
     <Answered answer={entries}>
       {(found) => {
-        const groups = found.flatMap((entry) => documentIn('group', entry) ?? [])
+        const under = (prefix: string) => found.filter(({ path }) => path.startsWith(prefix))
+        const groups = documentsIn('group', under('/sys/groups/'))
+        const people = documentsIn('person', under('/sys/people/'))
         const joined = groups.filter(({ name }) => chosen.includes(name))
         const { ops, title } = proposalOfLogin(request, email, joined)
         // With the revisions that were read here, the preview warns if a group has changed in the meantime.
@@ -66,7 +71,7 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
         ) : (
           <div class="panel stack">
             {intro}
-            <GroupChoices {...{ groups, chosen }} choose={setChosen} />
+            <GroupChoices {...{ groups, people, chosen }} choose={setChosen} />
             <p class="buttons">
               <button type="button" class="first" onClick={() => setDone(true)}>
                 Continue

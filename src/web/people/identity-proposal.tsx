@@ -32,11 +32,14 @@ export function IdentityProposal({
   cluster,
   change,
   intro,
+  otherChoice = '#/people',
   children,
 }: {
   readonly cluster: Cluster
   readonly change: IdentityChange
   readonly intro: ComponentChildren
+  /** The link back to the choice of groups. */
+  readonly otherChoice?: string
   /** Follows the effects. */
   readonly children?: ComponentChildren
 }) {
@@ -52,11 +55,17 @@ export function IdentityProposal({
   if (answer.kind === 'failed' && answer.failure.code === 'WOULD_STRAND_QUORUM') {
     return (
       <Notice tone="bad">
-        <p>{escapeLine(answer.failure.message)} So this cannot be proposed yet.</p>
-        <p>
-          First <a href={taskLink('invite')}>invite a colleague</a>, or{' '}
-          <a href="#/people">give somebody the group or key</a> that is missing.
-        </p>
+        <p>{escapeLine(answer.failure.message)} So this cannot be proposed.</p>
+        {answer.failure.isMixedGroup === true ? (
+          <p>
+            <a href={otherChoice}>Choose other groups</a>
+          </p>
+        ) : (
+          <p>
+            First <a href={taskLink('invite')}>invite a colleague</a>, or{' '}
+            <a href="#/people">give somebody the group or key</a> that is missing.
+          </p>
+        )}
       </Notice>
     )
   }

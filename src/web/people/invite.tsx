@@ -39,6 +39,7 @@ const lives = [
 ] as const
 
 export function Invite({ cluster }: { readonly cluster: Cluster }) {
+  const { groups, people } = cluster.found
   const { issuer } = useLogin()
   const [id, setId] = useState('')
   const [chosen, choose] = useState<readonly string[]>([])
@@ -76,7 +77,7 @@ export function Invite({ cluster }: { readonly cluster: Cluster }) {
                 onInput={({ currentTarget }) => setId(currentTarget.value)}
               />
             </Field>
-            <GroupChoices groups={cluster.found.groups} {...{ chosen, choose }} />
+            <GroupChoices {...{ groups, people, chosen, choose }} />
           </>
         )}
       </InvitationForm>
