@@ -90,6 +90,16 @@ await t.test('a revoked key is led to another one', async (t) => {
   await page.getByText(/not registered in this cluster\. Run .countersign key request/).waitFor()
 })
 
+await t.test('the overview tells a removed person so', async (t) => {
+  const { page, govern } = await arrive(t)
+  await open(page, oncall)
+  await button(page, 'Approve').waitFor()
+  govern({ '/sys/people/dave': json(person('dave', { status: 'removed' })) })
+  await page.goto(new URL('#/', page.url()).href)
+  await page.locator('.overview-own').getByText('dave is removed').waitFor()
+  t.equal(await page.getByText('No change needs').count(), 0)
+})
+
 await t.test('a key that may only propose is not offered a decision', async (t) => {
   const keys = humans.map((id) => keyOf(id, id === 'dave' ? { uses: ['propose'] } : {}))
   const { page } = await arrive(t, { people: humans.map((id) => person(id)), keys })
@@ -136,10 +146,12 @@ await t.test('a new key is led through its registration, and then is too new', a
   await button(page, 'Acknowledge new key').click()
   await says(page, /^Your key is too new to approve this change\. It counts for .* from \d/)
   t.equal(await button(page, 'Approve').count(), 0, 'although the older key of dave could')
+  t.equal(await page.locator('.decide .notice').count(), 0, 'nothing is wrong with the key')
   await picture(page, 'key-too-new')
   t.strictSame(await faultsOf(page), [])
 
   await button(page, 'Reject').click()
+  t.match(await page.locator('.signed-code').innerText(), /^Fingerprint of this change/)
   await page.getByRole('dialog').getByLabel('Reason').fill('Not today')
   await button(page, 'Sign: reject').click()
   await says(page, /^Signed\. The change is/)

@@ -192,6 +192,45 @@ await t.test('a person joins a group, and a lost key is revoked', async (t) => {
   await t.resolves(rowOf(page, 'erin').getByText('1 revoked').waitFor())
 })
 
+await t.test('a link presets a group, which is created if it does not exist', async (t) => {
+  const open = (id: string) => page.goto(`${address}#/people?do=groups&id=${id}&create=auditors`)
+  const field = page.getByLabel('New group')
+  await open('bob')
+  t.equal(await field.inputValue(), 'auditors')
+  for (const [name, problem] of [
+    ['<b>Audit', 'Use only small letters'],
+    ['support', 'exists already'],
+  ] as const) {
+    await field.fill(name)
+    await field.press('Enter')
+    await page.getByRole('alert').getByText(problem).waitFor()
+  }
+  await field.fill('auditors')
+  await field.press('Enter')
+  await approve(await propose(page))
+  t.match(await valueAt('/sys/groups/auditors'), { members: ['bob'] })
+  await open('carol')
+  t.ok(await page.getByRole('checkbox', { name: 'auditors' }).isChecked())
+  t.equal(await field.inputValue(), '')
+})
+
+await t.test('groups of programs are apart, and one that rolls back takes no person', async (t) => {
+  await page.goto(`${address}#/people?do=groups&id=bob`)
+  const detectors = page.getByRole('checkbox', { name: 'detectors' })
+  await page.getByRole('heading', { name: 'Change the groups of bob' }).waitFor()
+  await page.getByText('Groups of programs').waitFor()
+  t.equal(await detectors.count(), 0)
+  await page.getByText('Groups of programs').press('Enter')
+  await detectors.check()
+  await checkEveryScreen(t, page, 'people-groups')
+  await button(page, 'Continue').click()
+  const why = /The group detectors may roll changes back, so .* only people or only services/
+  t.match(await page.getByRole('alert').innerText(), why)
+  await t.rejects(run('person groups bob --join detectors --as alice'), why)
+  await link(page, 'Choose other groups').click()
+  await page.getByLabel('New group').waitFor()
+})
+
 await t.test('a removal shows all that it affects, and leaves the secrets to rotate', async (t) => {
   await stage.countersign('key', 'new', 'dave')
   await approve(await run('person add dave --group operators --as alice'))
@@ -229,6 +268,8 @@ await t.test('a removal shows all that it affects, and leaves the secrets to rot
   await checkEveryScreen(t, page, 'people-remove')
   await approve(await propose(page))
   t.match(await valueAt('/sys/people/dave'), { status: 'removed' })
+  await link(page, 'See which to rotate').click()
+  await link(page, 'Rotate /prod/till/password').waitFor()
 
   await openPeople(page)
   await rowOf(page, 'dave').waitFor({ state: 'detached' })

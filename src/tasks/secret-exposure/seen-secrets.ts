@@ -29,7 +29,8 @@ export const seenReasons = {
   pipeline: 'sponsors a pipeline or AI agent that sealed it, now or earlier',
   plain: 'may have read it: the history has a plain value that may be the same',
   unknown: 'may have seen it: some of its history is restricted, or could not be read',
-  former: 'has seen only a value of another length: rotate it if a part of that has stayed',
+  former:
+    'has seen only a different secret, such as an earlier version or that of another environment. Rotate this one if the two share a part, such as the password in a URL',
 } as const
 
 interface ExposedSecret {

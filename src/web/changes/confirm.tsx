@@ -229,6 +229,7 @@ function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
       )}
       {approves(action) && <AlsoSigned shown={shown} />}
       <p class="signed-code">
+        <span class="quiet small">Fingerprint of this change</span>{' '}
         <code>{shortCode(opened.contentDigest)}</code>
       </p>
     </div>

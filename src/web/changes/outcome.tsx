@@ -19,6 +19,7 @@ import type { ChangeView, RolloutView } from '../../domain/queries/index.js'
 import { Notice } from '../parts/layout.js'
 import { Advice } from '../parts/advice.js'
 import { ChangeLinks } from '../parts/change-link.js'
+import { onDemand } from '../parts/on-demand.js'
 import { Words } from '../parts/phrases.js'
 import { Age } from '../parts/time.js'
 import { shortTimeText } from '../parts/units.js'
@@ -28,6 +29,10 @@ import { ReceiptButton } from '../values/receipt-button.js'
 import { Obstacles } from './approvals.js'
 import type { OpenedChange } from './open-answer.js'
 import { Proof } from './proof.js'
+
+const RevokeReminder = onDemand(
+  async () => (await import('../values/revoke-reminder.js')).RevokeReminder,
+)
 
 export function Outcome({ shown }: { readonly shown: OpenedChange }) {
   const { change } = shown
@@ -78,6 +83,16 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
           Last written by <ChangeLinks ids={writers} />.
         </p>
       )}
+      {state === 'ACTIVE' && shown.opened.body.rollback?.plan === 'none' && (
+        <RevokeReminder shown={shown} />
+      )}
+      {state === 'ACTIVE' &&
+        removedBy(shown).map((id) => (
+          <Notice key={id}>
+            {escapeLine(id)} may still know secrets.{' '}
+            <a href={linkTo(['people'], { id })}>See which to rotate</a>
+          </Notice>
+        ))}
       {activation !== undefined && <Proof change={change} />}
       {activation !== undefined && (
         <div>
@@ -87,6 +102,13 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
       {rollout !== undefined && <Rollout change={change} rollout={rollout} />}
     </section>
   )
+}
+
+function removedBy({ diff }: OpenedChange): readonly string[] {
+  return diff.flatMap(({ path, after }) => {
+    const { id, status } = membersOf(after?.kind === 'value' ? after.value : undefined)
+    return path.startsWith('/sys/people/') && status === 'removed' ? String(id) : []
+  })
 }
 
 /** For a stale change, returns the changes that last wrote the conflicting paths. */

@@ -3,6 +3,7 @@ import { escapeLine, standingWarning } from '../../domain/wording/review/index.j
 import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/api/admin/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
 import { JoinRequest, useJoinRequests } from '../join/requests.js'
+import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'
 import { keyLink } from '../keys/key-link.js'
 import { Empty } from '../parts/answered.js'
 import { Badge, Id } from '../parts/badge.js'
@@ -32,6 +33,7 @@ export function WaitingForYou({
 }) {
   const toAcknowledge = keys.filter(({ state }) => state === 'pending').length
   const requests = useJoinRequests(person)
+  const obstacle = useKeyObstacle()
   const ownCount = own.count + rollouts.count + toAcknowledge + requests.length
   const isBatch =
     own.count > own.changes.length ||
@@ -60,7 +62,12 @@ export function WaitingForYou({
         <List label="Rollouts waiting for you" list={rollouts} isOwn isAll={isAll} />
       )}
       {own.count > 0 && <List label="Waiting for you" list={own} isOwn isAll={isAll} />}
-      {ownCount === 0 && <Empty>No change needs an approval from {escapeLine(person)}.</Empty>}
+      {ownCount === 0 &&
+        (obstacle === null ? (
+          <Empty>No change needs an approval from {escapeLine(person)}.</Empty>
+        ) : (
+          <CannotSign obstacle={obstacle} />
+        ))}
     </Panel>
   )
 }

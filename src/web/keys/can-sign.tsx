@@ -69,6 +69,7 @@ export function CannotSign({
     )
   }
   const { text, link } = obstacle
+  if (obstacle.kind === 'too new') return <p class="quiet">{text}</p>
   return (
     <Notice tone="warn">
       {text}{' '}

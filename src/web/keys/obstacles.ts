@@ -14,8 +14,8 @@ export type Act = ChangeAction | 'propose' | 'comment'
 export type SignedChange = Pick<ChangeView, 'openedAt' | 'rules'>
 
 export interface Obstacle {
-  /** `checking` has no text: it lasts until the node has answered about the key. */
-  readonly kind: 'no key' | 'checking' | 'key' | 'cluster'
+  /** `checking` has no text: it lasts until the node has answered about the key. `too new` is nothing to mend. */
+  readonly kind: 'no key' | 'checking' | 'key' | 'too new' | 'cluster'
   /** What is wrong, and the next step. */
   readonly text: string
   /** The link to the next step. It leads to "Your key", unless it names a change. */
@@ -97,10 +97,8 @@ export function actObstacle(
   const { countsFrom, state } = standing
   if (countsFrom === undefined ? state === 'waiting' : countsFrom > change.openedAt) {
     const from = countsFrom === undefined ? 'after its cool-off' : `from ${momentText(countsFrom)}`
-    return ofKey(
-      `Your key is too new to ${act} this change. It counts for changes that are proposed ${from}. Ask somebody else, or use an older key.`,
-      anotherKey,
-    )
+    const text = `Your key is too new to ${act} this change. It counts for changes that are proposed ${from}.`
+    return { kind: 'too new', text }
   }
   if (isKeyAdmitted(key, change.rules)) return null
   return ofKey(

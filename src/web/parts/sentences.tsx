@@ -2,6 +2,7 @@
 import type { Sentence } from '../../domain/wording/documents/index.js'
 import { compareValues, escapeLine, repeats } from '../../domain/wording/review/index.js'
 import type { Finding } from '../../domain/risk/index.js'
+import { Advice } from './advice.js'
 import { Line, Unbroken } from './diff-line.js'
 
 /** A finding that repeats a sentence is shown as its severity, and its advice once for each rule. */
@@ -32,7 +33,8 @@ export function Sentences({
             {(before !== undefined || after !== undefined) && <Values {...{ before, after }} />}
             {finding !== undefined && isAdvised && (
               <p class="quiet">
-                {escapeLine(finding.advice)} <code class="small">{escapeLine(finding.ruleId)}</code>
+                <Advice of={escapeLine(finding.advice)} />{' '}
+                <code class="small">{escapeLine(finding.ruleId)}</code>
               </p>
             )}
           </li>

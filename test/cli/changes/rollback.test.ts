@@ -89,7 +89,7 @@ await t.test('a change without one says why', async (t) => {
   const none = await cs('preview --as alice --set /prod/x=1 --title x --rollback none')
   t.match(
     none.stdout,
-    /To undo this, a new change has to be approved\. The author turned the rollback off\./,
+    /To undo this, a new change has to be approved\. It was proposed without a rollback\./,
   )
   const system = await cs('preview --as alice --set-file /sys/policies/more=prod.yaml --title x')
   t.match(system.stdout, /To undo this, a new change has to be approved\.\n/)

@@ -128,7 +128,7 @@ export function rollbackNeedsText({ by, people }: Pick<RollbackView, 'by' | 'peo
 }
 
 const reasons: Readonly<Record<string, string>> = {
-  author: 'The author turned the rollback off.',
+  author: 'It was proposed without a rollback.',
   delay: 'Its rollback plan weakens a rule, and that needs a delay.',
   revocation: 'One person cannot undo a revocation, or give access back.',
   standing: 'One person can suspend it at any time, with `countersign allow NAME --suspend`.',
