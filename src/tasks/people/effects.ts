@@ -16,7 +16,6 @@ import {
   type Op,
   type PersonKey,
 } from '../../core/approval/index.js'
-import type { Refusal } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { readLevel } from '../../client/api/index.js'
 import { valuesOf, type Governance } from '../../client/changes/governed-documents.js'
@@ -153,7 +152,7 @@ function refuseTooFewApprovers(
     const next = 'First register a security key or a device-bound passkey of one more person.'
     throw failure(refused.code, refused.message, next, refused.details)
   }
-  if (isAboutKinds(refused)) {
+  if (mixesKinds(after, refused.details ?? {})) {
     const text = `The group ${String(group)} may roll changes back, so the rule ${String(policy)}/${String(rule)} needs it to have only people or only services.`
     throw failure(refused.code, text, 'Choose another group.', {
       ...refused.details,
@@ -175,8 +174,20 @@ function refuseTooFewApprovers(
 }
 
 /** The nodes refuse a mixed group with the same code and details as a group that is too small. */
-const isAboutKinds = ({ message }: Refusal): boolean =>
-  message.endsWith('must hold either humans or services')
+function mixesKinds(
+  after: Governed,
+  { policy, rule, group }: Readonly<Record<string, unknown>>,
+): boolean {
+  const { rollback } =
+    [...after.policies()]
+      .find(({ name }) => name === policy)
+      ?.document.rules.find(({ id }) => id === rule) ?? {}
+  const line =
+    rollback?.plan === 'inverse' ? rollback.by.find((one) => one.group === group) : undefined
+  const members = (line && after.group(line.group)?.members) ?? []
+  const kinds = new Set(members.map((id) => after.person(id)?.kind))
+  return kinds.size > 1 || kinds.has('agent')
+}
 
 function snapshotAfter(
   found: Governance,
