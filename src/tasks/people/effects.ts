@@ -152,6 +152,13 @@ function refuseTooFewApprovers(
     const next = 'First register a security key or a device-bound passkey of one more person.'
     throw failure(refused.code, refused.message, next, refused.details)
   }
+  if (mixesKinds(after, refused.details ?? {})) {
+    const text = `The group ${String(group)} may roll changes back, so the rule ${String(policy)}/${String(rule)} needs it to have only people or only services.`
+    throw failure(refused.code, text, 'Choose another group.', {
+      ...refused.details,
+      isMixed: true,
+    })
+  }
   const namesGroup =
     typeof group === 'string' && typeof rule === 'string' && typeof policy === 'string'
   const author = typeof without === 'string' ? ` when ${without} proposes` : ''
@@ -164,6 +171,22 @@ function refuseTooFewApprovers(
       `First add another person${namesGroup ? ` to ${group}` : ''}: \`countersign invite\` or \`countersign person groups\`.`,
     refused.details,
   )
+}
+
+/** The nodes refuse a mixed group with the same code and details as a group that is too small. */
+function mixesKinds(
+  after: Governed,
+  { policy, rule, group }: Readonly<Record<string, unknown>>,
+): boolean {
+  const { rollback } =
+    [...after.policies()]
+      .find(({ name }) => name === policy)
+      ?.document.rules.find(({ id }) => id === rule) ?? {}
+  const line =
+    rollback?.plan === 'inverse' ? rollback.by.find((one) => one.group === group) : undefined
+  const members = (line && after.group(line.group)?.members) ?? []
+  const kinds = new Set(members.map((id) => after.person(id)?.kind))
+  return kinds.size > 1 || kinds.has('agent')
 }
 
 function snapshotAfter(
