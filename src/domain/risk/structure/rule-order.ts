@@ -1,6 +1,7 @@
 /** Reports a rule that takes over from the rules after it, in a list where the first match wins. */
 import { counted } from '../../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../../core/signing/index.js'
+import { readRuled, rulesPathOf } from '../../flags/index.js'
 import {
   contentOf,
   isList,
@@ -46,6 +47,27 @@ const isRuleList = vocabulary(
   'rule route routing acl policy term filter firewall match location chain behavior',
 )
 const verdict = /\b(allow|accept|permit|pass|deny|drop|reject|block|discard)\b/i
+
+/** The rules of a flag need no guessing: values match exactly, and users outside a percentage go on to the next rule. */
+function rulesOf(path: string, items: readonly Json[]): Rule[] {
+  const rules = readRuled(rulesPathOf(path), items)?.rules
+  if (rules === undefined) return items.map(ruleOf)
+  const last = rules.at(-1)?.variant
+  const lastOther = rules.findLastIndex(({ variant }) => variant !== last)
+  return rules.map(({ match, percent, variant }, at) => {
+    // The quotes keep a value from being read as a pattern.
+    const conditions = new Map(
+      match.map(([attribute, accepted]) => [
+        `match.${attribute}`,
+        (accepted.length > valuesMax ? [accepted] : accepted).map((one) => JSON.stringify(one)),
+      ]),
+    )
+    // The last step of a rollout takes nothing from later rules that give the same variant.
+    if (percent !== undefined && (percent < 100 || at > lastOther))
+      conditions.set('percent', [String(at)])
+    return { conditions, outcome: variant, rank: undefined }
+  })
+}
 
 function ruleOf(item: Json): Rule {
   if (!isRecord(item)) return ruleOfLine(typeof item === 'string' ? item : contentOf(item))
@@ -141,7 +163,7 @@ function inList(
   { before = [], after = [] }: Sides<readonly Json[]>,
 ): Finding | undefined {
   if (before.length === 0 || after.length === 0) return undefined
-  let [old, now] = [before.map(ruleOf), after.map(ruleOf)]
+  let [old, now] = [rulesOf(list.path, before), rulesOf(list.path, after)]
   const haveOutcomes = now.every(({ outcome }) => outcome !== '')
   const isReordered = 'isReordered' in list && list.isReordered
   const areRules =

@@ -4,8 +4,9 @@ import t from 'tap'
 import { isList, isRecord } from '../../../../src/domain/risk/changes/differences.js'
 import type { Finding } from '../../../../src/domain/risk/index.js'
 import { findBrokenRelations, findStructuralFaults } from '../../../../src/domain/risk/rules.js'
-import type { Json } from '../../../../src/core/signing/index.js'
+import type { Json, JsonObject } from '../../../../src/core/signing/index.js'
 import '../../../support/property-seed.js'
+import { customers, onOff, share } from '../../flags/examples.js'
 import { viewOf } from '../view.js'
 import { shapes } from './shapes.js'
 
@@ -182,5 +183,27 @@ void t.test('a change with more values than the rules read says so', (t) => {
   const numbers = (length: number): Json => Array.from({ length }, (_, at) => at)
   t.same(graveOf(findingsOf({}, { '/prod/a': numbers(5001) })), ['extent.many-values'])
   t.same(graveOf(findingsOf({}, { '/prod/a': numbers(50) })), [])
+  t.end()
+})
+
+void t.test('a rule of a flag shadows only what its users can no longer reach', (t) => {
+  const path = '/prod/shop/flags/checkout'
+  const rows: readonly (readonly [first: JsonObject, added: JsonObject, isShadowed: boolean])[] = [
+    [share(50), customers('globex'), false],
+    [share(100), customers('globex'), false],
+    [{ match: { beta: true }, variant: 'off' }, customers('globex'), false],
+    [share(100, 'off'), customers('globex'), true],
+    [{ variant: 'off' }, customers('globex'), true],
+    [{ ...customers('acme', 'globex'), variant: 'off' }, customers('globex'), true],
+  ]
+  for (const [first, added, isShadowed] of rows) {
+    const before = [customers('initech'), first]
+    const found = [
+      rulesOf(path, onOff(...before), onOff(...before, added)),
+      rulesOf(`${path}/rules`, before, [...before, added]),
+    ].map((ids) => ids.includes('order.shadowed'))
+    t.same(found, [isShadowed, isShadowed], JSON.stringify(first))
+  }
+  t.same(rulesOf(path, onOff(share(50)), onOff(share(50), customers('globex'))), [])
   t.end()
 })
